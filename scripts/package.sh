@@ -10,7 +10,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 command=.build/release/etcd-playbook
 output=.build/packages
-version=$(sed -nE 's/.*static let version = "([^"]+)".*/\1/p' Sources/etcd-playbook/EtcdPlaybookCommand.swift)
+version=$(sed -nE 's/.*static let version = "([^"]+)".*/\1/p' Sources/etcd-playbook/Version.swift)
 # The same commit gives the same files.
 SOURCE_DATE_EPOCH=$(git log -1 --format=%ct 2>/dev/null || date +%s)
 export SOURCE_DATE_EPOCH

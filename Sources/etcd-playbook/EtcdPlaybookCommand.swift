@@ -47,8 +47,6 @@ struct EtcdPlaybookCommand: AsyncParsableCommand {
         ]
     )
 
-    static let version = "0.1.0"
-
     /// The commit that `make build` built; nil in other builds.
     static var commit: String? { program_image_commit().map { String(cString: $0) } }
 

@@ -3,6 +3,6 @@ kind: Kustomization
 resources: [weekly.yaml]
 images:
   - name: etcd-playbook
-    # The registry that has your image.
+    # The registry that has your image, and its tag.
     newName: registry.example/etcd-playbook
-    newTag: 0.1.0
+    newTag: VERSION
