@@ -119,21 +119,28 @@ struct LostKeysSearch: Sendable {
     /// What a follower has seen, with the times.
     private func changes(in place: FollowedPlace) async throws(SessionFailure) -> LostKeys {
         // After a restore, the revisions begin again.
-        let segments = place.histories.last?.segments ?? []
-        let first = segments.first?.first ?? 0
+        guard let stored = place.histories.last else { return LostKeys([], first: 0, backup: "\(place.address)") }
+        let segments = stored.segments
         let progress = SnapshotProgress()
         progress.expect(segments.reduce(0) { $0 + Int($1.bytes) })
         let (storage, isWanted) = (storage, selection.filter)
         let result = await output.showing("Reading the changes in \(place.address)", progress) {
             () async -> Result<(KeyHistory, [Int64: Int64]), BackupProblem> in
             do throws(BackupProblem) {
-                var (history, times) = (KeyHistory(from: first), [Int64: Int64]())
+                var (history, times) = (KeyHistory(from: segments.first?.first ?? 0), [Int64: Int64]())
                 for segment in segments {
-                    let content = try await storage.read(segment)
-                    progress.advance(Int(segment.bytes))
-                    content.forEachChange(where: { $0.withUnsafeBytes(isWanted) }) { revision, key, value, isNew in
-                        history.add(key, revision, value: value, isNew: isNew)
-                        if times[revision] == nil { times[revision] = content.time(of: revision) ?? segment.time }
+                    defer { progress.advance(Int(segment.bytes)) }
+                    switch try await stored.read(segment, storage) {
+                    case .damaged(let warning, let nextSnapshot):
+                        // The file may have replaced any value before it, so none of those is offered.
+                        output.warn("\(warning), and so are all up to revision \(nextSnapshot)")
+                        history = KeyHistory(from: nextSnapshot + 1)
+                    case .changes(let content):
+                        content.forEachChange(where: { $0.withUnsafeBytes(isWanted) }) { revision, key, value, isNew in
+                            guard revision >= history.first else { return }
+                            history.add(key, revision, value: value, isNew: isNew)
+                            if times[revision] == nil { times[revision] = content.time(of: revision) ?? segment.time }
+                        }
                     }
                 }
                 return .success((history, times))
@@ -146,7 +153,7 @@ struct LostKeysSearch: Sendable {
                     loss: loss, backup: "\(place.address)",
                     time: times[loss.revision].map { Timestamp(milliseconds: $0) })
             }
-            return LostKeys(entries, first: first, backup: "\(place.address)", omitted: history.omitted)
+            return LostKeys(entries, first: history.first, backup: "\(place.address)", omitted: history.omitted)
         } catch { throw SessionFailure(StepFailure(error)) }
     }
 }

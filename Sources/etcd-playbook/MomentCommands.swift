@@ -58,7 +58,8 @@ struct SnapshotChangesCommand: AsyncParsableCommand {
 
             Values are not shown. The times are those at which the changes arrived at the follower.
 
-            Exit codes: 0 shown, 1 a file is damaged, 66 the place cannot be read, or is not that of a followed cluster.
+            Exit codes: 0 shown, 1 a file after the last snapshot is damaged, 66 the place cannot be read, or is not \
+            that of a followed cluster.
             """
     )
 
@@ -114,9 +115,11 @@ struct SnapshotChangesCommand: AsyncParsableCommand {
             do throws(BackupProblem) {
                 var changes: [KeyChangesRecord.Change] = []
                 var omitted = 0
-                for segment in segments {
-                    let content = try await storage.read(segment)
+                for (history, segment) in found.histories.flatMap({ one in one.segments.map { (one, $0) } }) {
+                    let read = try await history.read(segment, storage)
                     progress.advance(Int(segment.bytes))
+                    if case .damaged(let warning, _) = read { output.warn(warning) }
+                    guard case .changes(let content) = read else { continue }
                     for change in content.changes(where: { isPrefix ? $0.starts(with: wanted) : $0 == wanted })
                     where change.isDeletion || !onlyDeletions {
                         let time = Timestamp(milliseconds: content.time(of: change.revision) ?? segment.time)
