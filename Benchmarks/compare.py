@@ -175,7 +175,7 @@ def bench_bucket(table, options, folder):
 def bench_keys(table, options, folder):
     """Imports and exports many keys, at two sizes. Each import has a new server."""
     source, target = f"{folder}/keys.json", f"{folder}/exported.json"
-    put = playbook(f"{folder}/import.yaml", f"  - action: import\n    with: {{from: {source}}}\n")
+    put = playbook(f"{folder}/import.yaml", f"  - action: import\n    with: {{from: {source}, parallel: true}}\n")
     get = playbook(
         f"{folder}/export.yaml", f"  - action: export\n    with: {{prefix: keys/, to: {target}, overwrite: true}}\n")
     ours = [options.command, "run", put, "--yes", "--progress", "none"]

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../schemas/playbook.schema.json
-version: 1
+version: 2
 name: application-users
 description: One role and two users for each of three applications, so that passwords can be rotated without ending sessions.
 

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../schemas/playbook.schema.json
-version: 1
+version: 2
 name: auth-bootstrap
 description: Create roles and users, then enable authentication.
 

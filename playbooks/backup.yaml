@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../schemas/playbook.schema.json
-version: 1
+version: 2
 name: backup
 description: Save a verified snapshot and keep the newest ones.
 

@@ -3,7 +3,7 @@
 #
 # After a restore, kubectl shows nodes and pods as ready because the snapshot says so. Only new writes prove that the
 # control plane works. Each of its programs renews a lease every few seconds, and this playbook waits for that.
-version: 1
+version: 2
 name: check-control-plane
 description: Check that the control plane of Kubernetes works with this etcd.
 

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../schemas/playbook.schema.json
-version: 1
+version: 2
 name: downgrade
 description: Go back to an older release of etcd, one member at a time, the leader last.
 

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../schemas/playbook.schema.json
-version: 1
+version: 2
 name: health-check
 description: Check whether the cluster is healthy. Changes nothing.
 

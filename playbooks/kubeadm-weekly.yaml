@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../schemas/playbook.schema.json
-version: 1
+version: 2
 name: kubeadm-weekly
 description: Weekly maintenance of the etcd of a Kubernetes control plane, as root on one or all nodes.
 
@@ -49,8 +49,8 @@ inputs:
     description: Skip members with more data than this, because they would be away for too long.
   allow_downtime:
     type: boolean
-    default: false
-    description: Defragment a member even if the others have no quorum. With one or two nodes, this is always so.
+    required: false
+    description: Defragment a member even if the others have no quorum. By default only with one or two nodes.
   notify:
     type: string
     default: ""
@@ -107,7 +107,7 @@ steps:
       min-reclaim: ${{ inputs.min_reclaim }}
       where: member.db_size_in_use <= inputs.max_data
       member-timeout: 110s
-      allow-downtime: ${{ inputs.allow_downtime or len(cluster.voters) < 3 }}
+      allow-downtime: ${{ default(inputs.allow_downtime, len(cluster.voters) < 3) }}
 
   - name: Every member is still healthy
     action: check-health

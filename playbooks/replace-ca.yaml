@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../schemas/playbook.schema.json
-version: 1
+version: 2
 name: replace-ca
 description: Replace the CA of a cluster without an outage, in three stages.
 

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../schemas/playbook.schema.json
-version: 1
+version: 2
 name: rolling-defragmentation
 description: Return free space to the file system, one member at a time, the leader last.
 

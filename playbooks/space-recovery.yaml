@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../schemas/playbook.schema.json
-version: 1
+version: 2
 name: space-recovery
 description: Recover a cluster that ran out of space and rejects writes (alarm NOSPACE).
 

@@ -26,6 +26,8 @@ put_shared_files() {
     install -d "$share"/{etcd-playbook/{docs,playbooks,schemas},man/man1,doc/etcd-playbook} \
         "$share"/{bash-completion/completions,zsh/vendor-completions,fish/vendor_completions.d}
     install -m 644 playbooks/*.yaml "$share/etcd-playbook/playbooks"
+    # For runs and plans of earlier releases.
+    install -D -m 644 -t "$share/etcd-playbook/playbooks/.earlier" playbooks/.earlier/*.yaml
     # Messages and playbooks name these pages. Small systems omit /usr/share/doc.
     install -m 644 docs/*.md "$share/etcd-playbook/docs"
     install -m 644 schemas/*.json "$share/etcd-playbook/schemas"
@@ -81,6 +83,7 @@ build_archive() {
     install -m 644 LICENSE "$work/$name/LICENSE"
     install -D -m 644 -t "$work/$name/docs" docs/*.md
     install -D -m 644 -t "$work/$name/playbooks" playbooks/*.yaml
+    install -D -m 644 -t "$work/$name/playbooks/.earlier" playbooks/.earlier/*.yaml
     # Their licences ask for it.
     for library in libyaml-dev libssl-dev libnghttp2-dev; do
         printf '==== %s ====\n\n' "$library" && cat "/usr/share/doc/$library/copyright"

@@ -66,7 +66,7 @@ package struct BackupStorage: Sendable {
     }
 
     /// The backups in a folder, or whose names in a bucket begin like this, in the order of their names. Files that are
-    /// neither snapshots nor end in `.db` are left out, and so are exported keys.
+    /// neither snapshots nor end in `.db` are left out, and so are exported keys and unfinished files.
     package func backups(in place: BackupAddress) async throws(BackupProblem) -> [BackupAddress] {
         switch place {
         case .file(let folder):
@@ -76,7 +76,7 @@ package struct BackupStorage: Sendable {
                 return await FileThread.shared.run {
                     // Hidden files are still being written.
                     names.filter { name in
-                        !name.hasPrefix(".")
+                        !name.hasPrefix(".") && !Self.isUnfinished(name)
                             && (name.hasSuffix(".db") || EtcdDatabase.isSnapshot(start + name)
                                 || LocalBackup.header(of: start + name) != nil)
                     }.sorted().map { .file(start + $0) }
@@ -85,8 +85,13 @@ package struct BackupStorage: Sendable {
         case .object(let bucket, let prefix):
             // The rest can be snapshots of other tools, whose names end in anything.
             return try await objects(bucket, prefix).filter { !$0.name.contains(/\.(json|ya?ml)(\.|$)/) }
-                .map { .object(bucket: bucket, name: $0.name) }
+                .filter { !Self.isUnfinished($0.name) }.map { .object(bucket: bucket, name: $0.name) }
         }
+    }
+
+    /// Whether this is a name under which etcdctl, rclone or a script writes a file until it is complete.
+    private static func isUnfinished(_ name: String) -> Bool {
+        [".part", ".partial", ".tmp"].contains(where: name.hasSuffix)
     }
 
     /// The moment to read, if this is the place of a follower; nil if it is a snapshot or another file.

@@ -11,8 +11,9 @@ struct Notify: Action {
     static let discussion = """
         The step sends a POST request with a JSON object: text (the message, or a summary), playbook, run, \
         cluster, failed, and the steps that have ended, each with number, title, action, status, changed and \
-        error. Outputs of steps are not included, and known secrets are removed. In text, &, < and > are escaped and \
-        mentions such as @channel are broken, as chat servers need it. body: replaces the whole object; if it is JSON, \
+        error. Outputs of steps are not included, and known secrets are removed. What you write in message, and its inputs, \
+        are sent as they are. In other values, &, < and > are escaped and mentions such as @channel are broken, \
+        because they can come from the cluster. body: replaces the whole object; if it is JSON, \
         values inside its strings are escaped, and json(value) writes a whole value. \
         Every response except 2xx fails the step. Redirects are not followed, and proxy variables of the \
         environment are not used. After a lost connection, a retry can deliver the message twice.
@@ -36,7 +37,7 @@ struct Notify: Action {
     static let changesCluster = false
 
     @ArgumentGroup var webhook: WebhookFields
-    @Argument("The message; a summary of the run by default.") var message: String?
+    @Argument("The message; a summary of the run by default.") var message: ChatMessage?
     @Argument("The whole request body, instead of the JSON object.") var body: MessageBody?
     @Argument("The content type of the body.") var contentType = "application/json"
 
@@ -75,12 +76,12 @@ struct Notify: Action {
 /// What a webhook receives about a run that is in progress or has ended.
 package struct Notification {
     private let report: ReportSoFar
-    private let message: String?
+    private let message: ChatMessage?
     /// How the run ended; nil while it is in progress.
     private var end: (verdict: Verdict, error: FailureRecord?)?
     private var isRehearsal = false
 
-    init(report: ReportSoFar, message: String?) {
+    init(report: ReportSoFar, message: ChatMessage?) {
         self.report = report
         self.message = message
     }
@@ -98,7 +99,7 @@ package struct Notification {
     /// One JSON object. `text` is what chat servers show; it contains no outputs of steps.
     package var json: String {
         var members: [(name: String, value: JSONValue)] = [
-            ("text", .string(ChatText.of(report.redact(message ?? summary)))),
+            ("text", string(text)),
             ("playbook", string(report.playbook.name)),
             ("run", string(report.run)), ("failed", .bool(end.map { $0.verdict != .done } ?? report.hasFailed)),
         ]
@@ -110,6 +111,12 @@ package struct Notification {
         if isRehearsal { members.append(("rehearsal", .bool(true))) }
         members.append(("steps", .array(steps.map(step))))
         return JSONValue.object(members).line
+    }
+
+    /// Secrets are removed before a part is escaped, because they would not be recognised afterwards.
+    private var text: String {
+        let parts = message?.parts ?? [ChatMessage.Part(summary, isForeign: true)]
+        return parts.map { $0.isForeign ? ChatText.of(report.redact($0.text)) : $0.text }.joined()
     }
 
     private var steps: [StepRecord] { report.steps.filter { $0.status != .notReached } }

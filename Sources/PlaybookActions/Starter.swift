@@ -43,7 +43,7 @@ package enum Starter: String, Sendable, CaseIterable {
         # An editor completes and checks this file with the schema that "etcd-playbook explain schema" prints:
         # yaml-language-server: $schema=playbook.schema.json
 
-        version: 1
+        version: 2
 
         # You type the name to confirm changes that cannot be undone.
         name: \(name)

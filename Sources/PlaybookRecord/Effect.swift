@@ -12,6 +12,8 @@ package struct Effect: Sendable, Hashable, Codable {
     package var overrides: Set<RiskOverride>
     /// The value that is written, if the plan knows it; only saved plans keep it.
     package var value: ValueDigest?
+    /// Whether it deletes a user or a role, or disables authentication.
+    package var dropsAccessRule = false
 
     private enum CodingKeys: String, CodingKey {
         case id, change, before, after, certainty

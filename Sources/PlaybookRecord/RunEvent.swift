@@ -10,8 +10,10 @@ package enum RunEvent: Sendable, Codable {
     case progress(step: Int, Progress)
     /// The step waits for something; reported again only if the text changes.
     case waiting(step: Int, String)
-    /// The operator is asked to do something.
+    /// The operator is asked to do something. Programs act on it, so a step asks once.
     case asked(step: Int, String)
+    /// What else the operator must read while a step waits. For programs, it is a note.
+    case told(step: Int, String)
     case note(step: Int, String)
     case stepEnded(StepRecord)
 

@@ -126,6 +126,7 @@ extension Effect {
     package init(_ record: EffectRecord) {
         self.init(
             record.id, record.change, before: record.before, after: record.after, certainty: record.certainty)
+        if case .auth = change { dropsAccessRule = record.kind == .destructive }
     }
 }
 

@@ -65,6 +65,10 @@ private struct CopyMaking {
     let progress: ProgressDisplay
     /// What is known so far.
     var record: RehearsalRecord
+    /// What is wrong with the backup, and does not fail the rehearsal.
+    var warnings: [String] = []
+    /// How old the backup may be, in seconds, if the playbook does not check that itself.
+    var longestAge = BackupSchedule.longestAge(after: [])
 
     mutating func make() async throws(SessionFailure) -> ClusterCopy {
         guard let place = source.snapshot else {
@@ -81,6 +85,7 @@ private struct CopyMaking {
         let backup = try await ChosenBackup.at(place, source.storage)
         record.snapshot = backup.path
         record.written = backup.taken
+        longestAge = backup.longestAge
         record.age = max(0, (Timestamp.now().milliseconds - backup.taken.milliseconds) / 1000)
         if backup.isNewest, !live.setting.playbook.mentionsBackupAge { try expectRecent() }
         let storage = source.storage
@@ -155,7 +160,9 @@ private struct CopyMaking {
     }
 
     private func rehearsal(_ cluster: EtcdCluster) -> Rehearsal {
-        Rehearsal(endpoints: cluster.endpoints, record: record)
+        var rehearsal = Rehearsal(endpoints: cluster.endpoints, record: record)
+        (rehearsal.warnings, rehearsal.longestAge) = (warnings, longestAge)
+        return rehearsal
     }
 
     /// Whether every member has the same hash at the snapshot's revision; nil if the user may not read it.
@@ -193,14 +200,17 @@ private struct CopyMaking {
 // MARK: What would make a rehearsal worthless
 
 extension CopyMaking {
-    /// How old the newest backup may be if the playbook does not check that itself: a day, and the time that a backup takes.
-    private static let oldest: Int64 = 26 * 3600
+    /// Fails the rehearsal; for a playbook of version 1, only warns.
+    private mutating func object(_ problem: String, help: String) throws(SessionFailure) {
+        guard live.setting.scope.version == .one else { throw SessionFailure(.failed, problem, help: help) }
+        warnings.append("\(problem); with version: 2, the rehearsal fails")
+    }
 
-    private func expectRecent() throws(SessionFailure) {
-        guard let age = record.age, age > Self.oldest else { return }
-        throw SessionFailure(
-            .failed, "the newest backup, \(record.snapshot), is \(HumanValue.age(age))",
-            help: "check the job that takes the backups. To allow more than 26 hours, compare run.backup_age in the "
+    private mutating func expectRecent() throws(SessionFailure) {
+        guard let age = record.age, age > longestAge else { return }
+        try object(
+            "the newest backup, \(record.snapshot), is \(HumanValue.age(age))",
+            help: "check the job that takes the backups. To allow an older one, compare run.backup_age in the "
                 + "playbook, as rehearse-backup does; to rehearse an old backup, name the file")
     }
 
@@ -217,8 +227,7 @@ extension CopyMaking {
             }
             record.previousKeys = before
             guard keys < before / 2 else { return }
-            throw SessionFailure(
-                .failed,
+            return try object(
                 "\(record.snapshot) has \(HumanValue.count(keys, "key")), and the previous backup, \(path), has \(before)",
                 help: "find out what deleted the keys. If that was intended, name the file to rehearse it now")
         }

@@ -38,13 +38,6 @@ struct Confirmations: Sendable {
     }
 }
 
-extension Plan {
-    /// Whether an effect of the plan is or may be irreversible; effects that are known only at run time count.
-    var mayDestroy: Bool {
-        strongestEffect == .destructive || steps.contains(where: \.mayDestroyAnything)
-    }
-}
-
 private let question = "Apply this plan? [y/N]"
 private func nameQuestion(_ name: String, _ plan: Plan) -> String {
     let what =

@@ -116,8 +116,9 @@ extension PlaybookJob {
         _ kind: RunRecord.Kind, _ events: EventStream?,
         _ body: @Sendable (Session) async throws(SessionFailure) -> Outcome
     ) async -> Outcome {
-        guard let copied else { return await attempt(kind, request, events, body) }
         var request = request
+        request.isOnlyPlanned = kind == .plan
+        guard let copied else { return await attempt(kind, request, events, body) }
         let copy: ClusterCopy
         let started = await progress.during { [request, output, progress] in
             await ClusterCopy.start(request, from: copied, output, progress)
@@ -149,8 +150,10 @@ extension PlaybookJob {
             defer { session.close() }
             session.setting.reportsAllOutputs =
                 options.events != nil || ([output.format] + options.reports.map(\.format)).contains(.json)
+            session.setting.isFromCommandLine = output.origin != nil
             notice = session.notice
             output.announce(session.announcement)
+            if let warning = session.changeWarning { output.warn(warning) }
             if !output.isQuiet { output.show(session.findings, session.sources) }
             events?.tell(.begun(kind, session.setting.identity, run: session.setting.runID))
             var outcome = try await body(session)

@@ -4,6 +4,7 @@ import PlaybookHost
 import PlaybookLanguage
 import PlaybookRecord
 import PlaybookReports
+import SystemTools
 
 /// Plans or runs a playbook, from the flags to the exit code.
 struct PlaybookJob: Sendable {
@@ -45,9 +46,7 @@ struct PlaybookJob: Sendable {
             return error.verdict.exitCode
         }
         return await perform(.plan) { session async throws(SessionFailure) in
-            var setting = session.setting
-            setting.isOnlyPlanned = true
-            let plan = await progress.during { [setting] in await Planner.plan(setting) }
+            let plan = await progress.during { await Planner.plan(session.setting) }
             if let clash = clash(plan, session, saving: file?.path) { return clash }
             if let file { try file.check(session.inputs, output) }
             let isPending = detailed && plan.verdict == .done && plan.hasChanges
@@ -119,7 +118,9 @@ struct PlaybookJob: Sendable {
                 request, session.inputs, by: await person, isConfirmed: setting.isConfirmed,
                 mayDestroy: plan.mayDestroy || confirmations.name != nil)
             let planned = Runner.record(of: plan, session.setting)
-            var outcome = await journalled(setting, try await begun.get()) { setting in
+            let journal = try await begun.get()
+            keepPlaybook(of: session)
+            var outcome = await journalled(setting, journal) { setting in
                 var record = await progress.during { await Runner.run(plan, setting) }
                 var rehearsal = session.rehearsal
                 rehearsal?.compare(planned, with: record)
@@ -179,9 +180,18 @@ struct PlaybookJob: Sendable {
         // A failed run without an error has run to its end, because its playbook continued after failures.
         let isOver = record.verdict == .failed && record.error == nil
         // A run that was stopped while it waited for the lock has no journal.
-        let mayBeResumed =
-            record.verdict.mayBeResumed && !isOver && copied == nil && access(journal.path, F_OK) == 0
+        let hasJournal = access(journal.path, F_OK) == 0
+        if record.verdict == .done || !hasJournal { try? state.folder(output).removePlaybook(of: id) }
+        let mayBeResumed = record.verdict.mayBeResumed && !isOver && copied == nil && hasJournal
         return Outcome(record: record, resume: mayBeResumed ? state.resumption(of: setting.runID) : nil)
+    }
+
+    /// Keeps a copy of the playbook for `resume`. A playbook that a command has written is kept already.
+    private func keepPlaybook(of session: Session) {
+        guard let copy = session.copy, output.origin == nil, let folder = try? state.folder(output) else { return }
+        do throws(FileProblem) { try folder.keep(copy, for: session.setting.runID) } catch {
+            output.warn("the copy of the playbook \(error); this run can be resumed only if the playbook is unchanged")
+        }
     }
 
     @concurrent

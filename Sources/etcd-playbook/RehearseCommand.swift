@@ -19,8 +19,9 @@ struct RehearseCommand: AsyncParsableCommand {
             sends its snapshot, and with --snapshot it is not contacted. Steps that write files or contact others are \
             skipped: snapshot, export, restore, mirror, notify.
 
-            The newest backup of a folder must not be older than 26 hours, unless the playbook compares run.backup_age itself, \
-            as rehearse-backup does. It must also have at least half of the keys of the previous one.
+            The newest backup of a folder must not be overdue: older than the usual time between its backups and two \
+            hours, and older than 26 hours. A playbook can compare run.backup_age itself instead. The backup must also \
+            have at least half of the keys of the previous one. For a playbook of version 1, these are warnings.
 
             Exit codes: those of run, and 1 if the backup is too old, or if the copy differs from the snapshot or cannot be \
             started.

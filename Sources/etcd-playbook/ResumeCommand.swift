@@ -19,8 +19,8 @@ struct ResumeCommand: AsyncParsableCommand {
               etcd-playbook resume --assume done
 
             Completed changes are not repeated. If a change was in progress, the cluster is checked for its result; if that \
-            does not settle it, the command stops with exit code 5, and you answer with --assume. The playbook and the \
-            cluster must be the same as before. The flags of the run are taken from the journal; secrets are looked up \
+            does not settle it, the command stops with exit code 5, and you answer with --assume. The run continues \
+            with the playbook that it began with, on the same cluster. The flags of the run are taken from the journal; secrets are looked up \
             again.
 
             Exit codes: those of run; 3 another playbook or cluster, 66 no such journal, 75 the run is still in progress, or \
@@ -100,6 +100,7 @@ struct ResumeCommand: AsyncParsableCommand {
         request.context = try context(output, instead: history.header.origin.connection)
         request.flags = connection.given(history.header.origin.connection).settings(output).fromHere
         request.take(history)
+        request.original = folder.playbook(of: run)
         let options = options.fromHere
         var state = state
         state.stateDir = state.stateDir.map(absolutePath)

@@ -50,6 +50,8 @@ struct ChosenBackup: Sendable {
     let earlier: [String]
     /// Whether it was chosen because it is the newest in a folder.
     let isNewest: Bool
+    /// How old the newest backup may be, in seconds.
+    private(set) var longestAge = BackupSchedule.longestAge(after: [])
 
     /// The file itself, or the newest backup in a folder.
     static func at(_ place: String, _ storage: BackupStorage) async throws(SessionFailure) -> ChosenBackup {
@@ -95,7 +97,9 @@ struct ChosenBackup: Sendable {
         let clusters = BackupIdentity.series(backups).map { series in
             // If nothing was written between two backups, both have the newest data, and the later one counts.
             let newest = series.filter { $0.revision == series[0].revision }.max { $0.taken < $1.taken } ?? series[0]
-            return ChosenBackup(newest, earlier: series.filter { $0 != newest }.map(\.path), isNewest: true)
+            var chosen = ChosenBackup(newest, earlier: series.filter { $0 != newest }.map(\.path), isNewest: true)
+            chosen.longestAge = BackupSchedule.longestAge(after: series.map(\.taken))
+            return chosen
         }
         // A damaged file can be the newest backup, and the rehearsal must then fail.
         let damaged = backups.filter(\.members.isEmpty).map { ChosenBackup($0, earlier: [], isNewest: true) }

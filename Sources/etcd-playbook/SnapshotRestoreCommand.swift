@@ -20,7 +20,8 @@ struct SnapshotRestoreCommand: AsyncParsableCommand {
                 --initial-cluster m1=https://a:2380,m2=https://b:2380,m3=https://c:2380
 
             The flags mean what they mean to etcdutl. Without --initial-cluster, the members have the names and addresses \
-            that the snapshot has for them. On each host of a cluster, use the same snapshot and the same flags, except for \
+            that the snapshot has for them; if it has several, and you choose none, the result is a cluster of one member \
+            named default. On each host of a cluster, use the same snapshot and the same flags, except for \
             --name. The snapshot and the folders are checked first, and nothing remains of a restore that fails.
 
             Exit codes: 0 restored, 1 the snapshot is damaged, 3 refused, 64 wrong flags, 66 the snapshot cannot be read, \
@@ -135,6 +136,9 @@ struct RestoredMemberOptions: ParsableArguments {
         (request.initialCluster, request.token, request.name) = (initialCluster, initialClusterToken, name)
         (request.restoresAll, request.data, request.wal) = (allMembers, dataDir, walDir)
         (request.rise, request.options) = (flags.bumpRevision?.rise, flags.options)
+        if initialCluster == nil, initialAdvertisePeerUrls == RestoreRequest.defaultPeerURL {
+            request.initialCluster = RestoreRequest.defaultCluster
+        }
         try checkAdvertisedURLs(request)
         return request
     }
@@ -160,7 +164,7 @@ struct RestoreFlags: ParsableArguments {
             """
             Raise the revision, so that it does not go back for clients of the old cluster. With auto, it becomes higher \
             than all that clients have seen, also if the cluster was restored before; this is the default if the snapshot \
-            has the keys of Kubernetes.
+            has the keys of Kubernetes, and all members are restored at once.
             """, valueName: "auto|number"))
     var bumpRevision: RevisionOption?
 

@@ -79,19 +79,26 @@ extension Command {
                 try Data(bytes).write(to: URL(filePath: folder.file(name)))
                 return name
             }
-            try folder.playbook("simple", "  - action: check-health")
+            try folder.playbook("simple", version: 2, "  - action: check-health")
+            try folder.playbook("first", "  - action: check-health")
             let command = ["rehearse", "simple.yaml", "--snapshot", "backups", "--report", "json=r.json"]
+            let lenient = ["rehearse", "first.yaml", "--snapshot", "backups", "--members", "1"]
             let old = try await save(hoursAgo: 75, keys: 40)
             (try await folder.run(command)).expect(1, "the newest backup, \(old), is 3 days old")
             #expect(try folder.read("r.json").contains("\"age\": 2700"))
+            (try await folder.run(lenient)).expect(0, "is 3 days old; with version: 2, the rehearsal fails")
 
             let playbook = "\(DocumentedPage.root)/playbooks/rehearse-backup.yaml"
             let shipped = ["rehearse", playbook, "--snapshot", "backups", "--members", "1"]
             (try await folder.run(shipped)).expect(1, "The newest backup is too old")
             (try await folder.run(shipped + ["--set", "max_age=4d"])).expect(0, "3 days old", "Rehearsal: done")
+            // A backup of the week before shows that this is the schedule.
+            _ = try await save(hoursAgo: 75 + 7 * 24, keys: 40)
+            (try await folder.run(shipped)).expect(0, "Rehearsal: done")
 
             let new = try await save(hoursAgo: 1, keys: 4)
             (try await folder.run(command)).expect(1, "\(new) has", "and the previous backup, \(old), has")
+            (try await folder.run(lenient)).expect(0, "\(new) has", "with version: 2, the rehearsal fails")
         }
 
         @Test("A user with a client certificate can rehearse a cluster with authentication")

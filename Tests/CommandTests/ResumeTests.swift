@@ -110,6 +110,9 @@ extension Command {
                 "Run: REFUSED, nothing more was changed; 1 step changed the cluster before")
             #expect(after == 1)
             try folder.write(try folder.read("others.yaml") + "# changed\n", to: "others.yaml")
+            // As after a run of an earlier release, which kept no copy.
+            let copy = try #require(try journals.first { $0.hasSuffix(".playbook") })
+            try FileManager.default.removeItem(atPath: folder.file("state/runs/\(copy)"))
             (try await folder.run(["resume"] + (try flags))).expect(3, "has changed since run")
             #expect(try await revision(endpoints) == before)
         }

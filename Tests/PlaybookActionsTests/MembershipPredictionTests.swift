@@ -179,8 +179,7 @@ struct MembershipPredictionTests {
         var view = Self.view()
         for index in view.members.indices { view.members[index].peerURLs = ["http://10.0.0.\(index + 1):2380"] }
         func refusal(_ member: String) throws -> StepFailure? {
-            Self.refusal(
-                try bound(MemberUpdate.self, "{member: \(member), peer-urls: [\"http://10.0.1.9:2380\"]}"), view)
+            try bound(MemberUpdate.self, "{member: \(member), peer-urls: [\"http://10.0.1.9:2380\"]}").danger(in: view)
         }
         #expect(try refusal("m1") == nil, "this host does not know")
         for index in view.members.indices { view.members[index].respondsToPeers = index != 1 }

@@ -13,6 +13,8 @@ package struct PlaybookSession: Sendable {
     package var secrets: [String: String]
     /// A line before the steps.
     package var head = ""
+    /// The version of the playbook language.
+    package var version = 1
 
     package init(client: EtcdClient, catalog: Catalog, secrets: [String: String] = [:]) {
         self.client = client
@@ -27,7 +29,7 @@ package struct PlaybookSession: Sendable {
         _ steps: String, started: Timestamp = .now(), isOnlyPlanned: Bool = false
     ) async throws -> PlannedSession {
         let lines = steps.split(separator: "\n", omittingEmptySubsequences: false).map { "  \($0)\n" }
-        let text = "version: 1\nname: test\n\(head)\nsteps:\n" + lines.joined()
+        let text = "version: \(version)\nname: test\n\(head)\nsteps:\n" + lines.joined()
         let checked = PlaybookChecker(actions: catalog.declarations).check(Array(text.utf8), name: "test.yaml")
         guard let playbook = checked.playbook else {
             throw WrongPlaybook(

@@ -24,7 +24,8 @@ package struct RestoreRequest: Sendable {
     package var data: String?
     /// The folder of the write-ahead log; nil for the usual one.
     package var wal: String?
-    /// Nil for ``Rise/automatic`` if the snapshot has the keys of Kubernetes, and no change otherwise.
+    /// Nil for ``Rise/automatic`` if the snapshot has the keys of Kubernetes and all members can get the same revision,
+    /// and for no change otherwise.
     package var rise: Rise?
     package var options = RestoreOptions()
 
@@ -41,20 +42,34 @@ package struct RestoreRequest: Sendable {
         if let cluster = try givenCluster() { return cluster }
         // A learner cannot be restored as one, and a member without a name never started.
         let members = try database.members().filter { !$0.isLearner && !$0.name.isEmpty && !$0.peerURLs.isEmpty }
-        guard !members.isEmpty else {
-            throw .invalid(
-                "\(database.path) does not have the addresses of members",
-                "name the members of the new cluster with initial-cluster, as in m1=http://10.0.0.1:2380")
-        }
+        let problem: String
         do throws(SnapshotError) {
-            return try RestoredCluster(members.map { .init(name: $0.name, peerURLs: $0.peerURLs) }, token: token ?? "")
+            if !members.isEmpty, !choosesNone(of: members.map(\.name)) {
+                let named = members.map { RestoredCluster.Member(name: $0.name, peerURLs: $0.peerURLs) }
+                return try RestoredCluster(named, token: token ?? "")
+            }
+            problem = "\(database.path) does not have the addresses of members"
         } catch {
             // Up to etcd 3.5, it can list members that were removed.
-            throw .invalid(
-                "the members that \(database.path) lists cannot form a cluster: \(error.message)",
-                "name the members of the new cluster with initial-cluster, as in m1=http://10.0.0.1:2380")
+            problem = "the members that \(database.path) lists cannot form a cluster: \(error.message)"
         }
+        guard !restoresAll, name == nil || name == Self.defaultName else {
+            throw .invalid(
+                problem, "name the members of the new cluster with initial-cluster, as in m1=http://10.0.0.1:2380")
+        }
+        return try RestoredCluster(initialCluster: Self.defaultCluster, token: token ?? "")
     }
+
+    /// Whether the request is for none of these members. Then it is for etcd's default cluster, as with etcdutl.
+    private func choosesNone(of names: [String]) -> Bool {
+        guard let name else { return !restoresAll && names.count > 1 }
+        return name == Self.defaultName && !names.contains(name)
+    }
+
+    /// The cluster of an etcd that is started without flags.
+    package static let defaultCluster = "\(defaultName)=\(defaultPeerURL)"
+    package static let defaultPeerURL = "http://localhost:2380"
+    private static let defaultName = "default"
 
     /// The folders to write.
     package func folders(of cluster: RestoredCluster) throws(SnapshotError) -> [RestoredFolder] {
@@ -82,7 +97,7 @@ package struct RestoreRequest: Sendable {
         let isWhole = restoresAll || cluster.members.count == 1
         let time = token.flatMap(Self.time) ?? (isWhole ? now : nil)
         var options = options
-        switch rise ?? (summary.hasKubernetesKeys || isSalvaged ? .automatic : .by(0)) {
+        switch rise ?? (summary.hasKubernetesKeys && time != nil || isSalvaged ? .automatic : .by(0)) {
         case .by(let number): options.bumpRevision = number
         case .automatic:
             guard let time else { throw Self.needsToken(now) }
@@ -172,7 +187,7 @@ enum RestoreNotes {
         _ summary: DatabaseSummary, _ cluster: RestoredCluster, _ folders: [RestoredFolder], _ options: RestoreOptions,
         _ request: RestoreRequest, _ database: EtcdDatabase
     ) -> [String] {
-        (database.lost ?? []) + log(database.log) + addresses(cluster, folders, request)
+        (database.lost ?? []) + log(database.log) + addresses(summary, cluster, folders, request)
             + content(summary, options, request) + owner(folders)
     }
 
@@ -184,13 +199,18 @@ enum RestoreNotes {
     }
 
     private static func addresses(
-        _ cluster: RestoredCluster, _ folders: [RestoredFolder], _ request: RestoreRequest
+        _ summary: DatabaseSummary, _ cluster: RestoredCluster, _ folders: [RestoredFolder], _ request: RestoreRequest
     ) -> [String] {
         var notes: [String] = []
         let members = cluster.members.flatMap { member in member.peerURLs.map { "\(member.name)=\($0)" } }
             .joined(separator: ",")
-        if request.initialCluster == nil {
+        let old = summary.members.filter { !$0.isLearner && !$0.name.isEmpty }.map(\.name)
+        if request.initialCluster == nil, Set(old) == Set(cluster.members.map(\.name)) {
             notes.append("The members have the addresses of the snapshot: \(members)")
+        } else if request.initialCluster == nil, old.count > 1 {
+            notes.append(
+                "This is a cluster of one member, and the snapshot has \(old.count): \(old.sorted().joined(separator: ", ")). "
+                    + "To restore them as one cluster, use --all-members, or --name on each host.")
         }
         let others = cluster.members.map(\.name).filter { name in !folders.contains { $0.member == name } }
         if !others.isEmpty {
@@ -233,7 +253,12 @@ enum RestoreNotes {
                 "A downgrade to \(target) was in progress. To stay with the present version, run after the start: "
                     + "etcdctl downgrade cancel")
         }
-        if options.bumpRevision == 0 {
+        if options.bumpRevision == 0, summary.hasKubernetesKeys, request.rise == nil {
+            notes.append(
+                "Warning: the revision goes back to \(summary.revision), so Kubernetes can keep old data. Restart its "
+                    + "control plane and all kubelets; or restore every member with --bump-revision auto "
+                    + "--initial-cluster-token \(RestoreRequest.token(RestoreRequest.now)).")
+        } else if options.bumpRevision == 0 {
             notes.append(
                 "The revision goes back to \(summary.revision). Restart clients that watch or cache keys, or restore with "
                     + "--bump-revision auto (in a playbook: bump-revision: auto).")

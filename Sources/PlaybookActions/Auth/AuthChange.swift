@@ -38,6 +38,15 @@ enum AuthChange: Sendable, Hashable {
     }
 
     var effect: Effect {
+        var effect = described
+        switch self {
+        case .deleteUser, .deleteRole, .disable: effect.dropsAccessRule = true
+        default: break
+        }
+        return effect
+    }
+
+    private var described: Effect {
         switch self {
         case .addRole(let role): Effect("role:\(role)", .auth(.role(role)), after: "a role without permissions")
         case .grant(let permission, let role, let found):

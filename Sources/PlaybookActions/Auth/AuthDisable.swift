@@ -18,6 +18,7 @@ struct AuthDisable: Action {
             - action: auth-disable
             """)
     ]
+    static let canDropAccessRules = true
 
     struct Outputs: OutputSet {
         @Output("Whether this step disabled authentication.") var changed: Bool?

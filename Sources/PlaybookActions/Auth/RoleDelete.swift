@@ -17,6 +17,7 @@ struct RoleDelete: AuthEdit {
               with: {role: orders}
             """)
     ]
+    static let canDropAccessRules = true
 
     @Argument("The role's name.") var role: String
 

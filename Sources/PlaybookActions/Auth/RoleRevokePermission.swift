@@ -23,7 +23,9 @@ struct RoleRevokePermission: AuthEdit {
     @Argument("The role's name.") var role: String
     @ArgumentGroup var range: KeyRangeArgument
 
-    func validate() -> [FieldProblem] { FieldProblem.ofRole(role) + [range.shortened].compactMap(\.self) }
+    func validate() -> [FieldProblem] {
+        FieldProblem.ofRole(role) + [range.shortened(accepting: .setToDefault)].compactMap(\.self)
+    }
 
     var rolesInQuestion: [String] { [role] }
 

@@ -18,6 +18,7 @@ struct UserDelete: AuthEdit {
               with: {user: shop}
             """)
     ]
+    static let canDropAccessRules = true
 
     @Argument("The user's name.") var user: String
 

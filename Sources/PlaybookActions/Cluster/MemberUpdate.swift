@@ -10,7 +10,8 @@ struct MemberUpdate: Action {
     static let discussion = """
         If the member already has these URLs, nothing changes. Run this step first, then restart the member with \
         the new URLs in --listen-peer-urls. Until then, a member that loses its connection to it cannot connect \
-        again. Therefore the step is refused while nothing responds at the peer URLs of another voter.
+        again. Therefore the step is refused while nothing responds at the peer URLs of another voter; in \
+        version 1, it warns.
 
         To change several members in one run, wait for each restart, for example with pause and until: \
         member("name:m2").running_since > run.started and member("name:m2").healthy.
@@ -41,7 +42,17 @@ struct MemberUpdate: Action {
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> ClusterView {
         var view = try await cluster.namedView()
         await cluster.tryPeerURLs(in: &view)
+        if cluster.version >= .two, let danger = danger(in: view) { throw danger }
         return view
+    }
+
+    /// Why the change can cost the quorum; nil if it cannot, or if there is nothing to change.
+    func danger(in view: ClusterView) -> StepFailure? {
+        // A member whose own URLs lead nowhere is repaired by the change.
+        guard let target = try? view.require(member), Set(target.peerURLs) != Set(peerUrls),
+            target.respondsToPeers != false
+        else { return nil }
+        return view.voters.first { $0.respondsToPeers == false }.map { .restartFirst($0) }
     }
 
     func predict(_ seen: ClusterView) throws(StepFailure) -> Prediction<Outputs> {
@@ -55,15 +66,12 @@ struct MemberUpdate: Action {
         if target.isLearner, let version = seen.version, !ServerVersion.updatesLearners(version) {
             throw .updateBreaksLearner(target, version)
         }
-        // A member whose own URLs lead nowhere is repaired by the change.
-        if target.respondsToPeers != false, let silent = seen.voters.first(where: { $0.respondsToPeers == false }) {
-            throw .restartFirst(silent)
-        }
         let effect = Effect(
             "update", .memberUpdate(target.reference, peerURLs: peerUrls),
             before: Member.words(isLearner: target.isLearner, peerURLs: target.peerURLs),
             after: Member.words(isLearner: target.isLearner, peerURLs: peerUrls))
-        return Prediction(effects: [effect], outputs: outputs, notes: [Self.restart(target, peerUrls)])
+        let warning = danger(in: seen).map { ["warning: \($0.message); with version: 2, the step is refused"] } ?? []
+        return Prediction(effects: [effect], outputs: outputs, notes: warning + [Self.restart(target, peerUrls)])
     }
 
     private static func restart(_ member: MemberView, _ urls: [String]) -> String {

@@ -18,8 +18,9 @@ struct Delete: Action {
         get --keys-only prints them. A listed key that does not exist is skipped, and one outside the range is an \
         error. A key that is not text is written as hex: and hexadecimal digits.
 
-        More than 100,000 keys, and listed ones, are deleted in several transactions, because a server gives up after \
-        some seconds. Each of them makes the same check. If a run is interrupted, resume deletes the rest.
+        More than 100,000 keys (500,000 in version 1), and listed ones, are deleted in several transactions, because \
+        a server gives up after some seconds. The plan says so. Each transaction makes the same check. If a run is \
+        interrupted, the report says how many keys are deleted, and resume deletes the rest.
         """
     static let examples = [
         ActionExample(
@@ -47,6 +48,7 @@ struct Delete: Action {
             """),
     ]
     static let canDestroy = true
+    static let findsKeysToDelete = true
 
     @ArgumentGroup var range: KeyRangeArgument
     @Argument("The expected number of keys; if there are more or fewer, nothing is deleted.", in: 0 ... .max)
@@ -71,6 +73,8 @@ struct Delete: Action {
         var wasBegun = false
         /// The keys to delete if a file lists them.
         var listed: ListedKeys?
+        /// Whether there are too many keys for one transaction.
+        var isDivided = false
 
         init(count: Int64, revision: Int64, pair: KeyValue? = nil) {
             self.count = count
@@ -81,7 +85,7 @@ struct Delete: Action {
 
     func validate() -> [FieldProblem] {
         if listedIn == "" { return [FieldProblem("listed-in", "the file name is empty", code: .invalidText)] }
-        return [range.shortened].compactMap(\.self)
+        return [range.shortened(accepting: .notSet)].compactMap(\.self)
     }
 
     static let seesLock = true
@@ -96,6 +100,8 @@ struct Delete: Action {
             count: response.count, revision: response.header.revision, pair: response.keyValues.first)
         if case .integer(let deleted)? = cluster.totals["deleted"] { found.deletedBefore = deleted }
         found.wasBegun = cluster.wasBegun(Self.effectID)
+        // Playbooks of version 1 rely on all or nothing, as far as a server can do that in time.
+        found.isDivided = listedIn == nil && found.count > (cluster.version == .one ? 500_000 : 100_000)
         if let listedIn {
             let listed = try await ListedKeys(in: listedIn, keys, cluster)
             (found.listed, found.count, found.pair) = (listed, listed.count, nil)
@@ -120,7 +126,7 @@ struct Delete: Action {
         let before = found.pair.map(KeyWords.size) ?? KeyWords.count(found.count)
         return Prediction(
             effects: [Effect(Self.effectID, keys.deletion, before: before)], outputs: outputs,
-            notes: found.listed?.notes ?? [])
+            notes: found.listed?.notes ?? (found.isDivided ? [Self.inParts] : []))
     }
 
     func predictAttempt(_ found: Found) throws(StepFailure) -> Prediction<Outputs> {
@@ -141,7 +147,8 @@ struct Delete: Action {
         }
         var deleted: Int64 = 0
         var parts = DeletionParts(keys, found)
-        let isDivided = parts.isDivided || found.deletedBefore > 0
+        let isDivided = found.isDivided || found.deletedBefore > 0
+        if isDivided { performer.beginParts(of: [effect]) }
         while let part = try await parts.next(performer.reader) {
             let (count, revision) = try await delete(part, found, effect, performer)
             deleted += count
@@ -225,6 +232,7 @@ struct Delete: Action {
     private var keys: KeyRange { range.range }
 
     private static let effectID = "delete"
+    private static let inParts = "deletes in several transactions: clients can see a state in which some keys are left"
 }
 
 /// The ranges to delete one after another, each small enough for the server's time limit.
@@ -237,11 +245,9 @@ private struct DeletionParts {
 
     init(_ range: KeyRange, _ found: Delete.Found) {
         (self.range, start) = (range, range.key)
-        guard found.count > 2 * Self.size else { return }
+        guard found.isDivided else { return }
         pages = KeyPages(range, revision: found.revision, keysOnly: true)
     }
-
-    var isDivided: Bool { pages != nil }
 
     mutating func next(_ cluster: ClusterReader) async throws(StepFailure) -> KeyRange? {
         guard let first = start else { return nil }

@@ -73,18 +73,21 @@ struct KeyWriter {
         }
     }
 
-    /// Writes the first of many sorted keys into a range that had no keys, with several transactions at a time. Each
+    /// Writes the first of many sorted keys into a range that had no keys. Each transaction
     /// compares its part of the range, which costs the server less than a comparison for each key.
     ///
-    /// - Parameter effect: the effect that includes all writes.
+    /// - Parameters:
+    ///   - effect: the effect that includes all writes.
+    ///   - inParallel: whether several transactions are sent at a time.
     /// - Returns: how many keys it wrote. They are counted for the step, even if another transaction fails.
     /// - Throws: `conflict` if the keys must be read again, and written in the usual way.
-    func fill(with changes: some RandomAccessCollection<KeyChange>, as effect: Effect) async throws(StepFailure) -> Int
-    {
+    func fill(
+        with changes: some RandomAccessCollection<KeyChange>, as effect: Effect, inParallel: Bool
+    ) async throws(StepFailure) -> Int {
         var (groups, rest): ([[KeyChange]], _) = ([], changes[...])
         // Large transactions go one by one, so that they do not delay the heartbeats of the leader.
         var bytes = 0
-        while groups.count < Self.mostInFlight, !rest.isEmpty, bytes < Self.largestRequest / 2 {
+        while groups.count < (inParallel ? Self.mostInFlight : 1), !rest.isEmpty, bytes < Self.largestRequest / 2 {
             let group = fitting(rest)
             groups.append(group)
             rest = rest.dropFirst(group.count)

@@ -58,6 +58,7 @@ struct ListedKeys: Sendable, Equatable {
     /// - Parameter summary: the effect that includes all deletions, if there are too many.
     func delete(_ summary: [Effect], at revision: Int64, _ performer: Performer) async throws(StepFailure) {
         var writer = KeyWriter(performer, batch: 127, what: "the list")
+        if effects.isEmpty { performer.beginParts(of: summary) }
         var rest = names.indices[...]
         while !rest.isEmpty {
             let changes = rest.lazy.map { KeyChange.delete(names[$0], found: revisions[$0]) }

@@ -73,9 +73,12 @@ struct Mirror: Action {
     static let constraints: [FieldConstraint] = [.exactlyOne(["prefix", "all-keys"])]
 
     func validate() -> [FieldProblem] {
+        let meant: EmptyCause = prune ? .notSet : .setToDefault
         let emptied = [
-            prefix?.emptied("prefix", everything: "all-keys: true"), prefix?.shortened("prefix"),
-            toPrefix?.emptied("to-prefix", everything: "to-prefix: \"\""), toPrefix?.shortened("to-prefix"),
+            prefix?.emptied("prefix", everything: "all-keys: true", accepting: meant),
+            prefix?.shortened("prefix", accepting: meant),
+            toPrefix?.emptied("to-prefix", everything: "to-prefix: \"\"", accepting: meant),
+            toPrefix?.shortened("to-prefix", accepting: meant),
         ]
         if let problem = emptied.lazy.compactMap(\.self).first { return [problem] }
         if prefix == nil, !allKeys {
@@ -137,6 +140,7 @@ struct Mirror: Action {
         var outputs = prediction.outputs
         var writer = MirrorWriter(performer, batch: batch, what: KeyWords.range(target))
         for effect in prediction.effects {
+            performer.beginParts(of: [effect])
             switch effect.id {
             case Self.copying: try await copy(seen, effect, &writer, of: seen.writes) { $0.value != nil }
             case Self.pruning: try await copy(seen, effect, &writer, of: seen.surplus) { $0.value == nil }

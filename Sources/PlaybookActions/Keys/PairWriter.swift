@@ -29,6 +29,8 @@ struct PairWriter: Sendable {
     let eachPart:
         @Sendable (ClusterReader, _ take: (KeyPairs) async throws(StepFailure) -> Void) async throws(StepFailure) ->
             Void
+    /// Whether several transactions may be sent at a time, so that keys can arrive in another order.
+    var isParallel = true
     /// The lease that a key is written with; 0 for none.
     var lease: @Sendable (_ key: [UInt8]) -> Int64 = { _ in 0 }
 
@@ -97,6 +99,7 @@ struct PairWriter: Sendable {
         let total = Int64(seen.summary.count)
         var writer = KeyWriter(performer, batch: batch, what: source)
         var written = performer.count(0)
+        if let effect { performer.beginParts(of: [effect]) }
         if let writes = seen.writes {
             try await write(writes, as: effect, of: total, &writer, &written)
         } else if total > 0 {
@@ -144,7 +147,8 @@ struct PairWriter: Sendable {
         while !rest.isEmpty {
             // The first transaction goes alone, and finds out how much the server accepts.
             if let effect, writes.fillVacantRange, rest.count < writes.count {
-                rest = rest.dropFirst(try await writer.fill(with: rest.lazy.map(change), as: effect))
+                let count = try await writer.fill(with: rest.lazy.map(change), as: effect, inParallel: isParallel)
+                rest = rest.dropFirst(count)
                 written = writer.performer.count(0)
                 writer.performer.progress(.init(what: "keys", done: min(written, total), total: total, isBytes: false))
                 continue

@@ -126,6 +126,7 @@ struct Rename: Action {
     ) async throws(StepFailure) -> Outputs {
         guard !prediction.effects.isEmpty else { return prediction.outputs }
         var (writer, renamedCount) = (KeyWriter(performer, batch: batch, what: KeyWords.range(old)), Int64(0))
+        if key == nil { performer.beginParts(of: prediction.effects) }
         var pages = KeyPages(old, revision: 0)
         while let page = try await next(&pages, performer.reader) {
             var rest = page.filter { isMeant($0.key, performer.reader) }[...]

@@ -31,6 +31,7 @@ struct Sync: Action {
             """)
     ]
     static let canDestroy = true
+    static let findsKeysToDelete = true
 
     @Argument("The prefix of the keys to change.") var prefix: KeyArgument<ByteText>
     @Argument("The file or folder to read, or s3://BUCKET/NAME.", isPath: true, mayBeObject: true) var from: String
@@ -80,6 +81,7 @@ struct Sync: Action {
         if let writes = seen.writes {
             try await writer.write(writes, as: { $0.map(seen.effect) }, at: revision, &done, of: total)
         } else {
+            performer.beginParts(of: prediction.effects)
             // The same changes as in the prediction, because the keys are read at the same revision.
             let again = try await compare(at: revision, performer.reader) { part throws(StepFailure) in
                 let effects = { (part: ArraySlice<MirrorWrite>) in

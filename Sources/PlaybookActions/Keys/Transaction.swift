@@ -283,7 +283,7 @@ struct OperationFields: ArgumentSet {
     static let constraints: [FieldConstraint] = [.exactlyOne(["put", "get", "delete", "txn"])]
 
     func validate() -> [FieldProblem] {
-        guard let problem = delete?.shortened else { return [] }
+        guard let problem = delete?.shortened(accepting: .notSet) else { return [] }
         return [FieldProblem("delete", problem.message, help: problem.help)]
     }
 

@@ -17,9 +17,10 @@ struct Defragment: Action {
         named. The new file is written next to the old one, so each member needs free disk space for a second copy \
         of its data.
 
-        Members that would reclaim less than min-reclaim are skipped; min-reclaim: 0B rewrites all of them. Without \
-        where and min-reclaim, the limit is 1MiB, and there is no limit under a NOSPACE alarm or directly after a \
-        compaction. etcd counts compacted space as free only with the next write, so omit min-reclaim after compact.
+        Members that would reclaim less than min-reclaim are skipped. etcd counts compacted space as free only with \
+        the next write, so omit min-reclaim after compact. Without where and min-reclaim, every member is rewritten, \
+        which also removes compacted values from its file. The exception is a member that would reclaim less than \
+        1MiB in a cluster that was never compacted: its file has no such values. min-reclaim: 0B rewrites it anyway.
 
         If a member exceeds member-timeout, the step waits again for the same time, until the member serves \
         reads. If its file has shrunk by then, the member counts as done. Otherwise the step ends with an unknown \
@@ -104,9 +105,12 @@ struct Defragment: Action {
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
         let view = try await cluster.view(quotas: `where`?.condition.mentionsQuota == true, peers: true)
         var seen = Observation(view: view, targets: [], leftAlone: [], longHistory: await cluster.longHistory(in: view))
-        let hasDefaultLimit = await hasDefaultLimit(view, cluster)
+        let isPlain = minReclaim == nil && `where` == nil && !view.hasAlarm(.noSpace)
+        let hasFreedNothing = isPlain ? await Self.wasNeverCompacted(view, cluster) : false
         for member in try chosen(view) {
-            let reason = try reasonToLeave(member, view, cluster) ?? (hasDefaultLimit ? smallGain(member, view) : nil)
+            // Releases differ in which of the small gains they skip, so a saved plan decides.
+            let maySkip = isPlain && (cluster.isInSavedPlan(effect(on: member)).map { !$0 } ?? hasFreedNothing)
+            let reason = try reasonToLeave(member, view, cluster) ?? (maySkip ? smallGain(member, view) : nil)
             guard let reason else {
                 seen.targets.append(member)
                 continue
@@ -207,14 +211,11 @@ struct Defragment: Action {
         return nil
     }
 
-    /// Whether the step sets no limit of its own, and the free space that the members report can be trusted.
-    private func hasDefaultLimit(_ view: ClusterView, _ cluster: ClusterReader) async -> Bool {
-        guard minReclaim == nil, `where` == nil, !view.hasAlarm(.noSpace) else { return false }
+    /// Whether no value can have been freed. Sizes do not show that: a small secret stays in a free page of the file.
+    private static func wasNeverCompacted(_ view: ClusterView, _ cluster: ClusterReader) async -> Bool {
         let made = cluster.stepsSoFar.flatMap(\.effects).filter { $0.outcome == .done || $0.outcome == .unknown }
         for case .revision in made.map(\.change) + cluster.expected.map(\.change) { return false }
-        // The writes of the run lock may be too recent to count.
-        guard let history = await cluster.history(in: view), history.isCompacted else { return true }
-        return history.revisions > 2
+        return await cluster.history(in: view)?.isCompacted == false
     }
 
     /// Why a member is not worth its downtime; nil if it is.

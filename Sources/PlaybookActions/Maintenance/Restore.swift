@@ -46,7 +46,8 @@ struct Restore: Action {
     @Argument("The member to restore; not needed if the cluster has only one.") var name: String?
     @Argument(
         "How to raise the revision, so that it does not go back; watchers are told to read again. With auto, it becomes "
-            + "higher than all that clients have seen; this is the default if the snapshot has the keys of Kubernetes.",
+            + "higher than all that clients have seen; this is the default if the snapshot has the keys of Kubernetes "
+            + "and the new cluster has one member.",
         in: 0...1_000_000_000_000_000)
     var bumpRevision: RevisionRise?
     @Argument("Accept a file without a digest, or with a wrong one.") var skipHashCheck = false

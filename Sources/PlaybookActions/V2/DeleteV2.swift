@@ -49,8 +49,9 @@ struct DeleteV2: Action {
         var access: V2Access?
     }
 
-    // Without users, everyone could read and change the keys outside of the path.
     func validate() -> [FieldProblem] {
+        if let problem = scope.widened(accepting: .notSet) { return [problem] }
+        // Without users, everyone could read and change the keys outside of the path.
         guard access, scope.path.value != "/" else { return [] }
         return [
             FieldProblem(

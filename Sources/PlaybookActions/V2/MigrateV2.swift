@@ -129,18 +129,23 @@ struct MigrateV2: Action {
         return prediction
     }
 
+    func validate() -> [FieldProblem] { prune ? [scope.widened(accepting: .notSet)].compactMap(\.self) : [] }
+
     func act(
         _ seen: Observation, _ prediction: Prediction<Outputs>, through performer: Performer
     ) async throws(StepFailure) -> Outputs {
         let copying = prediction.effects.filter { $0.id != Self.pruning }
         var writer = MigrationWriter(performer, copying, overwrites: existing == .overwrite)
         let changes = seen.pairs.filter { $0.step == .write || $0.step == .conflict }
+        performer.beginParts(of: copying)
         try await writer.carryOver(changes.map { ($0.path, $0.key) }, isLong: true)
         if prediction.effects.contains(where: { $0.id == Self.pruning }) {
             writer.effects = prediction.effects.filter { $0.id != Self.copying }
+            performer.beginParts(of: writer.effects)
             try await writer.carryOver(seen.pairs.filter { $0.step == .remove }.map { ($0.path, nil) }, isLong: true)
             writer.effects = copying
         }
+        performer.beginParts(of: [])
         if let follow {
             performer.reader.wait(for: "\(scope.words) to stay unchanged for \(follow); move their writers to v3 now")
             writer = try await V2Source.reading(scope, performer.reader) { source throws(StepFailure) in

@@ -103,7 +103,7 @@ struct V2Scope: ArgumentSet {
 
     func validate() -> [FieldProblem] {
         var problems: [FieldProblem] = []
-        if let problem = path.emptied("path", everything: "path: /") ?? path.shortened("path") { return [problem] }
+        if let problem = widened(accepting: .setToDefault) { return [problem] }
         if (try? V2Path(path.value)) == nil { problems.append(Self.noPath("path", path.value)) }
         for text in hidden {
             if let path = try? V2Path(text), path.names.contains(where: { $0.hasPrefix("_") }) { continue }
@@ -113,6 +113,11 @@ struct V2Scope: ArgumentSet {
                     code: .invalidText))
         }
         return problems
+    }
+
+    /// The problem if an expression without text makes the path select more keys; nil if there is none.
+    func widened(accepting meant: EmptyCause) -> FieldProblem? {
+        path.emptied("path", everything: "path: /", accepting: meant) ?? path.shortened("path", accepting: meant)
     }
 
     private static func noPath(_ field: String, _ text: String) -> FieldProblem {

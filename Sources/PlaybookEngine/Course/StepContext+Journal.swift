@@ -16,7 +16,7 @@ extension StepContext {
         let repeatsOutputs = predictedOutputs.areWritten
         var intent = JournalIntent(
             path, title: title, action: action, at: .now(),
-            effects: effects.map { EffectRecord($0, kind: $0.change.facts.kind, outcome: .unknown) },
+            effects: effects.map { EffectRecord($0, kind: severity.kind(of: $0), outcome: .unknown) },
             guards: verdicts, seen: seen,
             outputs: repeatsOutputs
                 ? [:] : predictedOutputs.values.mapValues { JournalValue($0, showingValues: showsValues) })

@@ -37,13 +37,18 @@ package struct ApprovedEffects: Sendable {
         ApprovedEffects(.destructive, .notConfirmed(name))
     }
 
+    /// Whether a saved plan has this effect; nil if there is no saved plan, or if it could not predict the step.
+    func includes(_ effect: Effect, step: Int) -> Bool? {
+        open.contains(step) ? nil : changes[step]?.contains(effect.change.settled)
+    }
+
     /// Why the effect is not allowed; nil if it is.
-    func refusal(of effect: Effect, step: Int) -> StepFailure? {
+    func refusal(of effect: Effect, kind: EffectKind, step: Int) -> StepFailure? {
         if let value = effect.value, let reviewed = values[step]?[effect.change.settled], !reviewed.contains(value.text)
         {
             return .otherValue
         }
-        let isFree = effect.change.facts.kind < limit || open.contains(step)
+        let isFree = kind < limit || open.contains(step)
         return isFree || changes[step]?.contains(effect.change.settled) == true ? nil : refusal
     }
 }

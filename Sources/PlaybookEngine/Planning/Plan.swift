@@ -43,24 +43,11 @@ package struct Plan: Sendable {
         steps.flatMap(\.record.effects).map(\.kind).max()
     }
 
-    /// Deleting several keys one by one is as irreversible as deleting them as a range, so it needs the same
-    /// confirmation.
-    mutating func countDeletions() {
-        guard steps.lazy.flatMap(\.record.effects).filter(\.deletesKey).dropFirst().first != nil else { return }
-        for step in steps.indices {
-            for effect in steps[step].record.effects.indices where steps[step].record.effects[effect].deletesKey {
-                steps[step].record.effects[effect].kind = .destructive
-            }
-        }
-    }
+    /// Whether an effect of the plan is or may be irreversible; effects that are known only at run time count.
+    package var mayDestroy: Bool { strongestEffect == .destructive || steps.contains(where: \.mayDestroyAnything) }
 
     /// Whether the run would or may change the cluster.
     package var hasChanges: Bool { steps.contains { $0.changesCluster } }
-}
-
-extension EffectRecord {
-    /// Whether the effect deletes a single key.
-    fileprivate var deletesKey: Bool { if case .key = change { after == nil } else { false } }
 }
 
 /// One step of a plan.
@@ -75,6 +62,10 @@ package struct PlannedStep: Sendable {
     package var mayChangeAnything = false
     /// Whether the step may make an irreversible change that is not known yet.
     package var mayDestroyAnything = false
+    /// Whether version 2 of the language would ask for a confirmation that this playbook does not need.
+    var needsMoreInVersion2 = false
+    /// Why version 2 of the language would reject the arguments that this playbook may have; nil if it would not.
+    var refusalInVersion2: StepFailure?
     /// Whether the step runs only after a failure.
     let isConditional: Bool
     /// The path of the step in the journal.

@@ -58,7 +58,6 @@ package struct Planner: PlaybookWalk {
             for step in setting.playbook.steps { addUnreached(step, .top) }
         }
         plan.steps = planned
-        plan.countDeletions()
         let refused = planned.first { $0.record.status == .refused && $0.record.error != nil }
         plan.refusal = refused?.record.error.map { StepFailure(.refused, $0.message, help: $0.help) }
         plan.quorum = simulation?.lowestMargin
@@ -141,6 +140,7 @@ package struct Planner: PlaybookWalk {
             try checkTime(of: step)
             try await checkLease(of: step)
             let action = if let early { early.action } else { try bind(step) }
+            planned.refusalInVersion2 = refusalInVersion2(of: step)
             if try await isOver(action, step, before) { return touched.addUnknown(by: step.title) }
             if step.login != nil {
                 uncertainties.append("it runs as another user, and a plan does not log in as that user")
@@ -183,7 +183,9 @@ package struct Planner: PlaybookWalk {
         planned.record.error = outcome.failure
         planned.mayChangeAnything = outcome.status == .undetermined && changesCluster(planned.step)
         let isUnknown = !outcome.isOnlyConditional && !planned.isConditional
-        planned.mayDestroyAnything = planned.mayChangeAnything && (isUnknown || canDestroy(planned.step))
+        guard planned.mayChangeAnything else { return }
+        planned.mayDestroyAnything = isUnknown || canDestroy(planned.step, in: setting.scope.version)
+        planned.needsMoreInVersion2 = !planned.mayDestroyAnything && canDestroy(planned.step, in: .two)
     }
 
     /// Adds a step to the plan, and makes its outcome visible to later steps.
@@ -234,6 +236,7 @@ package struct Planner: PlaybookWalk {
             planned: view, expected: expected)
         (context.clusters, context.lockKey) = (setting.clusters, setting.playbook.lock.key)
         context.expectsError = step.expectedError != nil
+        context.approved = setting.approved
         (context.usesKeys, context.usesValues) = setting.uses(of: step, isReported: setting.isOnlyPlanned)
         let takesLock = setting.isLocked && view.map { $0.hasAlarm(.noSpace) || $0.hasAlarm(.corrupt) } != true
         context.lockRevisions = takesLock ? 1 : 0
@@ -309,6 +312,11 @@ package struct Planner: PlaybookWalk {
         planned.record.notes = notes(around: planned.step) + ready.notes + uncertainties.map { "may differ: \($0)" }
         planned.record.changed = ready.effects.contains { $0.change.facts.kind != .file }
         for effect in ready.effects { recordEffect(effect, in: &planned, uncertainties, place) }
+        if setting.catalog.action(named: planned.step.action)?.findsKeysToDelete == true {
+            // Several keys that the playbook does not name are as hard to bring back as a range.
+            let deletions = ready.effects.indices.filter { ready.effects[$0].deletesKey }
+            if deletions.count > 1 { for index in deletions { planned.record.effects[index].kind = .destructive } }
+        }
         if uncertainties.isEmpty { scope.expect(planned.step, outputs: outputs) }
         planned.record.outputs = RecordedOutput.list(outputs, showingValues: planned.step.showsValues)
     }
@@ -324,7 +332,9 @@ package struct Planner: PlaybookWalk {
         }
         let refusal = judge(effect, in: &planned, place)
         let outcome: EffectRecord.Outcome = refusal == nil ? .planned : .refused
-        planned.record.effects.append(EffectRecord(effect, kind: effect.change.facts.kind, outcome: outcome))
+        let severity = setting.severity(at: place)
+        planned.record.effects.append(EffectRecord(effect, kind: severity.kind(of: effect), outcome: outcome))
+        if severity.version == .one, severity.isStricterInVersion2(effect) { planned.needsMoreInVersion2 = true }
         touched.add(effect.change, by: planned.step.title)
         switch effect.change {
         case .auth, .revision: if !place.isConditional { expected.append(effect) }
@@ -385,8 +395,12 @@ package struct Planner: PlaybookWalk {
         step.withInner.contains { $0.group == nil && setting.catalog.action(named: $0.action)?.changesCluster ?? true }
     }
 
-    private func canDestroy(_ step: PlaybookStep) -> Bool {
-        step.withInner.contains { $0.group == nil && setting.catalog.action(named: $0.action)?.canDestroy ?? true }
+    private func canDestroy(_ step: PlaybookStep, in version: LanguageVersion) -> Bool {
+        step.withInner.contains { step in
+            guard step.group == nil else { return false }
+            guard let action = setting.catalog.action(named: step.action) else { return true }
+            return action.canDestroy || version >= .two && action.canDropAccessRules
+        }
     }
 }
 

@@ -13,6 +13,7 @@ extension Performer {
     ) async throws(StepFailure) {
         var watch = InstructionWatch(excused: context.log.stoppedMembers)
         var checks = context.checks
+        var hasAsked = false
         _ = try await reader.wait(until: condition, interval: interval) { view throws(StepFailure) in
             let named = view.map { reader.members(namedIn: condition, $0) } ?? []
             switch watch.see(view, named, at: .now) {
@@ -26,7 +27,8 @@ extension Performer {
                 }
                 for warning in context.log.takeWarnings() { say(warning) }
                 if let note { say("warning: \(note)") }
-                say(message)
+                if hasAsked { say(message) } else { context.log.report(.asked(step: context.step, message)) }
+                hasAsked = true
             case .objection(let text): say(text)
             case nil: break
             }
@@ -48,7 +50,7 @@ extension Performer {
         try await operatorPrompt.confirm(lines.joined(separator: "\n"), watching: reader)
     }
 
-    private func say(_ message: String) { context.log.report(.asked(step: context.step, message)) }
+    private func say(_ message: String) { context.log.report(.told(step: context.step, message)) }
 
     /// Makes checks again that succeeded before the run was interrupted.
     private func repeated(_ checks: [StepAttempts]) async throws(StepFailure) {

@@ -11,8 +11,8 @@ package struct Performer: Sendable {
 
     init(_ context: StepContext) { self.context = context }
 
-    /// Makes one change. `call` must make exactly one changing call with the client that it gets. Only a change
-    /// that is made in parts, `keysWritten`, can have several.
+    /// Makes one change. `call` must make exactly one changing call with the client that it gets. Only
+    /// `keysWritten` can have several. For a change that is performed again and again, see ``beginParts(of:)``.
     ///
     /// - Parameter seen: the revision that the call compares, or at which the step observed the cluster.
     /// - Throws: `refused` if a guard refuses, `unknown` if the call may have been applied, `conflict` if `call` throws
@@ -71,6 +71,10 @@ package struct Performer: Sendable {
         return client.finishing { [cut = context.cut] in cut.isSet }
     }
 
+    /// Says that the next calls each make a part of these effects, and that earlier effects are complete. If the step
+    /// fails now, these effects are not reported as done.
+    package func beginParts(of effects: [Effect]) { context.log.setInParts(effects, step: context.step) }
+
     /// Checks that the lock is still held, before a call that cannot compare it.
     ///
     /// - Throws: `stopped` if the lock is lost.
@@ -101,7 +105,8 @@ package struct Performer: Sendable {
     /// - Returns: the verdicts, and the quorum margin during the changes; nil if they do not concern the members.
     private func passGuards(_ effects: [Effect]) async throws(StepFailure) -> ([GuardVerdict], QuorumMargin?) {
         for effect in effects {
-            guard let refusal = context.approved?.refusal(of: effect, step: context.step) else { continue }
+            let kind = context.severity.kind(of: effect)
+            guard let refusal = context.approved?.refusal(of: effect, kind: kind, step: context.step) else { continue }
             context.log.refuse(effect, step: context.step)
             throw refusal
         }

@@ -30,6 +30,8 @@ package final class RunLog: Sendable {
         fileprivate var begunIDs: Set<String> = []
         package var notes: [String] = []
         package var changed = false
+        /// The effects that the step is making with several calls.
+        fileprivate var inParts: [String] = []
         /// What all attempts measured or counted, by the name of the output.
         package fileprivate(set) var totals: [String: Value] = [:]
 
@@ -163,6 +165,24 @@ package final class RunLog: Sendable {
             if outcome == .done { state.steps[step]?.changed = true }
         }
         sink(.effectEnded(step: step, effect, outcome, seconds: seconds))
+    }
+
+    func setInParts(_ effects: [Effect], step: Int) {
+        state.withLock { $0.steps[step, default: StepLog()].inParts = effects.map(\.id) }
+    }
+
+    /// Takes back "done" for the effects of which only some calls were made.
+    ///
+    /// - Returns: whether a part of them may have been applied.
+    func breakOff(step: Int) -> Bool {
+        state.withLock { state in
+            guard var log = state.steps[step] else { return false }
+            let begun = log.inParts.filter { log.outcomes[$0] != nil }
+            for id in begun where log.outcomes[id] == .done { log.outcomes[id] = .failed }
+            log.inParts = []
+            state.steps[step] = log
+            return !begun.isEmpty && log.changed
+        }
     }
 
     /// Adds to the outputs that a step measures or counts, by their names.

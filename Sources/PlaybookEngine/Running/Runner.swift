@@ -58,7 +58,7 @@ package struct Runner: PlaybookWalk {
             cluster: plan.view.map { setting.record(of: $0) },
             run: RunIdentity(
                 id: setting.runID, started: setting.started, ended: .now(), person: setting.origin.person),
-            quorum: plan.quorum, steps: plan.steps.map(\.record), warnings: setting.warnings + plan.warnings)
+            quorum: plan.quorum, steps: plan.steps.map(\.record), warnings: plan.warnings(setting))
         record.error = plan.blocker.map { FailureRecord($0) }
         return record
     }
@@ -136,7 +136,7 @@ package struct Runner: PlaybookWalk {
             run: RunIdentity(
                 id: setting.runID, started: setting.started, ended: .now(), seconds: seconds,
                 person: setting.origin.person),
-            quorum: quorum, steps: records.all, warnings: setting.warnings + plan.warnings)
+            quorum: quorum, steps: records.all, warnings: plan.warnings(setting))
         record.error = failure.map { FailureRecord($0) }
         return record
     }
@@ -280,6 +280,7 @@ package struct Runner: PlaybookWalk {
         let effects = planned?.isCertain == true ? planned?.action?.effects : nil
         context.pinned = effects?.pinnedMembers ?? pinnedBefore(step, place)
         context.path = place.path(of: step)
+        context.severity = setting.severity(at: place)
         (context.title, context.action) = (step.title, step.action)
         context.journal = course.journal
         context.checks = try await checksToRepeat(before: step, place)
@@ -300,9 +301,10 @@ package struct Runner: PlaybookWalk {
         record.guards = log.guards
         record.changed = log.changed
         record.notes = result.notes + log.notes
+        let severity = Severity(version: setting.scope.version, isInLoop: record.iteration != nil)
         record.effects = log.effects(with: result.effects).map { effect in
             let outcome = log.outcomes[effect.id] ?? .notReached
-            return EffectRecord(effect, kind: effect.change.facts.kind, outcome: outcome)
+            return EffectRecord(effect, kind: severity.kind(of: effect), outcome: outcome)
         }
         record.error = result.failure.map { FailureRecord($0) }
         record.status = result.failure.map { StepRecord.Status($0) } ?? .succeeded
@@ -368,12 +370,16 @@ extension StepRecord.Status {
 }
 
 extension Plan {
+    fileprivate func warnings(_ setting: RunSetting) -> [String] {
+        setting.warnings + faultWarnings + lockWarnings + versionWarnings(setting)
+    }
+
     /// The known bugs of the members' releases that a step of the plan can trigger.
-    fileprivate var warnings: [String] {
+    private var faultWarnings: [String] {
         let versions = Set(view?.members.compactMap(\.version) ?? [])
         let occasions = steps.flatMap { step in
             step.record.effects.compactMap(\.change.facts.faults) + Array(step.action?.faultOccasions ?? [])
         }
-        return versions.sorted().flatMap { ServerFault.warnings(for: $0, Set(occasions + [.always])) } + lockWarnings
+        return versions.sorted().flatMap { ServerFault.warnings(for: $0, Set(occasions + [.always])) }
     }
 }

@@ -51,6 +51,7 @@ package struct StepContext: Sendable {
     /// The step's title, and the name of its action.
     var title = ""
     var action = ""
+    var severity = Severity()
     /// The deadline for changes; nil if there is none.
     var end: RunEnd?
     /// Set when the step times out, so that even a change in progress is cancelled. A run that is told to stop lets

@@ -35,6 +35,10 @@ package protocol Action: ArgumentSet {
     static var changesCluster: Bool { get }
     /// Whether it can make irreversible changes. If a plan cannot predict them, they must be confirmed in advance.
     static var canDestroy: Bool { get }
+    /// Whether it can delete a user or a role, or disable authentication. From version 2, that is irreversible too.
+    static var canDropAccessRules: Bool { get }
+    /// Whether it can delete single keys that the playbook does not name. Several of them count as irreversible.
+    static var findsKeysToDelete: Bool { get }
     /// Whether it waits for changes by others, so that a plan cannot check the guards of later steps.
     static var waitsForOthers: Bool { get }
     /// Whether it only checks a condition. If a run is resumed at an instruction to the operator, the checks before it are
@@ -94,6 +98,8 @@ extension Action {
     package static var otherNames: [String] { [] }
     package static var isUnconditional: Bool { false }
     package static var canDestroy: Bool { false }
+    package static var canDropAccessRules: Bool { false }
+    package static var findsKeysToDelete: Bool { false }
     package static var waitsForOthers: Bool { false }
     package static var changesCluster: Bool { true }
     package static var isCheck: Bool { false }

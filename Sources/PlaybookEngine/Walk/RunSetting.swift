@@ -29,6 +29,8 @@ package struct RunSetting: Sendable {
     package var assumed: Set<Int> = []
     /// Whether the operator has confirmed all prompts in advance with `--confirm NAME`.
     package var isConfirmed = false
+    /// Whether a command has written the playbook from its arguments, so that the operator cannot edit it.
+    package var isFromCommandLine = false
     /// Whether the plan is only shown, so that a user without permission to run it can make it.
     package var isOnlyPlanned = false
     /// The changes that a saved plan allows; nil if there is no saved plan.

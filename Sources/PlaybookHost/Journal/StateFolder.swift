@@ -310,6 +310,7 @@ extension StateFolder {
             let playbook = ends(of: run)?.header.playbook.path
             guard unlink(path(of: run)) == 0 else { return false }
             // A playbook that was kept for this run has no other use.
+            removePlaybook(of: run)
             if let playbook, isOwn(playbook) { unlink(playbook) }
             return true
         }

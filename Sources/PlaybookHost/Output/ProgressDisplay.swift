@@ -136,7 +136,7 @@ package struct ProgressState: Sendable {
             bytes = nil
         case .progress(_, let progress): take(progress, now)
         case .waiting(_, let what): detail = "waiting: \(what)"
-        case .asked(_, let text): requests.append(text)
+        case .asked(_, let text), .told(_, let text): requests.append(text)
         case .note(_, let text): detail = text
         case .stepEnded(let record): end(record)
         }

@@ -63,7 +63,7 @@ package enum IncludedFiles {
         guard !path.isEmpty, !path.hasPrefix("/"), !path.utf8.contains(0) else {
             return .failure(UnreadableContent("its path must be relative to the file that includes it"))
         }
-        let name = joined(folder(of: from), path)
+        let name = name(of: path, from: from)
         guard let identity = canonical(name) else { return .failure(UnreadableContent("no such file")) }
         guard identity.hasPrefix(root == "/" ? root : root + "/") else {
             return .failure(UnreadableContent("it is outside the playbook's folder"))
@@ -72,6 +72,9 @@ package enum IncludedFiles {
             return .success(IncludedFile(name: name, identity: identity, bytes: try YAMLFile.read(identity)))
         } catch { return .failure(UnreadableContent(error.reason)) }
     }
+
+    /// The name of an included file: its path from where the playbook's own path begins.
+    static func name(of path: String, from includer: String) -> String { joined(folder(of: includer), path) }
 
     private static func folder(of path: String) -> String {
         guard let slash = path.lastIndex(of: "/") else { return "." }
@@ -92,7 +95,7 @@ package enum IncludedFiles {
     }
 
     /// The path with links resolved; nil if it does not exist.
-    private static func canonical(_ path: String) -> String? {
+    static func canonical(_ path: String) -> String? {
         guard let resolved = realpath(path, nil) else { return nil }
         defer { free(resolved) }
         return String(cString: resolved)

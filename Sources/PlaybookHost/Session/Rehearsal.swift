@@ -8,6 +8,10 @@ package struct Rehearsal: Sendable {
     /// The client URLs of the copy, without TLS.
     package var endpoints: [String]
     package var record: RehearsalRecord
+    /// Warnings about the backup, for the report.
+    package var warnings: [String] = []
+    /// How old the backup may be by the schedule of its folder, in seconds.
+    package var longestAge: Int64 = 0
 
     package init(endpoints: [String], record: RehearsalRecord) {
         self.endpoints = endpoints
@@ -25,13 +29,16 @@ package struct Rehearsal: Sendable {
 }
 
 extension Scope {
-    /// The scope with `run.backup_age`, which exists only in a rehearsal.
-    func knowing(_ rehearsal: RehearsalRecord?) -> Scope {
+    /// The scope with `run.backup_age` and `run.max_backup_age`, which exist only in a rehearsal.
+    func knowing(_ rehearsal: Rehearsal?) -> Scope {
         var scope = self
         if let rehearsal {
-            scope.set(Self.backupAge, .duration(PlaybookDuration(.seconds(rehearsal.age ?? 0))))
+            scope.set(Self.backupAge, .duration(PlaybookDuration(.seconds(rehearsal.record.age ?? 0))))
+            scope.set(Self.maxBackupAge, .duration(PlaybookDuration(.seconds(rehearsal.longestAge))))
         } else {
-            scope.setMissing(Self.backupAge, because: "this is not a rehearsal")
+            for name in [Self.backupAge, Self.maxBackupAge] {
+                scope.setMissing(name, because: "this is not a rehearsal")
+            }
         }
         return scope
     }

@@ -19,6 +19,10 @@ package struct Session: Sendable {
     package fileprivate(set) var announcement: String?
     /// The copy of the cluster that the playbook runs on, if it is a rehearsal.
     package fileprivate(set) var rehearsal: RehearsalRecord?
+    /// What `resume` needs of the playbook; nil if it must not be stored, because it has a secret or is no file.
+    package fileprivate(set) var copy: PlaybookCopy?
+    /// Says that the run uses the playbook as it was, and not as it is now; nil if there is no difference.
+    package fileprivate(set) var changeWarning: String?
     /// Whether the client logs in with a password or a token.
     package fileprivate(set) var hasLogin = false
     private let secrets: SecretStore
@@ -42,7 +46,11 @@ package struct Session: Sendable {
         _ request: SessionRequest, _ catalog: Catalog, _ environment: HostEnvironment, _ redactor: Redactor,
         log: RunLog = RunLog()
     ) async throws(SessionFailure) -> Session {
-        let bytes = try await PlaybookFiles.read(request.path)
+        var request = request
+        let earlier = request.history?.header.playbook ?? request.saved?.plan.playbook
+        request.original = request.original ?? earlier.flatMap(PlaybookCopy.shipped)
+        let bytes =
+            if let original = request.original { original.bytes } else { try await PlaybookFiles.read(request.path) }
         let opening = SessionOpening(request, catalog, environment, redactor)
         do throws(SessionFailure) {
             return try await opening.open(bytes, log)
@@ -78,7 +86,7 @@ private struct SessionOpening {
     }
 
     func open(_ bytes: [UInt8], _ log: RunLog) async throws(SessionFailure) -> Session {
-        let ahead = await PrecheckedPlaybook.of(bytes, request)
+        let ahead = request.original == nil ? await PrecheckedPlaybook.of(bytes, request) : nil
         let checked = ahead?.result ?? check(bytes)
         // Included files are part of the playbook.
         let whole = bytes + checked.included.flatMap { Array($0.text.utf8) }
@@ -97,15 +105,16 @@ private struct SessionOpening {
             let client = try await client(playbook, inputs.scope, checked.source, secrets)
             var setting = RunSetting(
                 playbook: playbook, identity: identity, catalog: catalog,
-                scope: inputs.scope.knowing(request.rehearsal?.record), client: client?.client,
+                scope: inputs.scope.knowing(request.rehearsal), client: client?.client,
                 secrets: secrets, runID: request.history?.header.run.id ?? started.runID,
                 started: request.history?.header.run.started ?? started, log: log)
             setting.history = request.history
+            setting.isOnlyPlanned = request.isOnlyPlanned
             if playbook.cluster == nil, !request.flags.hasPlace { setting.context = request.context?.name }
             setting.clusters =
                 request.rehearsal == nil
                 ? OtherClusters(secrets, redactor, isFixed: request.fixedCluster != nil) : NoOtherClusters()
-            setting.warnings = client?.warnings ?? []
+            setting.warnings = (client?.warnings ?? []) + (request.rehearsal?.warnings ?? [])
             if request.saved?.hasDigests == false { setting.warnings.append(planWithoutDigests) }
             // No other run uses the copy of a rehearsal, and its keys must be those of the snapshot.
             setting.isLocked = request.rehearsal == nil
@@ -122,6 +131,12 @@ private struct SessionOpening {
             var session = Session(
                 setting, checked.findings + inputs.findings, checked.sources + inputs.sources, inputs.given, secrets)
             session.notice = notice
+            if request.path != "-", !hasSecret(checked) {
+                session.copy = PlaybookCopy(bytes, included: checked.included)
+            }
+            if request.original?.differs(from: request.path) == true {
+                session.changeWarning = changedSince(request.history == nil ? "the plan was made" : "the run began")
+            }
             session.rehearsal = request.rehearsal?.record
             session.announcement = client?.announcement
             session.hasLogin = client?.configuration.hasLogin ?? false
@@ -135,6 +150,17 @@ private struct SessionOpening {
         }
     }
 
+    /// Whether a secret is written in the playbook, even if only in a comment.
+    private func hasSecret(_ checked: CheckedPlaybook) -> Bool {
+        checked.findings.contains { $0.code == .literalSecretAllowed }
+            || checked.sources.contains { redactor.redact($0.text) != $0.text }
+    }
+
+    private func changedSince(_ event: String) -> String {
+        "the playbook \(request.path) has changed since \(event), and is used as it was then; to use the new one, start "
+            + "a new run"
+    }
+
     /// The words of the playbook and of paths remain in all output, even if one of them is a password.
     private func keepFixedTexts(_ checked: CheckedPlaybook) {
         for source in SourceSecrets(checked.sources).sources { redactor.keep(source.text) }
@@ -144,7 +170,7 @@ private struct SessionOpening {
     private func check(_ bytes: [UInt8]) -> CheckedPlaybook {
         let checker = PlaybookChecker(
             actions: catalog.declarations, allowsLiteralSecrets: request.allowsLiteralSecrets,
-            readInclude: IncludedFiles.reader(for: request.path))
+            readInclude: request.original?.includeReader ?? IncludedFiles.reader(for: request.path))
         return checker.check(bytes, name: PlaybookFiles.name(of: request.path))
     }
 
@@ -254,6 +280,8 @@ package struct SessionRequest: Sendable {
     package var saved: SavedPlan?
     /// The run to resume; nil for a new one.
     package var history: RunHistory?
+    /// The playbook as it was when that run began; nil to read it from `path`.
+    package var original: PlaybookCopy?
     /// The values of the connection flags.
     package var flags = ConnectionSettings()
     /// `--cluster FILE`.
@@ -262,6 +290,8 @@ package struct SessionRequest: Sendable {
     package var context: ContextChoice?
     package var allowsCommands = false
     package var allowsLiteralSecrets = false
+    /// Whether the plan is only shown or saved, and not run.
+    package var isOnlyPlanned = false
     /// Whether neither a cluster nor secrets may be used.
     package var isOffline = false
     /// The copy of the cluster to run on; nil for the cluster itself.

@@ -109,7 +109,7 @@ package struct PageExample: Sendable, Hashable {
     ) -> PageExample {
         let lines = steps.split(separator: "\n", omittingEmptySubsequences: false).map { "  \($0)" }
         return PageExample(
-            "version: 1\nname: example\nsteps:\n" + lines.joined(separator: "\n"), repetitions: repetitions,
+            "version: 2\nname: example\nsteps:\n" + lines.joined(separator: "\n"), repetitions: repetitions,
             files: files, arguments: arguments)
     }
 

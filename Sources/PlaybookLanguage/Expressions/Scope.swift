@@ -20,6 +20,10 @@ package struct Scope: Sendable {
     package var findMember: (@Sendable (String) -> Value?)?
     /// Whether a password in the playbook is only a warning.
     package var allowsLiteralSecrets = false
+    /// The version of the playbook, whose rules apply.
+    package var version = LanguageVersion.latest
+    /// Why inputs have no text, by their names.
+    package var emptyInputs: [String: EmptyCause] = [:]
 
     private enum Known: Sendable {
         case value(Value)
@@ -124,11 +128,13 @@ extension Scope {
     /// `run.*`. `stamp` is in UTC and sorts by time; `started` is the same time in RFC 3339.
     package static let runFields: [String: FieldType] = [
         "id": FieldType(.string), "stamp": FieldType(.string), "started": FieldType(.string),
-        "backup_age": FieldType(.duration),
+        "backup_age": FieldType(.duration), "max_backup_age": FieldType(.duration),
     ]
 
     /// How old the backup is, in a rehearsal.
     package static let backupAge = "run.backup_age"
+    /// How old it may be.
+    package static let maxBackupAge = "run.max_backup_age"
 
     /// `cluster.*`. Ids are hexadecimal strings; `leader`, `alarms` and the lists of members contain names and records.
     package static let clusterFields: [String: FieldType] = [

@@ -13,6 +13,8 @@ package struct InputResolver: Sendable {
         package var findings: [Diagnostic] = []
         /// Inputs with an invalid value.
         fileprivate var refused: Set<String> = []
+        /// Inputs that the caller has set.
+        fileprivate var given: Set<String> = []
 
         package init(values: [String: Value] = [:]) { self.values = values }
 
@@ -25,7 +27,15 @@ package struct InputResolver: Sendable {
                 } else if !declaration.isRequired {
                     scope.setMissing(path, because: "the input \"\(declaration.name)\" is not set")
                 }
+                scope.emptyInputs[declaration.name] = emptyCause(of: declaration)
             }
+        }
+
+        /// Why an input has no text; nil if it has.
+        private func emptyCause(of declaration: InputDeclaration) -> EmptyCause? {
+            guard values[declaration.name]?.hasNoText ?? true else { return nil }
+            guard given.contains(declaration.name) else { return .notSet }
+            return declaration.byDefault?.hasNoText == true ? .setToDefault : .accident
         }
     }
 
@@ -76,6 +86,7 @@ package struct InputResolver: Sendable {
             return reader.report(.notAllowed(declaration, at: entry.value.range.firstLine))
         }
         resolution.values[declaration.name] = value
+        resolution.given.insert(declaration.name)
     }
 
     private func readEnvironment(
@@ -109,6 +120,7 @@ package struct InputResolver: Sendable {
             let value = try declaration.type.parse(text)
             if declaration.type.allows(value, among: declaration.choices) {
                 resolution.values[declaration.name] = value
+                resolution.given.insert(declaration.name)
             } else {
                 resolution.refused.insert(declaration.name)
                 resolution.findings.append(.notAllowed(declaration, at: .fileStart).located(in: source))

@@ -11,6 +11,8 @@ struct IncludeResolver {
     private(set) var findings: [Diagnostic] = []
     private(set) var sources: [SourceText] = []
     private let read: IncludedFile.Reader?
+    /// The version of the playbook; nil if it has no valid one.
+    private var version: LanguageVersion?
     private var size = 0
     private var count = 0
     private var bytes = 0
@@ -24,6 +26,7 @@ struct IncludeResolver {
     /// A playbook with the included steps.
     mutating func resolve(_ root: Node, of name: String) -> Node {
         size = root.size
+        version = root["version"].flatMap { LanguageVersion.read($0, by: ArgumentReader(scope: Scope(), pass: .check)) }
         return replacing(["steps"], in: root) { resolver, list in resolver.expand(list, in: name) }
     }
 
@@ -104,6 +107,11 @@ struct IncludeResolver {
         let fields = IncludedFields.read(root, by: reader)
         findings += reader.findings
         guard let list = fields?.steps.node else { return [include.faulty] }
+        if let version, let own = fields?.version, own > version {
+            return refuse(
+                include, "\"\(file.name)\" has version \(own.rawValue), and the playbook has \(version.rawValue)",
+                .version, help: "write \"version: \(own.rawValue)\" in the playbook: its rules apply to all steps")
+        }
         open.append((file.identity, file.name))
         defer { open.removeLast() }
         let expanded = expand(list, in: file.name)
@@ -152,7 +160,7 @@ struct IncludeFields: ArgumentSet {
 
 /// The keys of an included file.
 struct IncludedFields: ArgumentSet {
-    @Argument("The version of the playbook language: 1.", in: 1...1) var version: LanguageVersion
+    @Argument("The version of the playbook language: 2, or 1.", in: 1...2) var version: LanguageVersion
     @Argument("A description of the file.") var description: Literal<String>?
     @Argument("The steps, in order.") var steps: AnyNode
 }

@@ -49,11 +49,12 @@ package struct PlaybookChecker: Sendable {
             findings.append(
                 Diagnostic(
                     .wrongKind, at: root.range.firstLine, "expected a mapping, found a list",
-                    help: "begin the playbook with version: 1 and name:, and put its steps below steps:"))
+                    help: "begin the playbook with version: 2 and name:, and put its steps below steps:"))
             return nil
         }
         let reader = ArgumentReader(scope: Scope(), pass: .check)
         let fields = PlaybookFields.read(root, by: reader)
+        if let fields { scope.version = fields.version }
         let inputs = root["inputs"].map { InputDeclarationReader(reader: reader).read($0) } ?? []
         // An input with an invalid declaration has an unknown type, and using it causes no further findings.
         for entry in root["inputs"]?.entries ?? [] { scope.declare("inputs", entry.key, FieldType(.anything)) }

@@ -2,7 +2,7 @@ import YAMLSyntax
 
 /// The keys of a playbook.
 struct PlaybookFields: ArgumentSet {
-    @Argument("The version of the playbook language: 1.", in: 1...1) var version: LanguageVersion
+    @Argument("The version of the playbook language: 2, or 1.", in: 1...2) var version: LanguageVersion
     @Argument("The playbook's name; you type it to confirm changes that cannot be undone.") var name: Literal<String>
     @Argument("A description of the playbook.") var description: Literal<String>?
     @Argument("The inputs, which can be set for each run.") var inputs: AnyNode?
@@ -17,32 +17,6 @@ struct PlaybookFields: ArgumentSet {
     func validate() -> [FieldProblem] {
         guard name.value.trimmingBlanks.isEmpty else { return [] }
         return [FieldProblem("name", "the playbook needs a name", code: .invalidText)]
-    }
-}
-
-/// `version:`. There is only one so far.
-struct LanguageVersion: ArgumentValue {
-    static var shape: ArgumentShape { .literal(.scalar(.integer)) }
-    static var placeholder: LanguageVersion { LanguageVersion() }
-    static var absent: LanguageVersion? { nil }
-    var printed: Value { .integer(1) }
-
-    static func read(_ node: Node, by reader: ArgumentReader) -> LanguageVersion? {
-        // The names of these keys in other tools.
-        if let text = node.scalar?.text, ["1.0", "v1", "V1"].contains(text) {
-            reader.report(
-                Diagnostic(
-                    .version, at: node.range, "the version of the playbook language must be a whole number",
-                    help: "write \"version: 1\"", replacement: "1"))
-            return nil
-        }
-        guard let version = Literal<Int64>.read(node, by: reader)?.value else { return nil }
-        if version == 1 { return LanguageVersion() }
-        reader.report(
-            Diagnostic(
-                .version, at: node.range, "unknown version \(version) of the playbook language",
-                help: "write \"version: 1\"", replacement: "1"))
-        return nil
     }
 }
 

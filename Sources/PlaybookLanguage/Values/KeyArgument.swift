@@ -6,8 +6,8 @@ package import YAMLSyntax
 /// whether that happened.
 package struct KeyArgument<Wrapped: KeySpelling>: ArgumentValue, Hashable {
     package var value: Wrapped
-    /// Whether an expression at its end has no text.
-    package var endsInNothing = false
+    /// Why an expression at its end has no text; nil if there is no such expression.
+    package var emptyEnd: EmptyCause?
 
     package init(_ value: Wrapped) { self.value = value }
 
@@ -23,12 +23,26 @@ package struct KeyArgument<Wrapped: KeySpelling>: ArgumentValue, Hashable {
         guard let value = Wrapped.read(node, by: reader) else { return nil }
         var argument = KeyArgument(value)
         if let scalar = node.scalar {
-            argument.endsInNothing = Template.isTemplate(scalar) && reader.endsInNothing(scalar)
-        } else if let source = node.entries?.first, let scalar = source.value.scalar {
-            argument.endsInNothing = argument.isEmpty && (source.key == "file" || Template.isTemplate(scalar))
+            argument.emptyEnd = reader.emptyEnd(of: scalar)
+        } else if argument.isEmpty, let source = node.entries?.first, let scalar = source.value.scalar {
+            argument.emptyEnd = source.key == "file" ? .accident : reader.emptyEnd(of: scalar)
         }
         return argument
     }
+}
+
+/// Why an expression has no text. A later case is less likely to be what the author meant.
+package enum EmptyCause: Sendable, Comparable {
+    /// The caller has not set the input, and the author has left it empty.
+    case notSet
+    /// The caller has set the input to an empty text, which is also its default.
+    case setToDefault
+    /// Any other cause, such as an empty variable for a required input. From version 2, every cause counts as this.
+    case accident
+}
+
+extension Value {
+    var hasNoText: Bool { self == .string("") || self == .bytes([]) }
 }
 
 /// A type in which a key can be written.
@@ -47,9 +61,11 @@ extension KeyArgument {
 
     /// The problem with the start of a range that is empty because its expression has no text; nil if there is none.
     ///
-    /// - Parameter everything: how to select every key.
-    package func emptied(_ field: String, everything: String) -> FieldProblem? {
-        guard isEmpty, endsInNothing else { return nil }
+    /// - Parameters:
+    ///   - everything: how to select every key.
+    ///   - accepted: the last cause that counts as meant; nil for none.
+    package func emptied(_ field: String, everything: String, accepting accepted: EmptyCause? = nil) -> FieldProblem? {
+        guard isEmpty, endsInNothing(accepting: accepted) else { return nil }
         return FieldProblem(
             field, "\"\(field)\" is empty, because its expression has no text: that would select every key",
             help: "set the value; if every key is meant, write \(everything)")
@@ -57,21 +73,31 @@ extension KeyArgument {
 
     /// The problem with the start of a range to change that is shorter because an expression at its end has no text;
     /// nil if there is none.
-    package func shortened(_ field: String) -> FieldProblem? {
-        guard !isEmpty, endsInNothing else { return nil }
+    package func shortened(_ field: String, accepting accepted: EmptyCause? = nil) -> FieldProblem? {
+        guard !isEmpty, endsInNothing(accepting: accepted) else { return nil }
         return FieldProblem(
             field, "\"\(field)\" ends with an expression that has no text, so it would select more keys than intended",
             help: "set the value; if all these keys are meant, write their start without that expression")
     }
+
+    fileprivate func endsInNothing(accepting accepted: EmptyCause?) -> Bool {
+        guard let emptyEnd else { return false }
+        return accepted.map { emptyEnd > $0 } ?? true
+    }
 }
 
 extension ArgumentReader {
-    /// Whether a text with expressions, which all have values, ends with one without any text.
-    fileprivate func endsInNothing(_ scalar: Scalar) -> Bool {
-        guard case .expression(let last)? = Template.parse(scalar).template.parts.last,
-            case .value(let value) = ExpressionEvaluator(scope: scope, scalar: scalar).evaluate(last)
-        else { return false }
-        return value == .string("") || value == .bytes([])
+    /// Why a text with expressions, which all have values, ends with one without any text; nil if it does not.
+    fileprivate func emptyEnd(of scalar: Scalar) -> EmptyCause? {
+        guard Template.isTemplate(scalar), case .expression(let last)? = Template.parse(scalar).template.parts.last,
+            case .value(let value) = ExpressionEvaluator(scope: scope, scalar: scalar).evaluate(last), value.hasNoText
+        else { return nil }
+        guard scope.version == .one, last.paths.allSatisfy({ $0.count == 2 && $0[0] == "inputs" }) else {
+            return .accident
+        }
+        let causes = last.paths.compactMap { scope.emptyInputs[$0[1]] }
+        // If no input is empty, the expression has removed its text, or taken an empty element of a list.
+        return causes.max() ?? .accident
     }
 
     /// Warns of the syntax of another tool in a key, but not in the values of its expressions.
@@ -120,7 +146,7 @@ package struct KeyRangeArgument: ArgumentSet {
         guard let rangeEnd else {
             return key.isEmpty ? [FieldProblem("key", with: ["range-end"], "the key must not be empty")] : []
         }
-        if rangeEnd.isEmpty, rangeEnd.endsInNothing {
+        if rangeEnd.isEmpty, rangeEnd.endsInNothing(accepting: .setToDefault) {
             return [FieldProblem("range-end", "\"range-end\" is empty, because its expression has no text")]
         }
         guard !rangeEnd.isEmpty, rangeEnd.bytes != [0], !key.bytes.lexicographicallyPrecedes(rangeEnd.bytes) else {
@@ -135,9 +161,12 @@ package struct KeyRangeArgument: ArgumentSet {
 
     /// The problem with a range to change that an expression without text makes larger; nil if there is none. Reading more
     /// keys does no damage, and playbooks read every key with an input that is empty by default.
-    package var shortened: FieldProblem? {
+    ///
+    /// - Parameter accepted: the last cause that counts as meant.
+    package func shortened(accepting accepted: EmptyCause) -> FieldProblem? {
         start.flatMap { field, value in
-            value.emptied(field, everything: "all-keys: true") ?? value.shortened(field)
+            value.emptied(field, everything: "all-keys: true", accepting: accepted)
+                ?? value.shortened(field, accepting: accepted)
         }
     }
 

@@ -33,11 +33,12 @@ extension OnRealClusters {
                 try await eventually("the instruction is given") { screen.asked == ["restart m1"] }
                 #expect(screen.waited.contains { $0.contains("m1") && $0.contains("to be restarted") })
                 await other.kill()
-                try await eventually("it is withdrawn") { screen.asked.count == 2 }
-                #expect(screen.asked.last?.contains("Do not stop m1") == true, "\(screen.asked)")
+                try await eventually("it is withdrawn") { screen.told.count == 1 }
+                #expect(screen.told.last?.contains("Do not stop m1") == true, "\(screen.told)")
                 try await other.start()
-                try await eventually("it is given again") { screen.asked.count == 3 }
-                #expect(screen.asked.last == "restart m1")
+                try await eventually("it is given again") { screen.told.count == 2 }
+                #expect(screen.told.last == "restart m1")
+                #expect(screen.asked == ["restart m1"], "a program would restart the member twice")
                 await first.kill()
                 try await first.start()
                 let record = await ended
@@ -85,6 +86,7 @@ private final class Screen: Sendable {
     private let events = Mutex<[RunEvent]>([])
 
     var log: RunLog { RunLog { event in self.events.withLock { $0.append(event) } } }
+    var told: [String] { texts { if case .told(_, let text) = $0 { text } else { nil } } }
     var asked: [String] { texts { if case .asked(_, let text) = $0 { text } else { nil } } }
     var waited: [String] { texts { if case .waiting(_, let text) = $0 { text } else { nil } } }
 

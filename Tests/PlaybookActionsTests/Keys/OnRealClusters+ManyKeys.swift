@@ -74,17 +74,52 @@ extension OnRealClusters.ManyKeys {
         }
     }
 
-    @Test("More than 100,000 keys are deleted in several transactions, and counted together")
+    @Test("More than 100,000 keys are deleted in several transactions, and counted together; in version 1, in one")
     func deletion() async throws {
         try await OnRealClusters.onCluster(of: .v35) { session in
-            try await Self.fill(session.client, "n5/", 100_001)
-            let before = try await session.client.get(GetRequest(key: "none")).header.revision
-            let run = try await session.run("- action: delete\n  with: {prefix: n5/, expect-count: 100001}")
-            #expect(run.verdict == .done, "\(run.problems)")
-            #expect(run.output("deleted") == .integer(100_001))
-            let after = try await session.client.get(GetRequest(.prefix("n5/")))
-            #expect(after.count == 0)
-            #expect(after.header.revision > before + 1)
+            for version in [1, 2] {
+                var session = session
+                session.version = version
+                try await Self.fill(session.client, "n5/", 100_001)
+                let before = try await session.client.get(GetRequest(key: "none")).header.revision
+                let run = try await session.run("- action: delete\n  with: {prefix: n5/, expect-count: 100001}")
+                #expect(run.verdict == .done, "\(run.problems)")
+                #expect(run.output("deleted") == .integer(100_001))
+                #expect(run.steps[0].effects.map(\.outcome) == [.done])
+                #expect(run.steps[0].notes.contains { $0.contains("several transactions") } == (version == 2))
+                let after = try await session.client.get(GetRequest(.prefix("n5/")))
+                #expect(after.count == 0)
+                #expect((after.header.revision > before + 1) == (version == 2))
+            }
+        }
+    }
+
+    @Test(
+        "A change that is stopped between two of its transactions is not called done",
+        arguments: [
+            ("delete", "{prefix: n6/}", 100_001), ("rename", "{prefix: n6/, to: n7/}", 300),
+            ("mirror", "{prefix: n6/, to-prefix: n7/}", 300),
+        ])
+    func stoppedInParts(action: String, arguments: String, count: Int) async throws {
+        try await OnRealClusters.onCluster(of: .v35) { session in
+            var session = session
+            session.version = 2
+            let (old, new) = ("n6\(action)/", "n7\(action)/")
+            try await Self.fill(session.client, old, count)
+            let own = arguments.replacing("n6/", with: old).replacing("n7/", with: new)
+            var planned = try await session.plan("- {action: \(action), with: \(own)}")
+            planned.setting.log = RunLog { event in
+                if case .effectEnded = event { withUnsafeCurrentTask { $0?.cancel() } }
+            }
+            let step = await Task { [planned] in await planned.run() }.value.steps[0]
+            var request = GetRequest(.prefix(action == "delete" ? old : new))
+            request.countOnly = true
+            let found = Int(try await session.client.get(request).count)
+            #expect((1..<count).contains(found))
+            #expect(step.changed && !step.effects.isEmpty && step.effects.allSatisfy { $0.outcome == .failed })
+            let note = try #require(step.notes.first { $0.hasPrefix("only a part of the keys was changed") })
+            if action == "delete" { #expect(note.hasSuffix(": \(count - found) deleted")) }
+            try await session.client.delete(DeleteRequest(.prefix(old)))
         }
     }
 }

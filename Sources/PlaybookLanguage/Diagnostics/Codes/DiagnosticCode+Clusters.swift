@@ -65,7 +65,7 @@ extension DiagnosticCode {
     private static func cluster(_ settings: String, arguments: [String] = PageExample.validate) -> PageExample {
         PageExample(
             """
-            version: 1
+            version: 2
             name: example
             cluster:
               \(settings)

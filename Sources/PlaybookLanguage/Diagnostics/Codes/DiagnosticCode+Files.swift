@@ -34,13 +34,13 @@ extension DiagnosticCode {
         """,
         wrong: PageExample(
             """
-            version: 1
+            version: 2
             name: sauvegarde-d'été
             steps:
               - action: check-health
             """, encoding: .latin1),
         right: """
-            version: 1
+            version: 2
             name: sauvegarde-d'été
             steps:
               - action: check-health
@@ -65,13 +65,13 @@ extension DiagnosticCode {
         value that starts with one of @ ` % & * ! | > [ ] { } without quotes.
         """,
         wrong: """
-            version: 1
+            version: 2
             name: backup: nightly
             steps:
               - action: check-health
             """,
         right: """
-            version: 1
+            version: 2
             name: "backup: nightly"
             steps:
               - action: check-health
@@ -83,7 +83,7 @@ extension DiagnosticCode {
         YAML allows only spaces for indentation. Configure your editor to insert two spaces for a tab in YAML files.
         """,
         wrong: """
-            version: 1
+            version: 2
             name: example
             steps:
             \t- action: check-health
@@ -97,18 +97,18 @@ extension DiagnosticCode {
         ignore it. Put each playbook into its own file; validate accepts several files and folders.
         """,
         wrong: """
-            version: 1
+            version: 2
             name: first
             steps:
               - action: check-health
             ---
-            version: 1
+            version: 2
             name: second
             steps:
               - action: check-hash
             """,
         right: """
-            version: 1
+            version: 2
             name: first
             steps:
               - action: check-health
@@ -119,7 +119,7 @@ extension DiagnosticCode {
         """
         The file is empty or contains only comments. etcd-playbook init writes a starter playbook.
         """,
-        wrong: "# version: 1\n# name: example",
+        wrong: "# version: 2\n# name: example",
         right: .steps("- action: check-health"))
 
     package static let yamlTag = error(
@@ -209,7 +209,7 @@ extension DiagnosticCode {
         wrong: """
             %YAML 1.1
             ---
-            version: 1
+            version: 2
             name: example
             steps:
               - action: check-health

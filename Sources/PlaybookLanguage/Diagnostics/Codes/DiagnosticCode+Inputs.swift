@@ -50,7 +50,7 @@ extension DiagnosticCode {
     /// A playbook with an input, which its step may use.
     private static func reclaiming(_ input: String, isRead: Bool = false) -> PageExample {
         let lines = [
-            "version: 1", "name: example", "inputs:", "  \(input): {type: size, default: 64MiB}", "steps:",
+            "version: 2", "name: example", "inputs:", "  \(input): {type: size, default: 64MiB}", "steps:",
             "  - action: defragment",
         ]
         let reading = isRead ? ["    with: {min-reclaim: \"${{ inputs.\(input) }}\"}"] : []
@@ -61,7 +61,7 @@ extension DiagnosticCode {
     private static func value(_ declaration: String, _ arguments: String...) -> PageExample {
         PageExample(
             """
-            version: 1
+            version: 2
             name: example
             inputs:
               value: {type: string\(declaration)}
@@ -77,7 +77,7 @@ extension DiagnosticCode {
     private static func colour(byDefault: String) -> PageExample {
         PageExample(
             """
-            version: 1
+            version: 2
             name: example
             inputs:
               colour: {type: string, enum: [blue, green], default: \(byDefault)}

@@ -34,7 +34,7 @@ extension DiagnosticCode {
         The mapping that starts here needs this key, and there is no default for it.
         """,
         wrong: """
-            version: 1
+            version: 2
             steps:
               - action: check-health
             """,
@@ -47,7 +47,7 @@ extension DiagnosticCode {
         neither. A list with one item is still a list: [a].
         """,
         wrong: """
-            version: 1
+            version: 2
             name: example
             steps:
               action: check-health
@@ -75,11 +75,12 @@ extension DiagnosticCode {
     package static let version = error(
         "EP0107", "the version of the playbook language",
         """
-        The only version of the playbook language is 1. The version lets an older etcd-playbook reject playbooks \
-        that are written for a later language.
+        The playbook language has the versions 1 and 2. Use 2 for new playbooks: it asks for more confirmations. An \
+        included file must not have a higher version than the playbook, because the rules of the playbook apply to \
+        all steps.
         """,
         wrong: """
-            version: 2
+            version: 9
             name: example
             steps:
               - action: check-health

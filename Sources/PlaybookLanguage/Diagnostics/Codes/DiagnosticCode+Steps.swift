@@ -70,7 +70,7 @@ extension DiagnosticCode {
         The playbook is valid, but does nothing.
         """,
         wrong: """
-            version: 1
+            version: 2
             name: example
             steps: []
             """,
@@ -170,5 +170,5 @@ extension DiagnosticCode {
         wrong: .steps("- action: wait-for\n  with: {until: cluster.healthy}"),
         right: .steps("- action: wait-for\n  with: {until: cluster.healthy}\n  timeout: 5m"))
 
-    private static let included = "version: 1\nsteps:\n  - action: check-health\n"
+    private static let included = "version: 2\nsteps:\n  - action: check-health\n"
 }

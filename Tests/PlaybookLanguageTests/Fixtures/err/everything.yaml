@@ -1,4 +1,4 @@
-version: 2
+version: 9
 nam: typo
 cluster:
   endpoints: [http://a:1, https://b:2, c]

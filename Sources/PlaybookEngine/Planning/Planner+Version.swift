@@ -1,0 +1,34 @@
+import PlaybookLanguage
+import PlaybookRecord
+
+/// Warnings for a playbook of version 1 that version 2 of the language would refuse.
+extension Planner {
+    /// Why version 2 would reject the arguments of a step; nil if it would not. Only an empty input can cause that.
+    func refusalInVersion2(of step: PlaybookStep) -> StepFailure? {
+        guard setting.scope.version == .one, !setting.scope.emptyInputs.isEmpty else { return nil }
+        var strict = scope.current
+        // Files are not read a second time for this.
+        (strict.version, strict.readFile) = (.two, nil)
+        guard case .invalid(let findings)? = setting.catalog.bind(step.action, step.arguments, in: strict) else {
+            return nil
+        }
+        return StepFailure(findings)
+    }
+}
+
+extension Plan {
+    /// What version 2 of the language would refuse, once for each step.
+    func versionWarnings(_ setting: RunSetting) -> [String] {
+        guard !setting.isFromCommandLine else { return [] }
+        let isUnconfirmed = !setting.isConfirmed && !mayDestroy
+        var warned: Set<Int> = []
+        return steps.compactMap { step in
+            let name = "step \(step.record.number), \"\(step.record.title)\""
+            let unconfirmed =
+                step.needsMoreInVersion2 && isUnconfirmed
+                ? "\(name), is not confirmed; with version: 2, it needs --confirm \(setting.identity.name)" : nil
+            let warning = step.refusalInVersion2.map { "\(name): \($0.message); with version: 2, the step fails" }
+            return (warning ?? unconfirmed).flatMap { warned.insert(step.record.number).inserted ? $0 : nil }
+        }
+    }
+}

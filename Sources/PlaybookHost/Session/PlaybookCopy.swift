@@ -1,0 +1,71 @@
+import FoundationEssentials
+import Glibc
+import PlaybookLanguage
+import PlaybookRecord
+package import SystemTools
+import YAMLSyntax
+
+/// A playbook and its included files as they were when a run began, so that the run can be resumed whatever happens to
+/// the files. The digest in the journal proves that it is the same playbook.
+package struct PlaybookCopy: Sendable, Codable {
+    /// The version of the format.
+    private var playbookCopy = 1
+    private let playbook: Data
+    /// The texts of the included files, by their names.
+    private let included: [String: String]
+
+    init(_ bytes: [UInt8], included: [SourceText] = []) {
+        playbook = Data(bytes)
+        self.included = Dictionary(included.map { ($0.name, $0.text) }) { first, _ in first }
+    }
+
+    var bytes: [UInt8] { Array(playbook) }
+
+    /// Reads included files from the copy.
+    var includeReader: IncludedFile.Reader {
+        { [included] path, from in
+            let name = IncludedFiles.name(of: path, from: from)
+            guard let text = included[name] else { return .failure(UnreadableContent("the run's copy lacks it")) }
+            return .success(IncludedFile(name: name, identity: name, bytes: Array(text.utf8)))
+        }
+    }
+
+    /// Whether the playbook at this path, or a file that it includes, is missing or has another content now.
+    func differs(from path: String) -> Bool {
+        (try? YAMLFile.read(path)) != bytes
+            || included.contains { name, text in
+                (try? YAMLFile.read(name)).map { YAMLDocument.parse($0, name: name).source.text } != text
+            }
+    }
+
+    /// A shipped playbook as an earlier release had it; nil for other playbooks.
+    ///
+    /// Those releases kept no copies, and saved plans have none. So packages have the old files next to the new ones.
+    static func shipped(_ playbook: PlaybookIdentity) -> PlaybookCopy? {
+        guard let path = IncludedFiles.canonical(playbook.path), playbook.digest.allSatisfy(\.isHexDigit),
+            let bytes = try? YAMLFile.read("\(parentFolder(of: path))/.earlier/\(playbook.digest.prefix(12)).yaml"),
+            PlaybookFiles.digest(bytes) == playbook.digest
+        else { return nil }
+        return PlaybookCopy(bytes)
+    }
+}
+
+/// The copies are next to the journals, and are deleted with them or when their run is done.
+extension StateFolder {
+    /// Writes the copy for a run. It is not synced: if a power cut loses it, `resume` reads the playbook's file.
+    package func keep(_ copy: PlaybookCopy, for run: String) throws(FileProblem) {
+        guard let data = try? JSONEncoder().encode(copy) else { throw FileProblem(copyPath(run), "cannot be encoded") }
+        try writeFile(copyPath(run), Array(data))
+    }
+
+    /// The copy for a run; nil if there is none that can be read.
+    package func playbook(of run: String) -> PlaybookCopy? {
+        (try? YAMLFile.read(copyPath(run), limit: 64 << 20)).flatMap {
+            try? JSONDecoder().decode(PlaybookCopy.self, from: Data($0))
+        }
+    }
+
+    package func removePlaybook(of run: String) { unlink(copyPath(run)) }
+
+    private func copyPath(_ run: String) -> String { "\(runs)/\(run).playbook" }
+}

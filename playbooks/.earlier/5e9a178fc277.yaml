@@ -1,0 +1,82 @@
+# yaml-language-server: $schema=../schemas/playbook.schema.json
+version: 1
+name: downgrade
+description: Go back to an older release of etcd, one member at a time, the leader last.
+
+# You install the older release on the hosts yourself. The run pauses for each member, says what to do, and continues when
+# the member responds with that release.
+#
+# If the run ends before that, continue it with "etcd-playbook resume", or run the same command again: members that
+# already run the older release are skipped. docs/upgrading.md says which releases can be downgraded, and how.
+
+inputs:
+  to:
+    type: string
+    required: true
+    description: The previous minor version, such as 3.5, or an older release of the same one, such as 3.5.26.
+  backups:
+    type: path
+    default: backups
+    description: The folder for a snapshot before the first change.
+  member_timeout:
+    type: duration
+    default: 2h
+    description: How long to wait for each member.
+
+steps:
+  - id: health
+    name: Every member is healthy
+    action: check-health
+    with: {max-lag: 1000}
+
+  - id: check
+    name: The cluster can be downgraded
+    action: downgrade
+    needs: [health]
+    with: {validate: "${{ inputs.to }}"}
+
+  - id: backup
+    name: Take and verify a snapshot
+    action: snapshot
+    needs: [check]
+    with: {to: "${{ inputs.backups }}/before-downgrade-${{ run.stamp }}.db"}
+    timeout: 30m
+
+  - id: prepare
+    name: Let members of the older release join
+    action: downgrade
+    needs: [backup]
+    with: {enable: "${{ inputs.to }}"}
+
+  - id: members
+    name: Downgrade the members, the leader last
+    needs: [prepare]
+    for-each:
+      members: all
+      where: inputs.to not in [member.version, member.minor_version]
+    block:
+      - name: Wait until the member runs the older release
+        action: pause
+        with:
+          message: >-
+            Install etcd ${{ inputs.to }} on the host of ${{ member.name }} (${{ member.client_url }}), which runs
+            ${{ member.version }}. Remove flags that the older release does not know, then restart etcd there, with the
+            same data folder. From 3.5 to 3.4, use 3.4.32 or later and add --next-cluster-version-compatible.
+          until: inputs.to in [member(member.id).version, member(member.id).minor_version] and member(member.id).healthy
+          interval: 2s
+        timeout: ${{ inputs.member_timeout }}
+
+      - name: Every member is healthy
+        action: check-health
+        with: {max-lag: 1000}
+        retry: {attempts: 15, backoff: 2s, on: [failed, unreachable, timed-out]}
+
+      - name: All members hold the same data
+        action: check-hash
+        retry: {attempts: 3, backoff: 5s, on: [failed, unreachable, timed-out]}
+
+  - name: The whole cluster works as the older release
+    action: check-release
+    needs: [members]
+    with: {release: "${{ inputs.to }}"}
+    retry: {attempts: 15, backoff: 2s, on: [failed, unreachable, timed-out]}

@@ -1,0 +1,79 @@
+# yaml-language-server: $schema=../schemas/playbook.schema.json
+version: 1
+name: replace-ca
+description: Replace the certificate authority of a cluster without an outage, in three stages.
+
+# Run it once for each stage, and change the clients in between. docs/certificates.md describes the whole change.
+#
+#   trust   every member trusts the old and the new authority
+#   issue   every certificate is from the new authority
+#   finish  every member trusts only the new authority
+#
+# The run pauses for each member, says what to do, and continues when the member was restarted. If the run ends before that,
+# continue it with "etcd-playbook resume".
+
+inputs:
+  stage:
+    type: string
+    enum: [trust, issue, finish]
+    required: true
+    description: The stage to run.
+  authority:
+    type: path
+    required: true
+    description: A file with the certificate of the new authority.
+  member_timeout:
+    type: duration
+    default: 2h
+    description: How long to wait for each member.
+
+steps:
+  - id: health
+    name: Every member is healthy
+    action: check-health
+
+  - id: trust
+    name: Every member trusts both authorities
+    when: inputs.stage == "trust"
+    needs: [health]
+    for-each: {members: all}
+    block:
+      - name: Wait until the member was restarted
+        action: pause
+        with:
+          message: >-
+            On the host of ${{ member.name }} (${{ member.client_url }}), put the certificates of the old and the new
+            authority together into the files of --trusted-ca-file and --peer-trusted-ca-file. Then restart etcd there.
+          until: member(member.id).running_since > run.started and member(member.id).healthy
+          interval: 2s
+        timeout: ${{ inputs.member_timeout }}
+      - name: Every member is healthy
+        action: check-health
+        retry: {attempts: 15, backoff: 2s, on: [failed, unreachable, timed-out]}
+
+  # Members read their certificates again for each connection, so they need no restart for this.
+  - id: issue
+    name: Every certificate is from the new authority
+    when: inputs.stage in ["issue", "finish"]
+    needs: [health]
+    action: check-certificates
+    with: {issued-by: "${{ inputs.authority }}", valid-for: 1h}
+
+  - id: finish
+    name: Every member trusts only the new authority
+    when: inputs.stage == "finish"
+    needs: [issue]
+    for-each: {members: all}
+    block:
+      - name: Wait until the member was restarted
+        action: pause
+        with:
+          message: >-
+            On the host of ${{ member.name }} (${{ member.client_url }}), remove the certificate of the old authority from
+            the files of --trusted-ca-file and --peer-trusted-ca-file. Then restart etcd there.
+          until: member(member.id).running_since > run.started and member(member.id).healthy
+          interval: 2s
+        timeout: ${{ inputs.member_timeout }}
+      - name: Every member is healthy
+        action: check-health
+        retry: {attempts: 15, backoff: 2s, on: [failed, unreachable, timed-out]}
