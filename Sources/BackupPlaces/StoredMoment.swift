@@ -8,9 +8,13 @@ package struct StoredMoment: Sendable {
     /// When the cluster had it, in milliseconds since 1970.
     package var time: Int64
     /// The newest snapshot that is not newer, and those before it: a compaction can have removed what the newest one needs.
-    var snapshots: [FollowedPlace.Snapshot]
-    /// The changes after the oldest of these snapshots.
-    var segments: [FollowedPlace.Segment]
+    var bases: [Base]
+
+    /// A snapshot, and the changes that lead from it to the moment.
+    struct Base: Sendable {
+        var snapshot: FollowedPlace.Snapshot
+        var segments: [FollowedPlace.Segment]
+    }
 }
 
 extension FollowedPlace {
@@ -43,11 +47,13 @@ extension FollowedPlace {
     }
 
     private func stored(_ history: History, _ revision: Int64, _ time: Int64) -> StoredMoment {
-        let snapshots = Array(history.snapshots.filter { $0.revision <= revision }.suffix(3).reversed())
-        let segments = snapshots.last.map { history.following($0.revision) } ?? []
-        return StoredMoment(
-            history: history.name, revision: revision, time: time, snapshots: snapshots,
-            segments: segments.filter { $0.first <= revision && $0.last >= $0.first })
+        let bases = history.snapshots.filter { $0.revision <= revision }.suffix(3).reversed().compactMap { snapshot in
+            let segments = history.following(snapshot.revision).filter { $0.first <= revision && $0.last >= $0.first }
+            // A snapshot before a gap does not lead to this moment.
+            let reaches = snapshot.revision == revision || segments.contains { $0.last >= revision }
+            return reaches ? StoredMoment.Base(snapshot: snapshot, segments: segments) : nil
+        }
+        return StoredMoment(history: history.name, revision: revision, time: time, bases: bases)
     }
 
     private func revision(
@@ -115,10 +121,10 @@ extension LocalBackup {
         _ moment: StoredMoment, _ storage: BackupStorage, _ progress: SnapshotProgress? = nil
     ) async throws(BackupProblem) {
         var problem: BackupProblem?
-        for snapshot in moment.snapshots {
+        for base in moment.bases {
             do throws(BackupProblem) {
-                let base = try await LocalBackup(plain: snapshot.address, storage)
-                self = try await Self.of(moment, from: base, snapshot, storage, progress)
+                let snapshot = try await LocalBackup(plain: base.snapshot.address, storage)
+                self = try await Self.of(moment, from: snapshot, base.segments, storage, progress)
                 return
             } catch {
                 // An older snapshot may still be whole, or have what was compacted before this one.
@@ -130,16 +136,17 @@ extension LocalBackup {
     }
 
     private static func of(
-        _ moment: StoredMoment, from base: LocalBackup, _ snapshot: FollowedPlace.Snapshot, _ storage: BackupStorage,
-        _ progress: SnapshotProgress?
+        _ moment: StoredMoment, from base: LocalBackup, _ following: [FollowedPlace.Segment],
+        _ storage: BackupStorage, _ progress: SnapshotProgress?
     ) async throws(BackupProblem) -> LocalBackup {
-        let segments = moment.segments.filter { $0.last > snapshot.revision }
-        progress?.expect(segments.reduce(0) { $0 + Int($1.bytes) })
         do {
             let (database, start) = try await blocking { () throws(SnapshotError) in
                 let database = try EtcdDatabase(path: base.path)
                 return (database, try database.newestRevision())
             }
+            // A snapshot can have more revisions than its name says.
+            let segments = start < moment.revision ? following.filter { $0.last > start } : []
+            progress?.expect(segments.reduce(0) { $0 + Int($1.bytes) })
             let later = try LaterChanges(after: start, upTo: moment.revision)
             // Each takes a request if it is in a bucket.
             var reading: [(bytes: Int64, task: Task<ChangeSegment, any Error>)] = []

@@ -8,6 +8,10 @@ package import SystemTools
 /// for each changed key, and a temporary file has the changes that count.
 package final class LaterChanges: Sendable {
     private struct State {
+        /// The newest revision whose changes are still needed. All after it have been taken, each once.
+        var needed: Int64
+        /// The revisions of the segments that were added, also of those that were of no use.
+        var offered: [(first: Int64, last: Int64)] = []
         var known: Set<UInt64> = []
         /// Where the changes of each segment are in the file.
         var parts: [Range<Int>] = []
@@ -20,24 +24,31 @@ package final class LaterChanges: Sendable {
     let revision: Int64
     /// The revision of the snapshot, whose changes do not count again.
     private let start: Int64
-    private let state = Mutex(State())
+    private let state: Mutex<State>
     private let file: UnnamedFile
 
     /// - Parameters:
     ///   - start: the revision of the snapshot.
     ///   - revision: the wanted one.
     package init(after start: Int64, upTo revision: Int64) throws(SnapshotError) {
-        (self.start, self.revision) = (start, revision)
+        // A new cluster has revision 1, although nothing is stored for it.
+        (self.start, self.revision) = (max(start, 1), revision)
+        state = Mutex(State(needed: revision))
         do throws(FileProblem) { file = try UnnamedFile() } catch { throw .noRoom(error) }
     }
 
-    /// Adds the segment before those that were added; blocks.
+    /// Adds a segment that begins no later than those that were added; blocks. Segments may overlap.
     package func add(_ segment: ChangeSegment) throws(SnapshotError) {
-        let bytes = state.withLock { state in
+        let bytes = state.withLock { state -> [UInt8] in
             state.durations.merge(segment.leases) { later, _ in later }
+            state.offered.append((segment.first, segment.last))
+            let needed = state.needed
+            // If a segment ends too early, a later call brings a longer one, or there is a gap.
+            guard segment.first <= needed, needed <= segment.last else { return [] }
+            state.needed = segment.first - 1
             var kept: [ArraySlice<UInt8>] = []
             segment.forEach(backwards: true) { item, change in
-                guard item.revision > start, item.revision <= revision else { return }
+                guard item.revision > start, item.revision <= needed else { return }
                 guard state.known.insert(LiveKeys.hash(item.key)).inserted else { return }
                 // A database shows its revision by its last item, so the last deletion stays.
                 guard !item.isDeletion || item.revision == revision else { return }
@@ -50,6 +61,15 @@ package final class LaterChanges: Sendable {
             return bytes
         }
         do throws(FileProblem) { try file.append(bytes) } catch { throw .noRoom(error) }
+    }
+
+    /// Throws unless every revision from the snapshot to the wanted one was added.
+    func expectComplete() throws(SnapshotError) {
+        let (needed, offered) = state.withLock { ($0.needed, $0.offered) }
+        guard needed > start else { return }
+        var reached = start
+        for range in offered.sorted(by: <) where range.first <= reached + 1 { reached = max(reached, range.last) }
+        throw .changesEnd(at: min(reached, needed - 1), before: revision)
     }
 
     /// The keys that were changed.
@@ -81,7 +101,9 @@ extension EtcdDatabase {
     /// - Parameters:
     ///   - later: what was changed since. If its revision is older than this snapshot, it is empty.
     ///   - file: an empty file. It gets a digest, as snapshots have it.
+    /// - Throws: `damaged` if the changes do not lead from this snapshot to their revision.
     package func write(_ later: LaterChanges, to file: UnnamedFile) throws(SnapshotError) {
+        try later.expectComplete()
         let revision = later.revision
         let kept = try newestItems(upTo: try checked(revision))
         let output = try PageFile(path: file.path, pageSize: self.file.meta.pageSize, exists: true)
@@ -143,6 +165,15 @@ extension EtcdDatabase {
 }
 
 extension SnapshotError {
+    fileprivate static func changesEnd(at reached: Int64, before wanted: Int64) -> SnapshotError {
+        SnapshotError(
+            .damaged,
+            "revision \(wanted) cannot be restored: the changes after its snapshot end at revision \(reached)",
+            advice:
+                "use --revision \(reached), or a moment after the next snapshot: etcd-playbook snapshot list shows them"
+        )
+    }
+
     fileprivate static func noRoom(_ problem: FileProblem) -> SnapshotError {
         SnapshotError(.unwritable, "\(problem)", advice: "set TMPDIR to a folder with more space")
     }
