@@ -32,10 +32,7 @@ import HTTPCommon
         self.loop = loop
         self.certificateName = certificateName
         (tlsContents, tlsGeneration) = (loop.tlsFiles.contents, loop.tlsFiles.generation)
-        // The first two names remove the headers that libcurl would add itself.
-        fields = StringList(
-            ["Expect:", "Accept:"]
-                + request.fields.map { $0.value.isEmpty ? "\($0.name);" : "\($0.name): \($0.value)" })
+        fields = StringList(request.headerLines(bodySize: exchange.bodySize))
         let origin = request.origin
         connectTo =
             certificateName == nil || origin.socketPath != nil
@@ -172,6 +169,16 @@ extension EasyHandle {
 }
 
 extension HTTPRequest {
+    /// The headers in libcurl's notation: `Name:` removes one that libcurl would add itself, and `Name;` is an empty one.
+    fileprivate func headerLines(bodySize: Int) -> [String] {
+        var lines = ["Expect:", "Accept:"]
+        // libcurl calls every body a web form. Amazon S3 then reads it as one, and Ceph rejects the unsigned header.
+        if !fields.contains(where: { $0.name.lowercased() == "content-type" }) { lines.append("Content-Type:") }
+        // RFC 9110, section 8.6. Google Cloud Storage responds with 411 otherwise.
+        if bodySize == 0, method == .post || method == .put { lines.append("Content-Length: 0") }
+        return lines + fields.map { $0.value.isEmpty ? "\($0.name);" : "\($0.name): \($0.value)" }
+    }
+
     /// Throws if a part of it has invalid characters.
     fileprivate func check() throws(HTTPError) {
         guard path.isSendable, path.utf8.first == UInt8(ascii: "/") else { throw .invalidRequest("the path") }

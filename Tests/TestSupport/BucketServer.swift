@@ -123,6 +123,14 @@ package final class BucketServer: Sendable {
         guard request.fields["authorization"] == expected else {
             return error("403 Forbidden", "SignatureDoesNotMatch")
         }
+        // As Ceph does for every request, and Amazon S3 for the end of an upload that is called a web form.
+        if request.fields["content-type"] != nil, !signed.fields.contains(where: { $0.name == "content-type" }) {
+            return error("403 Forbidden", "SignatureDoesNotMatch")
+        }
+        // As Google Cloud Storage does.
+        if ["POST", "PUT"].contains(request.method), request.fields["content-length"] == nil {
+            return error("411 Length Required", "MissingContentLength")
+        }
         // The signature covers a body through one digest or the other.
         let coversDigest = signed.fields.contains { $0.name == "content-md5" }
         let isUnsigned = signed.bodyDigest == "UNSIGNED-PAYLOAD" && coversDigest
