@@ -27,7 +27,7 @@ enum Fixture {
                             errors: alarms.map { "memberID:\($0.member) alarm:\($0.name) " }),
                     answersReads: dead.contains(id) ? nil : 2 * dead.count { $0 <= voters } < voters,
                     problem: dead.contains(id) ? "connection refused" : nil,
-                    isConnectedToPeers: dead.contains(id) ? peersSay : nil)
+                    peerReport: dead.contains(id) ? peersSay.map { $0 ? .heard : .disconnected } : nil)
             }, alarms: alarms)
     }
 

@@ -17,9 +17,9 @@ struct MemberRemove: Action {
         the remaining voters must be healthy.
 
         A member that this host cannot reach may still work for other clients. The step therefore asks the other \
-        members whether they are connected to it. If they are, the member counts as healthy. If none of them can \
-        tell, for example because their /metrics cannot be read, the step is refused unless even-if-unproven: true \
-        is set.
+        members whether new messages arrive from it. If so, the member counts as healthy. An open connection is not \
+        enough, because a frozen member keeps it. If none of them can tell, for example because their /metrics \
+        cannot be read, the step is refused unless even-if-unproven: true is set.
         """
     static let examples = [
         ActionExample(

@@ -4,12 +4,17 @@ extension ClusterObserver {
     /// Adds to a view whether something responds at the members' peer URLs. If this host reaches none of them, they may be
     /// on a network of their own, and nothing is added.
     func tryPeerURLs(in view: inout ClusterView) async {
-        let responding = await concurrently(view.members) { member in
+        let responding = await respondAtPeerURLs(view.members)
+        guard responding.contains(true) else { return }
+        for (index, responds) in responding.enumerated() { view.members[index].respondsToPeers = responds }
+    }
+
+    /// For each member, whether something responds to this host at one of its peer URLs.
+    func respondAtPeerURLs(_ members: [MemberView]) async -> [Bool] {
+        await concurrently(members) { member in
             for url in member.peerURLs where await responds(atPeerURL: url) { return true }
             return false
         }
-        guard responding.contains(true) else { return }
-        for (index, responds) in responding.enumerated() { view.members[index].respondsToPeers = responds }
     }
 
     private func responds(atPeerURL url: String) async -> Bool {

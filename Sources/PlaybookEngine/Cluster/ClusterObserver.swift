@@ -15,8 +15,8 @@ package struct ClusterObserver: Sendable {
     /// - Parameters:
     ///   - tryingReads: also reads linearizably through every voter, which proves that it reaches the leader.
     ///   - quotas: also reads each member's quota, from Status (3.6 and later) or its `/metrics`, and when it was started.
-    ///   - peers: also asks the other members whether they are connected to a member that does not respond to this
-    ///     host.
+    ///   - peers: also asks the other members whether they hear from a member that does not respond to this host. If
+    ///     there is one, that can take some seconds.
     ///   - votes: also asks each member that is listed as a voter whether it has a vote.
     /// - Throws: `unreachable` if no endpoint answers, `configuration` if endpoints belong to two clusters or a proxy
     ///   hides the members, `denied` if the login is refused.
@@ -56,7 +56,8 @@ package struct ClusterObserver: Sendable {
         let isHidden = view.members.contains { !$0.isReachable && $0.isStarted }
         if votes || peers && isHidden {
             let known = quotas || votes ? found.map(\.metrics) : await metrics(of: view.members)
-            await add(known, to: &view, confirming: votes)
+            Self.add(known, to: &view)
+            await addPeerReports(known, to: &view)
         }
         return view
     }

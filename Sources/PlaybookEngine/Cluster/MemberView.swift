@@ -23,9 +23,9 @@ package struct MemberView: Sendable, Equatable {
     package var withheld: WithheldStatus?
     /// Why the member does not respond.
     package var problem: String?
-    /// Whether other members are connected to a member that does not respond to this host, which may then be on a
-    /// network that this host cannot reach. Nil if no member reports it, or if this was not requested.
-    package var isConnectedToPeers: Bool?
+    /// What the other members know of one that does not respond to this host, which may be on a network that this host
+    /// cannot reach. Nil if they cannot tell, or if this was not requested.
+    package var peerReport: PeerReport?
     /// Whether something responds at one of its peer URLs. Nil if this was not requested, or if this host reaches the peer
     /// URL of no member.
     package var respondsToPeers: Bool?
@@ -41,7 +41,7 @@ package struct MemberView: Sendable, Equatable {
     package init(
         id: UInt64, name: String = "", peerURLs: [String] = [], clientURLs: [String] = [], isLearner: Bool = false,
         endpoint: EtcdEndpoint? = nil, status: MemberStatus? = nil, answersReads: Bool? = nil,
-        withheld: WithheldStatus? = nil, problem: String? = nil, isConnectedToPeers: Bool? = nil
+        withheld: WithheldStatus? = nil, problem: String? = nil, peerReport: PeerReport? = nil
     ) {
         self.id = id
         self.name = name
@@ -53,7 +53,7 @@ package struct MemberView: Sendable, Equatable {
         self.answersReads = answersReads
         self.withheld = withheld
         self.problem = problem
-        self.isConnectedToPeers = isConnectedToPeers
+        self.peerReport = peerReport
     }
 
     /// Whether the member has been started at least once.
@@ -73,8 +73,8 @@ package struct MemberView: Sendable, Equatable {
     package var isHealthy: Bool {
         isServing && status?.errors.contains { AlarmView(.corrupt, member: id).isTold(by: $0) } != true
     }
-    /// The member is healthy, or it does not respond to this host while other members are connected to it.
-    package var isWorking: Bool { isHealthy || !isReachable && isConnectedToPeers == true }
+    /// The member is healthy, or it does not respond to this host while other members keep hearing from it.
+    package var isWorking: Bool { isHealthy || !isReachable && peerReport == .heard }
     /// `leader`, `follower` or `learner`; nil if the member does not show this user whether it leads.
     package func role(in view: ClusterView) -> String? {
         if isLearner { return "learner" }
@@ -94,6 +94,16 @@ package struct MemberView: Sendable, Equatable {
 
     package var hexID: String { String(id, radix: 16) }
     package var reference: MemberReference { MemberReference(id: hexID, name: name) }
+}
+
+/// What the members that respond to this host know of one that does not.
+package enum PeerReport: Sendable, Equatable {
+    /// New messages arrive from it.
+    case heard
+    /// Its connections are open, but nothing arrives: it is frozen, has no power, or its packets are dropped.
+    case silent
+    /// No member is connected to it.
+    case disconnected
 }
 
 /// What is known of a member that does not show its status to this user. Status requires the role root in 3.4.42 and

@@ -182,7 +182,9 @@ extension Guard {
 
     // A member that responds is known to be unhealthy from its own status.
     private static func isKnownToBeDown(_ target: MemberView, _ overrides: Set<RiskOverride>) -> GuardVerdict.Ruling {
-        if target.isReachable || !target.isStarted || target.isConnectedToPeers == false { return .holds }
+        if target.isReachable || !target.isStarted || [.silent, .disconnected].contains(target.peerReport) {
+            return .holds
+        }
         return overrides.isDisjoint(with: [.removalOfUnproven, .removalOfHealthy]) ? .refuses : .warns
     }
 

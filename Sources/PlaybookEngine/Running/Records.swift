@@ -62,11 +62,12 @@ extension MemberRecord {
 }
 
 extension MemberView {
-    /// Whether the other members are connected to one that does not respond to this host.
+    /// What the other members know of one that does not respond to this host.
     fileprivate var peersWord: String {
-        switch isConnectedToPeers {
-        case true: "; other members are connected to it"
-        case false: "; no other member is connected to it"
+        switch peerReport {
+        case .heard: "; other members are connected to it"
+        case .silent: "; the other members receive nothing from it"
+        case .disconnected: "; no other member is connected to it"
         case nil: ""
         }
     }

@@ -1,0 +1,51 @@
+import EtcdClient
+import PlaybookEngine
+import Testing
+
+@Suite("What a member's counters show of the others")
+struct PeerTrafficTests {
+    /// The readings of a member that gets raft messages from `a`, and link heartbeats from `live` members.
+    ///
+    /// - Parameter phase: when the first heartbeats are sent, as a share of their period.
+    private static func traffic(
+        readings: Int, live: Int, size: Int = 30, phase: Double = 0.1, isLeader: Bool = false
+    ) -> PeerTraffic {
+        let start = ContinuousClock.now
+        return PeerTraffic(
+            (0..<readings).map { number in
+                // Every other reading of a phase is late.
+                let beats = Int(Double(number) / 4 + (number % 8 < 4 ? 0 : 0.02) + 1 - phase)
+                let page = """
+                    etcd_server_is_leader \(isLeader ? 1 : 0)
+                    etcd_network_peer_received_bytes_total{From="0"} \(7_000 + beats * 2 * size * live)
+                    etcd_network_peer_received_bytes_total{From="a"} \(number * 200)
+                    etcd_network_peer_received_bytes_total{From="b"} 1628
+                    etcd_network_peer_sent_bytes_total{To="a"} \(number * 220)
+                    etcd_network_peer_sent_bytes_total{To="b"} \(1_316 + beats * 2 * size)
+                    """
+                return PeerTraffic.Reading(ServerMetrics(text: page), at: start + PeerTraffic.interval * number)
+            })
+    }
+
+    @Test("Only a counter that grows is a sign of life")
+    func hears() {
+        #expect(!Self.traffic(readings: 1, live: 2).hears("a"))
+        let traffic = Self.traffic(readings: 2, live: 2)
+        #expect(traffic.hears("a") && !traffic.hears("b") && !traffic.hears("c"))
+    }
+
+    @Test("Silence means something only at the leader, and only after a while")
+    func silence() {
+        #expect(Self.traffic(readings: 7, live: 2, isLeader: true).hasHeardAll)
+        #expect(!Self.traffic(readings: 6, live: 2, isLeader: true).hasHeardAll)
+        #expect(!Self.traffic(readings: 13, live: 2).hasHeardAll)
+    }
+
+    @Test("A follower counts its live links, whatever the size and time of heartbeats", arguments: [2, 20, 30], 1...4)
+    func links(size: Int, live: Int) {
+        #expect(Self.traffic(readings: 6, live: live, size: size).liveLinks == nil)
+        for phase in stride(from: 0.01, to: 1, by: 0.02) {
+            #expect(Self.traffic(readings: 9, live: live, size: size, phase: phase).liveLinks == live, "\(phase)")
+        }
+    }
+}
