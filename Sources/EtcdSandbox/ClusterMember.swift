@@ -49,12 +49,13 @@ public final class ClusterMember: Sendable {
         let (command, options) = arguments.withLock { ($0.list, $0.options) }
         // A process that was killed leaves its socket behind.
         if options.hasUnixSockets { unlink(place.socketPath) }
+        for port in [place.clientPort, place.peerPort, place.metricsPort] { place.sockets?.remove(port) }
         var environment = ProcessEnvironment.forEtcd
         if options.verifiesData { environment["ETCD_VERIFY"] = "all" }
         let child = try await ChildProcess.started(
             ChildLaunch(
                 program.withLock { $0 }, command, environment: environment, output: place.logPath,
-                errors: place.logPath, folder: options.hasUnixSockets ? place.folder : nil))
+                errors: place.logPath, folder: options.hasUnixSockets || options.isPrivate ? place.folder : nil))
         process.withLock { $0 = child }
     }
 
@@ -158,7 +159,7 @@ extension ClusterMember {
 
     /// The member list of this member.
     func peerList() async throws(SandboxError) -> PeerList {
-        PeerList(json: try await PlainHTTP.get(port: place.peerPort, path: "/members").body)
+        PeerList(json: try await PlainHTTP.get(port: place.peerPort, in: place.sockets, path: "/members").body)
     }
 
     func waitUntilHealthy(knowing names: [String], within limit: Duration) async throws(SandboxError) {
@@ -179,7 +180,7 @@ extension ClusterMember {
     private func metricsPage() async throws(SandboxError) -> String { try await get("/metrics").body }
 
     private func get(_ path: String) async throws(SandboxError) -> PlainHTTP.Answer {
-        try await PlainHTTP.get(port: place.metricsPort, path: path)
+        try await PlainHTTP.get(port: place.metricsPort, in: place.sockets, path: path)
     }
 }
 
@@ -233,7 +234,8 @@ extension ClusterMember {
     public func raiseAlarm(_ name: String) async throws(SandboxError) {
         guard let port = EtcdSandbox.port(ofURL: clientURL) else { throw .refused(name, "no port in \(clientURL)") }
         let request = #"{"action": "ACTIVATE", "memberID": "\#(try await id())", "alarm": "\#(name)"}"#
-        let answer = try await PlainHTTP.post(port: port, path: "/v3/maintenance/alarm", json: request)
+        let answer = try await PlainHTTP.post(
+            port: port, in: place.sockets, path: "/v3/maintenance/alarm", json: request)
         guard answer.status == 200 else { throw .refused(name, answer.body) }
     }
 }
@@ -245,7 +247,7 @@ extension SandboxError {
 }
 
 /// The name, addresses and files of one member, which remain the same after restarts.
-struct MemberPlace: Sendable, Hashable {
+struct MemberPlace: Sendable {
     var name: String
     var clientPort: UInt16
     /// The address that other members use.
@@ -256,10 +258,19 @@ struct MemberPlace: Sendable, Hashable {
     var metricsPort: UInt16
     var usesTLS: Bool
     var folder: String
+    /// Has a socket in place of each port; nil if the member listens on loopback.
+    var sockets: SocketFolder?
 
-    var clientURL: String { "\(usesTLS ? "https" : "http")://127.0.0.1:\(clientPort)" }
-    var peerListenURL: String { "http://127.0.0.1:\(peerPort)" }
-    var metricsURL: String { "http://127.0.0.1:\(metricsPort)" }
+    /// An address without TLS, as etcd takes it.
+    static func url(_ port: UInt16, _ sockets: SocketFolder?) -> String {
+        sockets == nil ? "http://127.0.0.1:\(port)" : "unix://\(SocketFolder.name(port))"
+    }
+
+    /// The address for clients in this process.
+    var clientURL: String { sockets.map { "unix://\($0.path(clientPort))" } ?? clientListenURL }
+    var clientListenURL: String { usesTLS ? "https://127.0.0.1:\(clientPort)" : Self.url(clientPort, sockets) }
+    var peerListenURL: String { Self.url(peerPort, sockets) }
+    var metricsURL: String { Self.url(metricsPort, sockets) }
     /// Programs up to 3.5 require a port in every address, and treat host and port as a file name in their folder.
     var socketName: String { "\(name):1" }
     var socketPath: String { "\(folder)/\(socketName)" }
@@ -294,15 +305,15 @@ struct MemberArguments: Sendable {
 
     private var network: [String] {
         [
-            "--listen-client-urls", listenClientURLs, "--advertise-client-urls", place.clientURL,
+            "--listen-client-urls", listenClientURLs, "--advertise-client-urls", place.clientListenURL,
             "--listen-peer-urls", place.peerListenURL, "--initial-advertise-peer-urls", place.peerURL,
             "--listen-metrics-urls", place.metricsURL,
         ]
     }
 
     private var listenClientURLs: String {
-        guard options.hasUnixSockets else { return place.clientURL }
-        return "\(place.clientURL),\(place.socketScheme)://\(place.socketName)"
+        guard options.hasUnixSockets else { return place.clientListenURL }
+        return "\(place.clientListenURL),\(place.socketScheme)://\(place.socketName)"
     }
 
     private var tuning: [String] {

@@ -25,6 +25,10 @@ public struct ClusterOptions: Sendable {
     public var proxiesPeers = false
     /// Whether each member also listens on a Unix socket; see ``ClusterMember/socketURL``.
     public var hasUnixSockets = false
+    /// Whether only this user can reach the members. They then open no port: clients, peers and metrics use Unix
+    /// sockets in the cluster's folder, and ``ClusterMember/clientURL`` is valid only in this process. This excludes
+    /// ``tls``, ``proxiesPeers`` and ``hasUnixSockets``.
+    package var isPrivate = false
     /// Additional command line arguments for every member.
     public var extraArguments: [String] = []
     /// Called before the members first start, for example to restore a snapshot to their data folders.

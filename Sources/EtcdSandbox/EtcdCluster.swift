@@ -15,6 +15,8 @@ public final class EtcdCluster: Sendable {
     let token: String
     let knowsNoFsync: Bool
     private let claim: FolderClaim
+    /// Where the members listen; nil if they use ports.
+    private let sockets: SocketFolder?
     private let processes = Mutex<[ClusterMember]>([])
     /// The proxies between the members; nil if they are connected directly.
     let network: PeerNetwork?
@@ -26,6 +28,7 @@ public final class EtcdCluster: Sendable {
         folder = try TemporaryFolder()
         claim = try FolderClaim(folder)
         FolderClaim.sweep(beside: folder)
+        sockets = options.isPrivate ? try SocketFolder(folder) : nil
         network = options.proxiesPeers ? PeerNetwork() : nil
         token = "sandbox-\(UInt64.random(in: 0 ... .max))"
     }
@@ -81,12 +84,12 @@ public final class EtcdCluster: Sendable {
 
     func place(_ name: String, peerURL: String?) throws(SandboxError) -> MemberPlace {
         let ports = try FreePorts.reserve(3)
-        let peerURL = peerURL ?? "http://127.0.0.1:\(ports[1])"
+        let peerURL = peerURL ?? MemberPlace.url(ports[1], sockets)
         guard let peerPort = port(ofURL: peerURL) else { throw .noPort(peerURL) }
         return MemberPlace(
             name: name, clientPort: ports[0], peerURL: peerURL,
             peerPort: try network?.open(peerPort) ?? peerPort, metricsPort: ports[2], usesTLS: options.tls != nil,
-            folder: folder.path)
+            folder: folder.path, sockets: sockets)
     }
 
     func member(_ place: MemberPlace, initialCluster: String, state: String) -> ClusterMember {
@@ -164,7 +167,7 @@ extension EtcdCluster {
 
     /// A peer URL for another member.
     public func freePeerURL() throws(SandboxError) -> String {
-        "http://127.0.0.1:\(try FreePorts.reserve(1)[0])"
+        MemberPlace.url(try FreePorts.reserve(1)[0], sockets)
     }
 
     private func startFirstMembers() async throws(SandboxError) {

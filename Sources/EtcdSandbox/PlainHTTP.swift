@@ -1,7 +1,7 @@
 import Glibc
 import SystemTools
 
-/// A minimal HTTP/1.1 client: one GET or POST to a loopback port, on a separate thread.
+/// A minimal HTTP/1.1 client: one GET or POST to a loopback port or to the socket in its place, on a separate thread.
 enum PlainHTTP {
     struct Answer: Sendable {
         var status: Int
@@ -9,26 +9,35 @@ enum PlainHTTP {
     }
 
     /// Reads `path`; throws if there is no complete response within `seconds` per read.
-    static func get(port: UInt16, path: String, seconds: Int = 2) async throws(SandboxError) -> Answer {
-        try await ask("GET \(path) HTTP/1.0\r\nHost: 127.0.0.1\r\nConnection: close\r\n\r\n", port, seconds)
+    static func get(port: UInt16, in sockets: SocketFolder?, path: String, seconds: Int = 2) async throws(SandboxError)
+        -> Answer
+    {
+        try await ask("GET \(path) HTTP/1.0\r\nHost: 127.0.0.1\r\nConnection: close\r\n\r\n", port, sockets, seconds)
     }
 
     /// Sends JSON to `path`; throws if there is no complete response within `seconds` per read.
-    static func post(port: UInt16, path: String, json: String, seconds: Int = 10) async throws(SandboxError) -> Answer {
+    static func post(port: UInt16, in sockets: SocketFolder?, path: String, json: String, seconds: Int = 10)
+        async throws(SandboxError) -> Answer
+    {
         try await ask(
             "POST \(path) HTTP/1.0\r\nHost: 127.0.0.1\r\nConnection: close\r\n"
-                + "Content-Type: application/json\r\nContent-Length: \(json.utf8.count)\r\n\r\n\(json)", port, seconds)
+                + "Content-Type: application/json\r\nContent-Length: \(json.utf8.count)\r\n\r\n\(json)", port, sockets,
+            seconds)
     }
 
-    private static func ask(_ text: String, _ port: UInt16, _ seconds: Int) async throws(SandboxError) -> Answer {
+    private static func ask(_ text: String, _ port: UInt16, _ sockets: SocketFolder?, _ seconds: Int)
+        async throws(SandboxError) -> Answer
+    {
         let result: Result<Answer, SandboxError> = await BlockingThread.run {
-            Result { () throws(SandboxError) in try askBlocking(text, port: port, seconds: seconds) }
+            Result { () throws(SandboxError) in try askBlocking(text, port: port, sockets, seconds: seconds) }
         }
         return try result.get()
     }
 
-    private static func askBlocking(_ text: String, port: UInt16, seconds: Int) throws(SandboxError) -> Answer {
-        let socket = try Socket.connected(port: port)
+    private static func askBlocking(_ text: String, port: UInt16, _ sockets: SocketFolder?, seconds: Int)
+        throws(SandboxError) -> Answer
+    {
+        let socket = if let sockets { try sockets.connect(port) } else { try Socket.connected(port: port) }
         defer { socket.close() }
         socket.setTimeout(seconds)
         let request = Array(text.utf8)

@@ -2,7 +2,7 @@ import Glibc
 import Synchronization
 import SystemTools
 
-/// A TCP socket of loopback (IPv4), close-on-exec.
+/// A stream socket, close-on-exec. Those that it opens itself are TCP sockets of loopback (IPv4).
 package struct Socket: Sendable, Hashable {
     package let descriptor: Int32
 

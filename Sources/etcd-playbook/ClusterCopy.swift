@@ -125,6 +125,8 @@ private struct CopyMaking {
     private func start(_ database: EtcdDatabase, _ data: DatabaseSummary) async throws(SessionFailure) -> EtcdCluster {
         let voters = data.members.count { !$0.isLearner }
         var options = ClusterOptions(members: source.members ?? min(max(voters, 1), 9))
+        // The copy has every secret of the cluster, and neither its certificates nor always its logins.
+        options.isPrivate = true
         options.startTimeout = .seconds(600)
         options.quotaBackendBytes = max(Self.usualQuota, Int(data.sizeAfterRewrite) * 2)
         if let etcd = source.etcd { options.etcd = .path(etcd) }
