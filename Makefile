@@ -5,7 +5,7 @@ DESTDIR ?=
 # How long `make soak` works, and the random numbers it works with.
 SECONDS ?= 60
 SEED ?=
-# Further arguments for `swift test`, for example: make test TEST='--filter EtcdClientTests'
+# Which tests to run, for example: make test TEST='--filter EtcdClientTests'
 TEST ?=
 
 # How the command is built, so that a short run of it starts soon; docs/performance.md says what each is worth.
@@ -25,12 +25,14 @@ export SWIFT_BUILD = swift build -c release --static-swift-stdlib --disable-loca
 COMMIT := $(shell git describe --always --dirty --abbrev=12 --exclude '*' 2>/dev/null)
 COMMIT_OBJECT := $(addprefix .build/static/commit-,$(addsuffix .o,$(COMMIT)))
 
-.PHONY: help demo test soak build install package image test-packages lint docs examples fuzz planted-faults sanitize bench generate check-generated dependencies tools clean
+.PHONY: help demo check test test-all soak build install package image test-packages lint docs examples fuzz planted-faults sanitize bench generate check-generated dependencies tools clean
 
 help:
 	@echo 'make demo      run a playbook on a temporary cluster of three etcd processes'
-	@echo 'make test      build and run all tests, with etcd 3.4 and 3.5'
-	@echo '               (ETCD_PLAYBOOK_TEST_ETCD=PATH: with the etcd at PATH alone)'
+	@echo 'make check     the lint, and the tests that need no server; installs nothing'
+	@echo 'make test      these tests, and those with real servers of etcd 3.5'
+	@echo '               (TEST="--filter NAME": only some; ETCD_PLAYBOOK_TEST_ETCD=PATH: with the etcd at PATH)'
+	@echo 'make test-all  also the long tests, other releases of etcd, old jobs, the public API and the examples'
 	@echo 'make soak      random work under faults for a minute, and 100 restarts (SECONDS=$(SECONDS), SEED=…)'
 	@echo 'make build     build the command, optimised, into .build/release'
 	@echo 'make install   copy the command to $$DESTDIR$$PREFIX/bin (PREFIX=$(PREFIX))'
@@ -49,13 +51,20 @@ help:
 demo: build
 	@scripts/demo.sh
 
+check: lint
+	@scripts/test.sh unit $(TEST)
+
+# A filter finds its tests in every lane.
 test: dependencies tools
-	@scripts/test.sh $(TEST)
+	@scripts/test.sh $(if $(findstring --filter,$(TEST)),,unit servers) $(TEST)
+
+test-all: test
+	@scripts/test-all.sh
 
 # What the tests do for a few seconds, for long; another seed each time unless SEED= names one.
 soak: dependencies tools
 	@ETCD_PLAYBOOK_SOAK_SECONDS=$(SECONDS) ETCD_PLAYBOOK_SOAK_SEED=$(SEED) ETCD_PLAYBOOK_TEST_RESTARTS=100 \
-		scripts/test.sh --filter 'Histories|Restarts'
+		ETCD_PLAYBOOK_TEST_LIMIT=$$((2 * $(SECONDS) + 1800)) scripts/test.sh --filter 'Histories|Restarts'
 
 build: dependencies
 	@scripts/static-libraries.sh $(COMMIT_OBJECT)

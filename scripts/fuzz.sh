@@ -43,7 +43,8 @@ seeds() {
 
 for target in "${targets[@]}"; do
     if [ "$target" = Servers ]; then
-        GARBAGE_SERVER_SECONDS=$seconds scripts/test.sh --filter 'GarbageServerTests/manyMixtures'
+        GARBAGE_SERVER_SECONDS=$seconds ETCD_PLAYBOOK_TEST_LIMIT=$((seconds + 600)) \
+            scripts/test.sh --filter 'GarbageServerTests/manyMixtures'
         continue
     fi
     # gold, the linker taken otherwise, cannot read what libFuzzer brings.

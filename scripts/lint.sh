@@ -14,7 +14,15 @@ if [ "${#existing[@]}" -lt 2 ]; then
     echo "lint: found no Swift files to check" >&2
     exit 1
 fi
-swift format lint --strict --parallel "${existing[@]}"
+
+# The formatter is slow, so it reads only the files that have changed since it last found all of them clean.
+mkdir -p .build/lint
+clean=.build/lint/$({ swift format --version; swift -print-target-info; cat .swift-format; } | sha256sum | cut -c 1-16)
+touch "$clean"
+digests=$(sha256sum "${existing[@]}" | sort)
+mapfile -t changed < <(comm -23 - <(sort "$clean") <<<"$digests" | cut -c 67-)
+if [ "${#changed[@]}" -gt 0 ]; then swift format lint --strict --parallel "${changed[@]}"; fi
+printf '%s\n' "$digests" >"$clean"
 
 for script in scripts/*.sh .ci/run; do bash -n "$script"; done
 scripts/planted-faults.sh --check

@@ -3,7 +3,7 @@ import Synchronization
 import TestSupport
 import Testing
 
-@Suite("Buckets", .hasShortDeadlines)
+@Suite("Buckets")
 struct BucketTests {
     @Test("Objects are written once, listed in pages, read and deleted")
     func objects() async throws {

@@ -178,7 +178,7 @@ struct FollowerTests {
     // MARK: Helpers
 
     private static func members(_ count: Int, _ release: EtcdRelease) -> ClusterOptions {
-        ClusterOptions(members: count, etcd: release.binary, unsafeNoFsync: true)
+        ClusterOptions(members: count, etcd: release.binary, unsafeNoFsync: true).steady
     }
 
     private static func following(

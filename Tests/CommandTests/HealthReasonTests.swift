@@ -8,7 +8,7 @@ extension Command {
         @Test("Of a member without a leader, its own reason is shown; and of one that restarts then, the way out")
         func noLeader() async throws {
             let folder = try PlaybookFolder()
-            let options = ClusterOptions(members: 3, etcd: EtcdRelease.v35.binary, unsafeNoFsync: true)
+            let options = ClusterOptions.three(.v35)
             try await withEtcdCluster(options) { cluster in
                 let flags = ["health", "--endpoints", cluster.endpoints[0]]
                 (try await folder.run(flags)).expect(0, "Health: good")

@@ -6,7 +6,7 @@ import TestSupport
 import Testing
 
 /// Each playbook that ships does its job on a real cluster, through the built command.
-@Suite("The playbooks that ship, run", .startsProcesses, .serialized)
+@Suite("The playbooks that ship, run", .startsProcesses)
 struct ShippedPlaybookRunTests {
     @Test(
         "rolling-defragmentation gives space back, and a second plan shows no changes",

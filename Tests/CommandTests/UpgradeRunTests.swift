@@ -7,10 +7,8 @@ import Testing
 
 /// Real upgrades and downgrades, in which the test restarts the members as an operator would.
 extension ShippedPlaybookRunTests {
-    /// Another 3.5 for tests that need its repairs; nil if none is named.
-    static let newerEtcd = ProcessInfo.processInfo.environment["ETCD_PLAYBOOK_TEST_ETCD"].flatMap {
-        EtcdRelease.v34.version.minor == "3.5" ? EtcdBinary.path($0) : nil
-    }
+    /// A 3.5 for tests that need its repairs; nil if the lane's is too old.
+    static let newerEtcd = ("3.5.30"..<"3.6").contains(EtcdRelease.v35.version) ? EtcdRelease.v35.binary : nil
 
     @Test(
         "upgrade leads a cluster from 3.4 to 3.5, the leader last, and is resumed after it was killed",

@@ -2,7 +2,7 @@ import TestSupport
 import Testing
 
 /// Suites that start the command, one after the other.
-@Suite("The command", .serialized, .startsProcesses)
+@Suite("The command", .suitesSideBySide)
 struct Command {}
 
 extension Command {

@@ -6,7 +6,7 @@ import SystemTools
 import TestSupport
 import Testing
 
-@Suite("Certificates of servers", .startsProcesses)
+@Suite("Certificates of servers")
 struct CertificateNameTests {
     @Test("Only the CA certificates of the given file are trusted: from libcurl 8.21 on, an empty folder is named too")
     func systemAuthorities() throws {

@@ -4,7 +4,7 @@ import Synchronization
 import TestSupport
 import Testing
 
-@Suite("An HTTP client", .hasShortDeadlines)
+@Suite("An HTTP client")
 struct ClientTests {
     /// Asks a server that answers with `answer`; hands back what it made of it.
     private func get(
@@ -125,7 +125,7 @@ struct ClientTests {
         let started = ContinuousClock.now
         let error = await failure { _ = try await client.send(request(server, within: .milliseconds(200))) }
         #expect(error?.code == .deadlineExceeded)
-        #expect((.milliseconds(200) ..< .seconds(60)).contains(started.duration(to: .now)))
+        #expect(started.duration(to: .now) >= .milliseconds(200))
     }
 
     @Test("a client that was shut down takes no more exchanges, of either kind")

@@ -89,11 +89,9 @@ extension TransportTests {
             try await withTransport { transport in
                 try await transport.put("d", .to(proxy.url))
                 proxy.faults = .held
-                let started = ContinuousClock.now
                 let error = await failure { try await transport.put("d", .to(proxy.url, within: .milliseconds(300))) }
                 #expect(error?.code == .deadlineExceeded)
                 #expect(error?.outcome == .unknown)
-                #expect(started.duration(to: .now) < .seconds(30))
             }
         }
 
@@ -128,14 +126,12 @@ extension TransportTests {
                 let before = proxy.traffic.bytesToServer
                 // Larger than what HTTP/2 says by itself.
                 let value = Data(count: 10_000)
-                let call = Task { try await transport.put("c", value: value, .to(proxy.url, within: .seconds(60))) }
+                let call = Task { try await transport.put("c", value: value, .to(proxy.url, within: .manyHours)) }
                 try await eventually("the request is on its way") {
                     proxy.traffic.bytesToServer > before + value.count
                 }
-                let cancelled = ContinuousClock.now
                 call.cancel()
                 let error = await failure { try await call.value }
-                #expect(cancelled.duration(to: .now) < .seconds(10))
                 #expect(error?.code == .cancelled)
                 #expect(error?.outcome == .unknown)
                 proxy.heal()

@@ -12,13 +12,13 @@ extension TransportTests {
             "Each shape of garbage ends a call in time, in an answer or an error",
             arguments: GarbageScript.Shape.allCases)
         func shapes(shape: GarbageScript.Shape) async throws {
-            try await expectEnds(GarbageScript(shape), "\(shape)")
+            try await expectEnds(GarbageScript(shape))
         }
 
         @Test("Any mixture does", arguments: (1...40).map(UInt64.init))
         func mixtures(seed: UInt64) async throws {
             let script = GarbageScript(seed: seed)
-            try await expectEnds(script, "seed \(seed): \(script.shapes)")
+            try await expectEnds(script)
         }
 
         @Test(
@@ -30,9 +30,9 @@ extension TransportTests {
             let first = UInt64.random(in: 0 ... .max)
             var seed = first
             while ContinuousClock.now < end {
-                print("seed \(seed)")
                 let script = GarbageScript(seed: seed)
-                try await expectEnds(script, "seed \(seed): \(script.shapes)")
+                print("seed \(seed): \(script.shapes)")
+                try await expectEnds(script)
                 seed &+= 1
             }
             #expect(residentBytes() < before + (256 << 20), "seeds from \(first) to \(seed)")
@@ -43,9 +43,8 @@ extension TransportTests {
             ProcessInfo.processInfo.environment["GARBAGE_SERVER_SECONDS"].flatMap(Int.init) ?? 0
 
         /// Makes a call of each kind. An error of another type than the transport's would be thrown, and fail the test.
-        private func expectEnds(_ script: GarbageScript, _ what: Comment) async throws {
+        private func expectEnds(_ script: GarbageScript) async throws {
             let server = try RawServer { script.serve($0) }
-            let start = ContinuousClock.now
             try await withTransport { transport in
                 var call = RPCCall.to("http://127.0.0.1:\(server.port)", within: .milliseconds(700))
                 call.maxReceiveBytes = 1 << 20
@@ -62,8 +61,6 @@ extension TransportTests {
                     }
                 }
             }
-            // On an idle machine it is the calls' own deadlines.
-            #expect(start.duration(to: .now) < .seconds(60), what)
         }
 
         private func ended(_ call: () async throws -> Void) async throws {

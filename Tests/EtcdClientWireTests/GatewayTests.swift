@@ -8,7 +8,7 @@ import TestSupport
 import Testing
 
 /// The JSON gateway's wire format, against servers that say what a test wants.
-@Suite("The gateway's wire format", .hasShortDeadlines)
+@Suite("The gateway's wire format")
 struct GatewayTests {
     typealias Answer = GatewayServer.Answer
 

@@ -7,7 +7,7 @@ import TestSupport
 import Testing
 
 /// The tests of the transport that need servers.
-@Suite("The gRPC transport", .hasShortDeadlines)
+@Suite("The gRPC transport", .startsProcesses)
 enum TransportTests {}
 
 /// The calls the tests make.

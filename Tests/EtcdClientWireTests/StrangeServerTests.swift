@@ -15,7 +15,7 @@ extension TransportTests {
         ) async throws -> RPCError? {
             let server = try HTTP2Server(frames)
             return try await withTransport { transport in
-                var call = RPCCall.to("http://127.0.0.1:\(server.port)", within: .seconds(20))
+                var call = RPCCall.to("http://127.0.0.1:\(server.port)", within: .manyHours)
                 call.maxReceiveBytes = limit
                 return await EtcdClientWireTests.failure { _ = try await transport.unary(Methods.range, .init(), call) }
             }
@@ -85,13 +85,11 @@ extension TransportTests {
 
         @Test("an announced length over the limit ends the call though the server says no more")
         func stalledFrame() async throws {
-            let started = ContinuousClock.now
             let error = try await failure(
                 of: { stream in
                     [.headers(stream, Self.grpc), .data(stream, [0, 0x7F, 0xFF, 0xFF, 0xFF])]
                 }, limit: 1 << 20)
             #expect(error?.code == .resourceExhausted)
-            #expect(started.duration(to: .now) < .seconds(10))
         }
 
         @Test("a missing or unreadable status is told", arguments: [[], [("grpc-status", "ok")], [("x", "y")]])

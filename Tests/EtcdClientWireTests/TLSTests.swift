@@ -219,11 +219,9 @@ private func tlsFailure(
 ) async -> RPCError? {
     let transport = GRPCTransport(ClientSettings(tls: tls))
     defer { transport.shutdown() }
-    let started = ContinuousClock.now
-    let error = await failure { _ = try await transport.get("a", .to(url, within: .seconds(20))) }
+    let error = await failure { _ = try await transport.get("a", .to(url, within: .manyHours)) }
     guard let error else { return nil }
     #expect(error.code == .unavailable, sourceLocation: sourceLocation)
     if let outcome { #expect(error.outcome == outcome, "\(error.message)", sourceLocation: sourceLocation) }
-    #expect(started.duration(to: .now) < .seconds(15), sourceLocation: sourceLocation)
     return error
 }

@@ -88,11 +88,9 @@ extension TransportTests {
                     }
                 }
                 for await _ in created { break }
-                let cancelled = ContinuousClock.now
                 task.cancel()
                 let error = await failure { try await task.value }
                 // No answer ever comes, and no deadline: only the cancellation can end it.
-                #expect(cancelled.duration(to: .now) < .seconds(10))
                 #expect(error?.code == .cancelled)
             }
         }

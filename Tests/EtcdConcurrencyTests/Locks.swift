@@ -6,7 +6,7 @@ import TestSupport
 import Testing
 
 extension OnClusters {
-    @Suite("Sessions and locks", .cluster(.three, on: EtcdRelease.allCases), .serialized)
+    @Suite("Sessions and locks", .cluster(.three, on: EtcdRelease.withV35), .serialized)
     struct Locks {
         @Test(
             "CONC88: One holder at a time, in the order of the line, from several members",

@@ -59,18 +59,19 @@ struct ReleaseTests {
     @Test("A program reports its version; another program is named in the error")
     func programs() throws {
         #expect(try EtcdBinary.version351.version() == "3.5.1")
-        for release in EtcdRelease.allCases { #expect(try release.binary.version().hasPrefix("\(release.version)")) }
+        for release in EtcdRelease.withV35 { #expect(try release.binary.version().hasPrefix("\(release.version)")) }
         let error = #expect(throws: SandboxError.self) { try EtcdBinary.path("/bin/true").version() }
         #expect(error?.description.contains("/bin/true") == true)
     }
 
-    @Test("The tests run against two releases, the older first, or against one program once")
+    @Test("The tests run against the lane's release, and some against a newer one too, or against one program once")
     func defaults() throws {
+        #expect(EtcdRelease.allCases == [.v34])
         guard !EtcdRelease.isOneProgram else {
-            #expect(EtcdRelease.allCases == [.v34])
+            #expect(EtcdRelease.withV35 == [.v34])
             return
         }
-        #expect(EtcdRelease.allCases == [.v34, .v35])
+        #expect(EtcdRelease.withV35 == [.v34, .v35])
         #expect(EtcdRelease.v34.version < EtcdRelease.v35.version)
     }
 }

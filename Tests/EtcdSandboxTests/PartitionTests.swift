@@ -67,7 +67,7 @@ extension SandboxTests {
         private static func withCluster(
             _ release: EtcdRelease, _ body: (EtcdCluster) async throws -> Void
         ) async throws {
-            var options = ClusterOptions.three
+            var options = ClusterOptions.threeElecting
             options.etcd = release.binary
             options.proxiesPeers = true
             try await withEtcdCluster(options, body)

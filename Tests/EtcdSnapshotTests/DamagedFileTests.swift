@@ -7,7 +7,7 @@ import Testing
 @testable import EtcdSnapshot
 
 @Suite("Damaged snapshots", .cluster(.one))
-struct DamagedFileTests {
+struct DamagedFilesOnClusters {
     @Test("A truncated file, a foreign file and a changed byte are reported, each with what to do")
     func reported() async throws {
         let (file, bytes) = try await Self.snapshot()

@@ -8,7 +8,7 @@ import Testing
 @testable import EtcdSnapshot
 
 @Suite("Data folders of stopped members", .cluster(.one, on: EtcdRelease.allCases))
-struct DataFolderTests {
+struct DataFoldersOnClusters {
     private let folder: TemporaryFolder
 
     init() throws { folder = try TemporaryFolder(prefix: "etcd-sandbox-data") }

@@ -9,7 +9,7 @@ import Testing
 @testable import EtcdSnapshot
 
 @Suite("Restoring to folders", .cluster(.one))
-struct RestoreFileTests {
+struct RestoredFilesOnClusters {
     private let folder: TemporaryFolder
 
     init() throws { folder = try TemporaryFolder(prefix: "etcd-sandbox-restore") }
@@ -160,7 +160,7 @@ struct RestoreFileTests {
 }
 
 @Suite("What a restore decides by itself", .cluster(.one))
-struct RestoreRequestTests {
+struct RestoreRequestsOnClusters {
     private let folder: TemporaryFolder
 
     init() throws { folder = try TemporaryFolder(prefix: "etcd-sandbox-request") }

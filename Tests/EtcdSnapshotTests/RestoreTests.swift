@@ -6,7 +6,7 @@ import TestSupport
 import Testing
 
 @Suite("Restored clusters", .cluster(.one, on: EtcdRelease.allCases))
-struct RestoreTests {
+struct RestoresOnClusters {
     @Test(
         "One member, or three, have the keys, hashes, leases and users of the snapshot, and accept writes",
         arguments: EtcdRelease.allCases, [1, 3])
@@ -94,7 +94,7 @@ struct RestoreTests {
         _ source: Source, _ release: EtcdRelease, members: Int, _ options: RestoreOptions = RestoreOptions(),
         _ body: (EtcdCluster) async throws -> Void
     ) async throws {
-        var cluster = ClusterOptions(members: members, etcd: release.binary, unsafeNoFsync: true)
+        var cluster = ClusterOptions(members: members, etcd: release.binary, unsafeNoFsync: true).steady
         cluster.verifiesData = true
         cluster.prepareData = { members in
             let new = try RestoredCluster(members.map { .init(name: $0.name, peerURLs: [$0.peerURL]) })

@@ -10,7 +10,7 @@ import Testing
 @testable import EtcdSnapshot
 
 @Suite("Snapshots of real servers", .cluster(.one, on: EtcdRelease.allCases))
-struct SnapshotReadTests {
+struct SnapshotReadsOnClusters {
     @Test("A snapshot has the keys, hashes, leases, users and members of its server", arguments: EtcdRelease.allCases)
     func content(release: EtcdRelease) async throws {
         try await TestCluster.alone(release) { cluster in
@@ -124,7 +124,7 @@ private struct Unexpected: Error {
 }
 
 @Suite("Compressed snapshots", .cluster(.one))
-struct CompressedFileTests {
+struct CompressedFilesOnClusters {
     /// Writes the snapshot at the first path as gzip in two parts, as a zip file with a folder in it, and as one that is
     /// only stored.
     private static let script = """

@@ -6,7 +6,7 @@ import TestSupport
 import Testing
 
 /// What a client does with endpoints that fail, on servers on loopback that answer as a test says.
-@Suite("Endpoints of the v2 API that fail", .hasShortDeadlines)
+@Suite("Endpoints of the v2 API that fail")
 struct V2FailoverTests {
     private static func server(_ status: String, _ body: String = "", headers: String = "") throws -> RawServer {
         try RawServer { connection in

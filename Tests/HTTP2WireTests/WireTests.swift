@@ -4,7 +4,7 @@ import TestSupport
 import Testing
 
 /// The tests of the wire, against a server that keeps to the protocol as a test wants.
-@Suite("The HTTP/2 wire", .hasShortDeadlines)
+@Suite("The HTTP/2 wire")
 enum WireTests {}
 
 /// Runs `body` with a client that is shut down after it.

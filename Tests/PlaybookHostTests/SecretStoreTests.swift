@@ -162,11 +162,9 @@ import Testing
         let store = SecretStore(
             HostEnvironment(variables: ["PATH": "/usr/bin:/bin"]), redactor, allowsCommands: true,
             commandTimeout: .milliseconds(300))
-        let start = ContinuousClock.now
         let failure = await #expect(throws: StepFailure.self) {
-            _ = try await store.resolve(.command(["sh", "-c", "sleep 600 & wait"]))
+            _ = try await store.resolve(.command(["sh", "-c", "sleep 7200 & wait"]))
         }
         #expect(failure?.message.contains("did not end within") == true)
-        #expect(start.duration(to: .now) < .seconds(30))
     }
 }

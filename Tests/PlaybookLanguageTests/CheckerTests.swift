@@ -1,4 +1,5 @@
 import PlaybookLanguage
+import TestSupport
 import Testing
 import YAMLSyntax
 
@@ -279,19 +280,21 @@ struct CheckerTests {
 
     @Test("A thousand steps that read each other are checked in a moment")
     func speed() {
+        // What grows with the square takes a hundred times as long.
+        #expect(timeToCheck(steps: 1000) < timeToCheck(steps: 100) * 40)
+    }
+
+    private func timeToCheck(steps: Int) -> Duration {
         var text = "version: 1\nname: x\nsteps:\n  - {action: put, id: s0, with: {key: a, value: b}}\n"
-        for index in 1..<1000 {
+        for index in 1..<steps {
             text +=
                 "  - action: put\n    id: s\(index)\n    needs: [s\(index - 1)]\n    when: steps.s\(index - 1).outputs.revision > 0\n"
             text +=
                 "    with:\n      key: /a/${{ steps.s\(index - 1).outputs.revision }}\n      value: \"value ${{ run.id }}\"\n"
         }
-        let clock = ContinuousClock()
-        var checked: CheckedPlaybook?
-        let time = clock.measure { checked = check(text) }
-        #expect(checked?.findings == [])
-        // Loose, for a build without optimisation on a busy machine; what grows with the square takes far longer.
-        #expect(time < .seconds(30))
+        let start = threadProcessorTime()
+        #expect(check(text).findings == [])
+        return threadProcessorTime() - start
     }
 
     @Test("Findings are shown up to fifty, errors first, in the order of the file")

@@ -10,7 +10,10 @@ package struct BuiltCommand: Sendable {
     package static var productFolder: String { parentFolder(of: absolutePath("/proc/self/exe")) }
 
     /// The path of the built `etcd-playbook`.
-    package static var path: String { productFolder + "/etcd-playbook" }
+    package static var path: String {
+        Lane.expectServers()
+        return productFolder + "/etcd-playbook"
+    }
 
     /// The environment a command gets unless told otherwise: nothing of the caller's but `PATH`.
     package static let cleanEnvironment = [

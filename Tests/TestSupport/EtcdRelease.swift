@@ -3,20 +3,22 @@ package import Testing
 
 /// The releases of etcd that the tests run against.
 ///
-/// The names say which releases they are by default. With `ETCD_PLAYBOOK_TEST_ETCD` (see `scripts/test.sh`) both `v34`
-/// and `v35` are the program that it names, so a test that expects different things of different releases compares
-/// ``version``, and not the name.
+/// The names say the oldest release that each can be. `scripts/test.sh` chooses the programs: in `make test` both `v34`
+/// and `v35` are 3.5. So a test that expects different things of different releases compares ``version``, and not the
+/// name.
 package enum EtcdRelease: Sendable, Hashable, CaseIterable, CustomTestStringConvertible {
-    /// Debian 12's package.
+    /// The lane's release, whichever it is.
     case v34
-    /// Debian 13's package, in `.tools/etcd-3.5`.
+    /// The lane's release, or `.tools/etcd-3.5` if that is older than 3.5.
     case v35
     /// Etcd 3.5.1, in `.tools/etcd-3.5.1`: only for tests that need its faults.
     case v351
 
-    /// The releases that a test runs against if it is not about one of them: `v34` and `v35`, or only `v34` if both are
-    /// the same program.
-    package static let allCases: [EtcdRelease] = isOneProgram ? [.v34] : [.v34, .v35]
+    /// The releases that a test runs against if it is not about one of them. Each other release has its own run.
+    package static let allCases: [EtcdRelease] = [.v34]
+
+    /// For a suite in which some tests need 3.5 or newer: `v34` and `v35`, or only `v34` if both are the same program.
+    package static let withV35: [EtcdRelease] = isOneProgram ? [.v34] : [.v34, .v35]
 
     /// Whether `v34` and `v35` are the same program.
     package static let isOneProgram: Bool = {
@@ -106,5 +108,6 @@ extension ClusterOptions {
         members: 1, unsafeNoFsync: true, extraArguments: ["--enable-v2=true"])
     /// Three members that serve the v2 API, too.
     package static let threeWithV2 = ClusterOptions(
-        members: 3, unsafeNoFsync: true, extraArguments: ["--enable-v2=true"])
+        members: 3, unsafeNoFsync: true, extraArguments: ["--enable-v2=true"]
+    ).steady
 }

@@ -1,4 +1,4 @@
-import Synchronization
+import Glibc
 package import Testing
 
 /// Waits until a condition holds, and records an issue if it does not within `limit`: long, since it is reached only
@@ -17,32 +17,14 @@ package func eventually(
     }
 }
 
-/// Runs `body`, and runs it again if it fails while the process is held up: a test of a few seconds proves nothing then.
-///
-/// The tests of a process begin together, and some of them compute for seconds.
-package func undisturbed(_ body: () async throws -> Void) async throws {
-    for _ in 1...4 {
-        let longest = LongestDelay()
-        let watching = Task { await longest.watch() }
-        defer { watching.cancel() }
-        do { return try await body() } catch { guard longest.delay > .milliseconds(500) else { throw error } }
-    }
-    try await body()
+extension Duration {
+    /// A time limit that a test must not reach. Code that wrongly waits for it hangs, and the lane names the test.
+    package static let manyHours = Duration.seconds(10 * 3600)
 }
 
-/// How late a task has been woken at most.
-private final class LongestDelay: Sendable {
-    private let longest = Mutex(Duration.zero)
-
-    var delay: Duration { longest.withLock { $0 } }
-
-    func watch() async {
-        let pause = Duration.milliseconds(50)
-        while !Task.isCancelled {
-            let start = ContinuousClock.now
-            try? await Task.sleep(for: pause)
-            let delay = start.duration(to: .now) - pause
-            longest.withLock { $0 = max($0, delay) }
-        }
-    }
+/// The time that this thread has computed so far.
+package func threadProcessorTime() -> Duration {
+    var time = timespec()
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time)
+    return .seconds(time.tv_sec) + .nanoseconds(time.tv_nsec)
 }

@@ -1,5 +1,4 @@
 package import EtcdSandbox
-import Synchronization
 package import Testing
 
 /// The clusters that a `.cluster` trait has started for the suite that is running.
@@ -140,73 +139,20 @@ extension Trait where Self == ClusterTrait {
 extension ClusterOptions {
     /// One member that does not wait for the disk.
     package static let one = ClusterOptions(members: 1, unsafeNoFsync: true)
-    /// Three members that do not wait for the disk.
-    package static let three = ClusterOptions(members: 3, unsafeNoFsync: true)
-    /// Five members that do not wait for the disk.
-    package static let five = ClusterOptions(members: 5, unsafeNoFsync: true)
-}
+    /// Three members that do not wait for the disk, and keep their leader on a busy machine.
+    package static let three = threeElecting.steady
+    /// Five members that do not wait for the disk, and keep their leader on a busy machine.
+    package static let five = ClusterOptions(members: 5, unsafeNoFsync: true).steady
+    /// Three members that elect another leader after half a second, for tests about elections.
+    package static let threeElecting = ClusterOptions(members: 3, unsafeNoFsync: true)
 
-/// A counting semaphore for tasks, first come, first served.
-final class Slots: Sendable {
-    private struct State {
-        var free: Int
-        var waiting: [CheckedContinuation<Void, Never>] = []
+    /// The same, but a leader may be silent for three seconds. A lease then lives for at least five.
+    ///
+    /// A single member stays as it is: it cannot lose an election, and would only start later.
+    package var steady: ClusterOptions {
+        guard members > 1 else { return self }
+        var options = self
+        (options.heartbeat, options.election) = (.milliseconds(100), .seconds(3))
+        return options
     }
-    private let state: Mutex<State>
-
-    init(_ count: Int) { state = Mutex(State(free: count)) }
-
-    func acquire() async {
-        await withCheckedContinuation { continuation in
-            let isFree = state.withLock { state in
-                guard state.free > 0 else {
-                    state.waiting.append(continuation)
-                    return false
-                }
-                state.free -= 1
-                return true
-            }
-            if isFree { continuation.resume() }
-        }
-    }
-
-    func release() {
-        let next = state.withLock { state -> CheckedContinuation<Void, Never>? in
-            guard state.waiting.isEmpty else { return state.waiting.removeFirst() }
-            state.free += 1
-            return nil
-        }
-        next?.resume()
-    }
-}
-
-/// Lets only so many tests with processes of their own run at a time, over all test targets: on a small machine more
-/// clusters side by side miss their heartbeats.
-package enum MachineShare {
-    private static let slots = Slots(3)
-    @TaskLocal private static var isHeld = false
-
-    /// Runs `body` when there is room, and when tasks run promptly. Within such a body there is always room.
-    @concurrent package static func take(_ body: @concurrent @Sendable () async throws -> Void) async throws {
-        if isHeld { return try await body() }
-        await slots.acquire()
-        defer { slots.release() }
-        try await PromptTasks.wait()
-        try await $isHeld.withValue(true) { try await body() }
-    }
-}
-
-/// A suite or test that starts processes itself, and waits for room on the machine before it does.
-package struct MachineTrait: SuiteTrait, TestTrait, TestScoping {
-    @concurrent package func provideScope(
-        for test: Test, testCase: Test.Case?, performing function: @concurrent @Sendable () async throws -> Void
-    ) async throws {
-        try await MachineShare.take(function)
-    }
-}
-
-extension Trait where Self == MachineTrait {
-    /// For a suite that starts clusters, commands or other processes without a `.cluster` trait, that keeps the processors
-    /// busy, or whose time limits need a machine that does not.
-    package static var startsProcesses: MachineTrait { MachineTrait() }
 }

@@ -1,15 +1,15 @@
 import Foundation
+import TestSupport
 import Testing
 import YAMLSyntax
 
 @Suite("Hostile files end quickly")
 struct HostileFileTests {
-    /// Generous: the bound is meant for an idle machine and a release build.
+    /// Generous, and in processor time, which other programs do not lengthen.
     private func quickly<Result>(_ work: () throws -> Result) rethrows -> Result {
-        let clock = ContinuousClock()
-        let start = clock.now
+        let start = threadProcessorTime()
         let result = try work()
-        #expect(clock.now - start < .seconds(60))
+        #expect(threadProcessorTime() - start < .seconds(60))
         return result
     }
 

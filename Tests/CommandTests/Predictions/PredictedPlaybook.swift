@@ -70,7 +70,7 @@ struct PredictedPlaybook: Sendable, CustomTestStringConvertible {
             name: "rolling-defragmentation", prepare: fragment, flags: { _ in ["--set", "min_reclaim=1MiB"] }),
         PredictedPlaybook(
             name: "space-recovery",
-            options: ClusterOptions(members: 3, quotaBackendBytes: 8 << 20, unsafeNoFsync: true),
+            options: ClusterOptions(members: 3, quotaBackendBytes: 8 << 20, unsafeNoFsync: true).steady,
             prepare: { try await $0.cluster.exhaustSpace() },
             flags: { ["--set", "keep_revisions=1", "--set", "backup=\($0.backups)"] },
             open: [

@@ -6,7 +6,7 @@ import Testing
 
 /// The examples in `docs/json-gateway.md` for lua-resty-etcd, unchanged.
 @Suite("What a client of the gateway does", .cluster(.three, on: EtcdRelease.allCases))
-struct GatewayExamples {
+struct GatewayExamplesOnClusters {
     private func configuration(_ release: EtcdRelease) throws -> EtcdConfiguration {
         var configuration = OnClusters.configuration(try TestCluster.of(release).endpoints)
         configuration.wireFormat = .jsonGateway

@@ -5,7 +5,7 @@ import Testing
 
 extension LeasesOnClusters {
     /// Leases kept alive while members stop; each test has a cluster alone, which is whole again after it.
-    @Suite("Keep-alive and faults", .cluster(.three, on: EtcdRelease.allCases), .overBothWireFormats)
+    @Suite("Keep-alive and faults", .cluster(.threeElecting, on: EtcdRelease.allCases), .overBothWireFormats)
     struct KeepAliveFaults {
         /// Keeps a lease alive during `harm`, and until it has been renewed for longer than its time to live.
         private static func survives(

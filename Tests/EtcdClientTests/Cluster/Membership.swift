@@ -10,7 +10,7 @@ extension ChangingClusters {
         static func withCluster(
             _ release: EtcdRelease, members: Int = 3, _ body: (EtcdCluster, EtcdClient) async throws -> Void
         ) async throws {
-            let options = ClusterOptions(members: members, etcd: release.binary, unsafeNoFsync: true)
+            let options = ClusterOptions(members: members, etcd: release.binary, unsafeNoFsync: true).steady
             try await withEtcdCluster(options) { cluster in
                 try await OnClusters.withClient(cluster.endpoints) { client in try await body(cluster, client) }
             }

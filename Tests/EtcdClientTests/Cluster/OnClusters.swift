@@ -70,6 +70,6 @@ struct ChangingClusters {}
 
 extension OnClusters {
     /// Tests that share one cluster of one member for each release.
-    @Suite("One member", .cluster(.one, on: EtcdRelease.allCases), .overBothWireFormats, .serialized)
+    @Suite("One member", .cluster(.one, on: EtcdRelease.withV35), .overBothWireFormats, .serialized)
     struct OneMember {}
 }

@@ -145,12 +145,9 @@ extension OnClusters.OneMember {
             _ = try await client.get(GetRequest(.all))
             let before = try await Self.callsUnderWay(at: server)
             let call = try await Self.callWithoutAnswer(client, proxy)
-            let start = ContinuousClock.now
             call.cancel()
             let error = await OnClusters.failure { try await call.value }
             #expect(error.code == .cancelled)
-            // The answer is kept back for good; the call's own time is thirty seconds.
-            #expect(start.duration(to: .now) < .seconds(10))
             let connections = proxy.traffic.connections
             proxy.heal()
             _ = try await client.get(GetRequest(.all))
@@ -190,7 +187,7 @@ extension OnClusters.OneMember {
     > {
         proxy.faults.toClient.mode = .hold
         let before = proxy.traffic.bytesToServer
-        let call = Task { _ = try await client.get(GetRequest(.all)) }
+        let call = Task { _ = try await client.get(GetRequest(.all), options: .timeout(.manyHours)) }
         try await eventually("the request is under way") { proxy.traffic.bytesToServer > before }
         return call
     }

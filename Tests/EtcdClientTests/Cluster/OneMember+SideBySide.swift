@@ -7,22 +7,18 @@ extension OnClusters.OneMember {
     @Test("Different calls at once on a quiet connection are all answered at once", arguments: EtcdRelease.allCases)
     func sideBySide(release: EtcdRelease) async throws {
         let endpoint = try EtcdEndpoint(TestCluster.of(release).endpoints[0])
-        try await OnClusters.withClient(of: release) { client in
-            let clock = ContinuousClock()
-            // What libcurl has forgotten to look at, it finds when the time for connecting is over: after five seconds.
-            let stall = try #require(OnClusters.configuration([]).dialTimeout) / 2
-            var slow: [Duration] = []
+        var configuration = OnClusters.configuration(try TestCluster.of(release).endpoints)
+        // What libcurl has forgotten to look at, it finds only when one of these times is over.
+        (configuration.dialTimeout, configuration.requestTimeout) = (.manyHours, .manyHours)
+        (configuration.dialKeepAliveTime, configuration.dialKeepAliveTimeout) = (.manyHours, .manyHours)
+        try await withEtcdClient(configuration) { client in
             for _ in 0..<400 {
-                let spent = try await clock.measure {
-                    _ = try await client.status(of: endpoint)
-                    async let members = client.memberList(linearizable: false)
-                    async let alarms = client.alarms()
-                    async let value = client.get(GetRequest(.key("a")))
-                    _ = try await (members, alarms, value)
-                }
-                if spent > stall { slow.append(spent) }
+                _ = try await client.status(of: endpoint)
+                async let members = client.memberList(linearizable: false)
+                async let alarms = client.alarms()
+                async let value = client.get(GetRequest(.key("a")))
+                _ = try await (members, alarms, value)
             }
-            #expect(slow.isEmpty)
         }
     }
 

@@ -11,7 +11,7 @@ extension OnClusters {
             let proxy = try FaultProxy(to: try TestCluster.of(.v35).endpoints[0])
             defer { proxy.stop() }
             var configuration = OnClusters.configuration([proxy.url])
-            configuration.requestTimeout = .seconds(600)
+            configuration.requestTimeout = .manyHours
             (configuration.dialKeepAliveTime, configuration.dialKeepAliveTimeout) = (.seconds(1), .seconds(1))
             let reads: [(String, @Sendable (EtcdClient, EtcdEndpoint) async throws -> Void)] = [
                 ("status", { client, member in _ = try await client.status(of: member) }),
@@ -24,9 +24,7 @@ extension OnClusters {
                     let member = try #require(client.endpoints.first)
                     _ = try await client.status(of: member)
                     proxy.faults = .dropped
-                    let start = ContinuousClock.now
                     let error = await OnClusters.failure { try await read(client, member) }
-                    #expect(start.duration(to: .now) < .seconds(60), "\(name)")
                     #expect(error.code == .unavailable, "\(name)")
                     #expect(!"\(error)".contains("may have been applied"), "\(name)")
                 }

@@ -15,11 +15,11 @@ extension OnClusters {
 
         /// What a call fails with; it must not take until its deadline.
         static func failure(_ configuration: EtcdConfiguration) async throws -> EtcdError {
-            let start = ContinuousClock.now
+            var configuration = configuration
+            configuration.requestTimeout = .manyHours
             let error = try await withEtcdClient(configuration) { client in
                 await OnClusters.failure { try await client.put(PutRequest(key: "a", value: "x")) }
             }
-            #expect(start.duration(to: .now) < .seconds(20))
             #expect(error.outcome == .notSent)
             #expect(error.family == .connection)
             return error
@@ -152,7 +152,7 @@ extension OnClusters {
     }
 
     /// Tests of TLS with certificates on both sides.
-    @Suite("Mutual TLS", .cluster(.one, on: EtcdRelease.allCases, security: .mutualTLS), .serialized)
+    @Suite("Mutual TLS", .cluster(.one, on: EtcdRelease.withV35, security: .mutualTLS), .serialized)
     struct MutualTLS {
         static func configuration(_ release: EtcdRelease, _ client: CertificateFiles?) throws -> EtcdConfiguration {
             var configuration = try TLS.configuration(release)

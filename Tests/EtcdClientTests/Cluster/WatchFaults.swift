@@ -5,7 +5,7 @@ import Testing
 
 extension StreamsOnClusters {
     /// Watches while members stop; each test has a cluster alone, which is whole again after it.
-    @Suite("Watches and faults", .cluster(.three, on: EtcdRelease.allCases), .overBothWireFormats)
+    @Suite("Watches and faults", .cluster(.threeElecting, on: EtcdRelease.allCases), .overBothWireFormats)
     struct WatchFaults {
         @Test(
             "WATCH47: Without a quorum a watch that requires a leader ends, and another waits",
@@ -104,19 +104,19 @@ extension StreamsOnClusters {
                 let others = cluster.endpoints.filter { $0 != stopped.clientURL }
                 var configuration = EtcdConfiguration(endpoints: [stopped.clientURL] + others)
                 configuration.wireFormat = TestWireFormat.current
+                let settings = ClientSettings(configuration)
+                #expect(try #require(settings.keepAliveTime) + settings.keepAliveTimeout < .seconds(10))
                 let key = OnClusters.uniquePrefix()
                 try await withEtcdClient(configuration) { client in
                     try await client.watch(key) { watch in
                         _ = try await client.get(key)
                         try stopped.pause()
-                        let start = ContinuousClock.now
                         let revision = try await OnClusters.withClient(others) { other in
                             try await other.put(key, "x").header.revision
                         }
                         async let read = client.get(key)
                         #expect(try await watch.next().revision == revision)
                         #expect(try await read?.valueText == "x")
-                        #expect(start.duration(to: .now) < .seconds(20))
                         try stopped.resume()
                     }
                 }
@@ -124,12 +124,11 @@ extension StreamsOnClusters {
         }
     }
 
-    @Suite("Another cluster at the same address", .cluster(.one, on: EtcdRelease.allCases), .overBothWireFormats)
+    @Suite("Another cluster at the same address", .cluster(.one, on: [.v34, .v35]), .overBothWireFormats)
     struct OtherCluster {
         @Test("A watch ends with an error that says so")
         func replaced() async throws {
             let (old, new) = (try TestCluster.of(.v34), try TestCluster.of(.v35))
-            guard old.endpoints != new.endpoints else { return }
             let proxy = try FaultProxy(to: old.endpoints[0])
             defer { proxy.stop() }
             try await OnClusters.withClient([proxy.url]) { client in

@@ -110,12 +110,10 @@ extension OnClusters.Watching {
                 }
                 proxy.faults.refusesConnections = true
                 proxy.cutConnections(.reset)
-                let start = ContinuousClock.now
                 let waiting = Task { try await watches[0].next() }
                 waiting.cancel()
                 let error = await OnClusters.failure { _ = try await waiting.value }
                 #expect(error.code == .cancelled)
-                #expect(start.duration(to: .now) < .seconds(10))
                 client.close()
                 for watch in watches {
                     let closed = await OnClusters.failure { _ = try await watch.next() }

@@ -22,7 +22,6 @@ extension ChangingClusters {
             let hole = try BlackHole()
             var configuration = EtcdConfiguration(endpoints: [hole.url])
             configuration.dialTimeout = .seconds(1)
-            let start = ContinuousClock.now
             let error = try await withEtcdClient(configuration) { client in
                 await OnClusters.failure {
                     try await client.put(
@@ -32,7 +31,7 @@ extension ChangingClusters {
             #expect(error.family == .connection || error.code == .deadlineExceeded, "\(error)")
             #expect(error.outcome == .notSent)
             // It has no time limit of its own: without the dial timeout it would wait for minutes.
-            #expect(start.duration(to: .now) < .seconds(20))
+            #expect(error.description.contains("no response in time"), "\(error)")
         }
 
         @Test("DOC TLS configuration: a trusted authority and a client's certificate are enough")

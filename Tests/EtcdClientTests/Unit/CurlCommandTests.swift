@@ -3,7 +3,7 @@ import Foundation
 import TestSupport
 import Testing
 
-@Suite("Calls as curl commands", .startsProcesses)
+@Suite("Calls as curl commands")
 struct CurlCommandTests {
     /// The words that a shell makes of a command line.
     private func words(_ command: CurlCommand, token: String) throws -> [String] {

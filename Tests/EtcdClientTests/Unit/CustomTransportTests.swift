@@ -157,7 +157,7 @@ private final class MemoryStore: EtcdTransport {
     }
 }
 
-@Suite(.hasShortDeadlines)
+@Suite
 struct CustomTransportTests {
     private static func client(_ store: MemoryStore, _ hosts: String...) throws -> EtcdClient {
         var configuration = EtcdConfiguration(endpoints: hosts.map { "http://\($0):2379" })

@@ -4,7 +4,7 @@ import NameService
 import TestSupport
 import Testing
 
-@Suite("Endpoints that the DNS tells", .hasShortDeadlines)
+@Suite("Endpoints that the DNS tells")
 struct DiscoveryTests {
     private static func configuration(_ server: StubNameServer) -> EtcdConfiguration {
         var configuration = EtcdConfiguration()
@@ -96,10 +96,8 @@ struct DiscoveryTests {
     func silent() async throws {
         let server = try StubNameServer([:], isSilent: true)
         defer { server.stop() }
-        let start = ContinuousClock.now
         let error = await #expect(throws: EtcdError.self) { try await Self.configuration(server).discovered() }
         #expect(error?.message.contains("no name server answers") == true, "\(error?.message ?? "")")
-        #expect(start.duration(to: .now) < .seconds(60))
     }
 
     @Test("Endpoints beside the domain, a name without one, and a client that did not look are refused")

@@ -2,7 +2,7 @@ import EtcdClient
 import TestSupport
 import Testing
 
-@Suite(.hasShortDeadlines)
+@Suite
 struct FailoverLogicTests {
     static let write = PutRequest(key: "a", value: "1")
 
@@ -134,15 +134,13 @@ struct FailoverLogicTests {
     @Test("Cancelling a call that pauses ends it at once")
     func cancelsPauses() async throws {
         let transport = FakeTransport { _, _ throws(RPCError) in throw .refusedConnection }
-        let client = try transport.client("a") { $0.backoffWaitBetween = .seconds(60) }
+        let client = try transport.client("a") { ($0.backoffWaitBetween, $0.requestTimeout) = (.manyHours, nil) }
         let call = Task { try await client.put(Self.write) }
         while transport.seen.isEmpty { await Task.yield() }
-        let start = ContinuousClock.now
         call.cancel()
         let error = await #expect(throws: EtcdError.self) { try await call.value }
         #expect(error?.code == .cancelled)
         #expect(error?.outcome == .notSent)
-        #expect(start.duration(to: .now) < .seconds(30))
     }
 
     @Test("KV15: A closed client fails every call at once, and may be closed again")

@@ -2,7 +2,7 @@ import EtcdClient
 import TestSupport
 import Testing
 
-@Suite("F31: Servers whose answers mean nothing", .hasShortDeadlines)
+@Suite("F31: Servers whose answers mean nothing")
 struct GarbageAnswerTests {
     @Test("Every call ends, in an answer or in an error of the client's own", arguments: (1...20).map(UInt64.init))
     func calls(seed: UInt64) async throws {

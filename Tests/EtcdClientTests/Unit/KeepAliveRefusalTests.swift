@@ -80,24 +80,22 @@ struct KeepAliveRefusalTests {
 
     @Test("AUTH59: A token that expires while a stream is open is renewed, and all leases live on")
     func expiredToken() async throws {
-        try await undisturbed {
-            let server = StrictLeases()
-            try await Self.withClient(server) { client in
-                try await client.leaseKeepAlive(5) { five in
-                    _ = try await five.next()
+        let server = StrictLeases()
+        try await Self.withClient(server) { client in
+            try await client.leaseKeepAlive(5) { five in
+                _ = try await five.next()
+                server.expireTokens()
+                try await client.leaseKeepAlive(6) { six in
+                    _ = try await six.next()
                     server.expireTokens()
-                    try await client.leaseKeepAlive(6) { six in
+                    for _ in 1...2 {
+                        _ = try await five.next()
                         _ = try await six.next()
-                        server.expireTokens()
-                        for _ in 1...2 {
-                            _ = try await five.next()
-                            _ = try await six.next()
-                        }
                     }
                 }
             }
-            #expect(server.streams > 2)
         }
+        #expect(server.streams > 2)
     }
 
     @Test("A leader that was stalled and a proxy that fails end a stream, and no lease")
@@ -116,23 +114,21 @@ struct KeepAliveRefusalTests {
 
     @Test("Where the permission for one lease is missing, the others live on")
     func forbiddenLease() async throws {
-        try await undisturbed {
-            let server = StrictLeases(forbidden: [7, 13])
-            try await Self.withClient(server) { client in
-                try await client.leaseKeepAlive(5) { five in
-                    _ = try await five.next()
-                    try await client.leaseKeepAlive(20) { twenty in
+        let server = StrictLeases(forbidden: [7, 13])
+        try await Self.withClient(server) { client in
+            try await client.leaseKeepAlive(5) { five in
+                _ = try await five.next()
+                try await client.leaseKeepAlive(20) { twenty in
+                    _ = try await twenty.next()
+                    for lease in [7, 13] as [Int64] {
+                        let refused = await #expect(throws: EtcdError.self) {
+                            try await client.leaseKeepAlive(lease) { _ = try await $0.next() }
+                        }
+                        #expect(refused?.code == .permissionDenied)
+                    }
+                    for _ in 1...2 {
+                        _ = try await five.next()
                         _ = try await twenty.next()
-                        for lease in [7, 13] as [Int64] {
-                            let refused = await #expect(throws: EtcdError.self) {
-                                try await client.leaseKeepAlive(lease) { _ = try await $0.next() }
-                            }
-                            #expect(refused?.code == .permissionDenied)
-                        }
-                        for _ in 1...2 {
-                            _ = try await five.next()
-                            _ = try await twenty.next()
-                        }
                     }
                 }
             }

@@ -35,7 +35,7 @@ private final class Flag: Sendable {
     let isSet = Atomic(false)
 }
 
-@Suite("Streams that move", .startsProcesses)
+@Suite("Streams that move")
 struct MovedStreamTests {
     @Test("A stream that is opened where the client has just ceased to call moves at once")
     func endpointLost() async throws {

@@ -47,7 +47,7 @@ private final class ScriptedStreams: EtcdTransport {
     }
 }
 
-@Suite("Streams where something other than etcd answers", .startsProcesses)
+@Suite("Streams where something other than etcd answers")
 struct StrangeStreamTests {
     private static let limit = CallOptions.timeout(.seconds(60))
 

@@ -12,7 +12,7 @@ private final class WaitObserver: EtcdInterceptor {
     func callWaits(_ wait: EtcdWait) { told.withLock { $0.append(wait) } }
 }
 
-@Suite("Calls that wait for a server", .hasShortDeadlines, .overBothWireFormats)
+@Suite("Calls that wait for a server", .overBothWireFormats)
 struct WaitTests {
     @Test("Without a server the first call says after some seconds what it waits for")
     func waits() async throws {

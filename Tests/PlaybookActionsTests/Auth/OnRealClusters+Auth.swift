@@ -28,7 +28,7 @@ extension OnRealClusters {
         static func onFresh(
             _ release: EtcdRelease, members: Int = 1, _ body: (EtcdCluster) async throws -> Void
         ) async throws {
-            var options = ClusterOptions(members: members, unsafeNoFsync: true)
+            var options = ClusterOptions(members: members, unsafeNoFsync: true).steady
             options.etcd = release.binary
             try await withEtcdCluster(options, body)
         }

@@ -10,7 +10,7 @@ extension OnRealClusters {
     @Suite(
         "Logins that run out between two steps",
         .cluster(
-            ClusterOptions(members: 1, authToken: .simple(ttlSeconds: 2), unsafeNoFsync: true), on: EtcdRelease.allCases
+            ClusterOptions(members: 1, authToken: .simple(ttlSeconds: 2), unsafeNoFsync: true), on: EtcdRelease.withV35
         ), .serialized)
     struct ExpiredTokens {
         @Test(

@@ -158,11 +158,9 @@ extension OnRealClusters {
                     let lines = try whole.records.firstIndex(where: \.isIntent).map { whole.text[...$0] }
                     let shell = try await ToolRun.run("bash", ["-c", "set -e; " + harm], folder: folder.path)
                     #expect(shell.status == .exited(0), "\(shell.errorText)")
-                    let start = ContinuousClock.now
                     let record = try await session.run(steps, with: DyingJournal(Array(try #require(lines))))
                     #expect(record.verdict != .done, "\(record.problems)")
                     #expect(record.error?.message.contains("s.db") == true, "\(record.problems)")
-                    #expect(start.duration(to: .now) < .seconds(60))
                     #expect(try left.contains("s.db"))
                 }
             }

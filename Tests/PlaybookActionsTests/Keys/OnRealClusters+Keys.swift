@@ -8,7 +8,7 @@ import Testing
 
 extension OnRealClusters {
     /// One cluster for each release; each test has keys of its own.
-    @Suite("Keys", .cluster(.one, on: EtcdRelease.allCases))
+    @Suite("Keys", .cluster(.one, on: EtcdRelease.withV35))
     struct Keys {}
 }
 

@@ -9,7 +9,7 @@ import Testing
 @testable import PlaybookActions
 
 /// What members of etcd 3.6 and 3.7 answered through their JSON gateway. `.ci/run` has no servers of these releases.
-@Suite("Answers of etcd 3.6 and 3.7", .startsProcesses)
+@Suite("Answers of etcd 3.6 and 3.7")
 struct RecordedMemberTests {
     /// Why a plan of this step fails on the recorded member; nil if it does not.
     private static func blocker(_ name: String, _ step: String) async throws -> String? {

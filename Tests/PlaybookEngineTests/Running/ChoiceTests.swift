@@ -5,7 +5,7 @@ import PlaybookRecord
 import TestSupport
 import Testing
 
-@Suite("--only and --skip", .startsProcesses)
+@Suite("--only and --skip")
 struct SelectionTests {
     // 1 group "g" (tag t): 2 a, 3 b (tag u) · rescue 4 r · always 5 z · 6 c
     private static let steps = """
@@ -36,7 +36,7 @@ struct SelectionTests {
     }
 }
 
-@Suite("Steps that were chosen, asked for, or have defaults", .startsProcesses)
+@Suite("Steps that were chosen, asked for, or have defaults")
 struct ChoiceTests {
     private func trial(_ book: String, _ mark: String, _ more: String = "") -> String {
         "{action: trial, id: \(mark), with: {book: \(book), mark: \(mark)}\(more)}"

@@ -5,7 +5,7 @@ import PlaybookRecord
 import TestSupport
 import Testing
 
-@Suite("Groups of steps", .startsProcesses)
+@Suite("Groups of steps")
 struct GroupTests {
     private func run(_ steps: String) async throws -> RunRecord {
         try await onQuietCluster { try await $0.run(steps) }
@@ -200,8 +200,7 @@ struct GroupTests {
     }
 
     @Test(
-        "When the time of a block is over, what is under way is cut off; rescue and always still run",
-        .hasShortDeadlines)
+        "When the time of a block is over, what is under way is cut off; rescue and always still run")
     func timed() async throws {
         let record = try await run(
             """
@@ -229,8 +228,7 @@ struct GroupTests {
     }
 
     @Test(
-        "The time of a block counts for each attempt, holds for loops inside it, and may be an expression",
-        .hasShortDeadlines)
+        "The time of a block counts for each attempt, holds for loops inside it, and may be an expression")
     func timedAttempts() async throws {
         let record = try await run(
             """

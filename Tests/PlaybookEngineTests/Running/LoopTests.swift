@@ -5,7 +5,7 @@ import PlaybookRecord
 import TestSupport
 import Testing
 
-@Suite("Loops", .startsProcesses)
+@Suite("Loops")
 struct LoopTests {
     private func run(_ steps: String) async throws -> RunRecord {
         try await onQuietCluster(members: 3) { try await $0.run(steps) }

@@ -6,7 +6,7 @@ import Testing
 
 /// A run takes the same course after an interruption, whatever it had decided by then: the items of a loop, whether a
 /// group runs, why a block stops, and how each step ended.
-@Suite("Journals of runs that are cut off anywhere", .startsProcesses)
+@Suite("Journals of runs that are cut off anywhere")
 struct ResumptionTests {
     /// Each `put` writes on every run, so that one that is made twice shows in the version of its key.
     private static let steps = """

@@ -3,7 +3,7 @@ import PlaybookRecord
 import TestSupport
 import Testing
 
-@Suite("Steps that are tried again, and steps that are there to fail", .startsProcesses)
+@Suite("Steps that are tried again, and steps that are there to fail")
 struct RetryTests {
     private func run(_ steps: String) async throws -> RunRecord {
         try await onQuietCluster { try await $0.run(steps) }
