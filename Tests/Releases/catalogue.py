@@ -1,0 +1,137 @@
+"""Collects the jobs of a release from its commit and its command."""
+
+import json
+import re
+import subprocess
+from collections.abc import Iterator
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+
+import manuals
+from jobs import Job, LeftOut, Scene
+from releases import Problem, Release
+from scenes import SCENES
+from typical import typical_jobs
+
+# Its playbooks are wrong on purpose, or pairs of those.
+NO_JOBS = "docs/diagnostics.md"
+
+
+@dataclass
+class Catalogue:
+    """The jobs of the releases that were added."""
+
+    jobs: list[Job] = field(default_factory=list)
+    left_out: dict[str, str] = field(default_factory=dict)
+    """The reasons, by the names of the jobs."""
+    unused_patterns: set[str] = field(default_factory=lambda: set(SCENES))
+
+    def add(self, release: Release, command: Path) -> None:
+        """Adds all jobs of a release."""
+        pages = {name: text for name, text in release.files("README.md", "docs").items() if name != NO_JOBS}
+        shipped, starters = release.files("playbooks"), dict(_starters(command))
+        # What a reader of the pages has in the folder.
+        files = {Path(name).name: text for name, text in shipped.items()} | shipped
+        files["/etc/etcd-playbook/backup.yaml"] = shipped["playbooks/backup.yaml"]
+        for page in pages.values():
+            files |= manuals.files(page)
+
+        scripts = {script: name for name, page in pages.items() for script in manuals.scripts(page)}
+        written = [(name, text) for name, page in pages.items() for text in manuals.playbooks(page)]
+        examples = manuals.yaml_blocks(pages["docs/actions.md"])
+        if not (scripts and written and examples and starters):
+            raise Problem(f"the commands, playbooks, examples or starters of {release.commit} were not found")
+
+        jobs = [self._command(release, page, script) for script, page in scripts.items()]
+        jobs += [self._playbook(release, f"{page}: playbook {manuals.name_of(text)}", text) for page, text in written]
+        jobs += [self._playbook(release, f"init {name}", text) for name, text in starters.items()]
+        jobs += [self._example(release, steps) for steps in examples]
+        for name, text in shipped.items():
+            jobs += self._shipped(release, name, text)
+        for job in filter(None, [*jobs, *typical_jobs(release)]):
+            # `init` replaces no file.
+            absent = {f"{name}.yaml" for name in re.findall(r"etcd-playbook init (\S+)", job.script)}
+            present = {name: text for name, text in files.items() if name not in absent} | job.scene.files
+            self.jobs.append(replace(job, scene=replace(job.scene, files=present)))
+
+    def distinct_jobs(self) -> list[Job]:
+        """Of a job that several releases have unchanged, that of the oldest and that of the newest of them."""
+        versions: dict[tuple[str, ...], list[Job]] = {}
+        for job in self.jobs:
+            texts = [text for name, text in job.scene.files.items() if name in job.script + job.scene.before]
+            # What an earlier release has left behind is never the same.
+            author = job.release.commit if "etcd-playbook" in job.scene.before else ""
+            versions.setdefault((author, job.script, job.scene.before, *texts), []).append(job)
+        return [job for same in versions.values() for job in same[:1] + same[1:][-1:]]
+
+    def _scene(self, release: Release, title: str) -> Scene | None:
+        pattern = next((pattern for pattern in SCENES if re.search(pattern, title)), "")
+        self.unused_patterns.discard(pattern)
+        scene = SCENES.get(pattern, Scene())
+        if isinstance(scene, LeftOut):
+            self.left_out[f"{release.commit} {title}"] = scene.reason
+            return None
+        return scene
+
+    def _command(self, release: Release, page: str, script: str) -> Job | None:
+        title = f"{page}: `{'; '.join(script.splitlines())}`"
+        scene = self._scene(release, title)
+        return scene and Job(release, title, _filled(script.replace("%i", "backup"), scene), scene)
+
+    def _playbook(self, release: Release, title: str, text: str, plans: bool = True) -> Job | None:
+        if not (scene := self._scene(release, title)):
+            return None
+        script = f"etcd-playbook plan job.yaml {scene.inputs}\n" if plans else ""
+        script += f"etcd-playbook run job.yaml {scene.inputs} $CONFIRM"
+        scene = replace(scene, files=scene.files | {"job.yaml": _filled(text, scene)})
+        return Job(release, title, script, scene, f"--confirm {manuals.name_of(text)}")
+
+    def _example(self, release: Release, steps: str) -> Job | None:
+        title = "docs/actions.md: " + " ".join(steps.split()).removeprefix("- ")
+        return self._playbook(release, title, f"version: 1\nname: example\nsteps:\n{steps}", plans=False)
+
+    def _shipped(self, release: Release, name: str, text: str) -> Iterator[Job]:
+        """An operator has a copy of the playbook, or a saved plan of it, or runs the file that the package replaces."""
+        if not (job := self._playbook(release, name, text)):
+            return
+        yield job
+        scene = job.scene
+        if not scene.down:
+            planned = replace(scene, before=f"{scene.before}\netcd-playbook plan job.yaml {scene.inputs} --out job.plan")
+            yield replace(job, title=f"{name} as a plan", script="etcd-playbook run job.plan $CONFIRM", scene=planned)
+        script = f"etcd-playbook run /usr/share/etcd-playbook/{name} {scene.inputs} $CONFIRM"
+        yield replace(job, title=f"{name} of the package", script=script)
+
+
+def subcommands_with_json(command: Path) -> str:
+    """A pattern for the subcommands that have --format json."""
+
+    def search(words: list[str], description: dict) -> Iterator[str]:
+        for argument in description.get("arguments", []):
+            if argument.get("valueName") == "format" and "json" in json.dumps(argument.get("completionKind")):
+                yield " ".join(words)
+        for subcommand in description.get("subcommands", []):
+            yield from search([*words, subcommand["commandName"]], subcommand)
+
+    return "|".join(search([], _description(command)))
+
+
+def _starters(command: Path) -> Iterator[tuple[str, str]]:
+    """The playbooks that `init` writes."""
+    listed = re.search(r"\(values: (.*?)\)", " ".join(_output(command, "init", "--help").split()))
+    for name in listed[1].split(", ") if listed else []:
+        yield name, _output(command, "init", name, "-")
+
+
+def _description(command: Path) -> dict:
+    return json.loads(_output(command, "--experimental-dump-help"))["command"]
+
+
+def _output(command: Path, *arguments: str) -> str:
+    return subprocess.run([command, *arguments], check=True, capture_output=True, text=True).stdout
+
+
+def _filled(text: str, scene: Scene) -> str:
+    for placeholder, value in scene.replace.items():
+        text = text.replace(placeholder, value)
+    return text

@@ -1,0 +1,111 @@
+"""What a job has left behind."""
+
+import json
+import re
+import stat
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+import database
+from web import Web
+
+# What differs between two runs within names, keys and values.
+CHANGING = {
+    r"\d{8}T\d{6}(\.?\d+)?Z(-[0-9a-f]{4}\b)?": "STAMP",
+    r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z": "TIME",
+    r"(?<=127\.0\.0\.1:)\d+": "PORT",
+    r"\b[0-9a-f]{13,16}\b": "ID",
+}
+
+
+@dataclass(frozen=True)
+class Call:
+    """One run of the command."""
+
+    arguments: str
+    code: int
+    output: Any
+    """The JSON that it printed; None for text."""
+    messages: str
+
+
+@dataclass(frozen=True)
+class Outcome:
+    """The calls of a job, and the state after them."""
+
+    calls: list[Call]
+    state: dict[str, Any]
+    """Clusters and messages to webhooks."""
+    files: dict[str, Any]
+
+
+def steady(text: str) -> str:
+    """The text with a fixed word for each time and ID."""
+    for pattern, word in CHANGING.items():
+        text = re.sub(pattern, word, text)
+    return text
+
+
+def read_calls(records: Path) -> list[Call]:
+    """The calls that prelude.sh has recorded."""
+    calls = []
+    for code in sorted(records.glob("*.code")):
+        arguments, output, errors = (
+            code.with_suffix(suffix).read_text(errors="replace") for suffix in (".arguments", ".output", ".errors")
+        )
+        calls.append(Call(arguments.strip(), int(code.read_text()), _json(output), errors + output))
+    return calls
+
+
+def read_web(web: Web) -> dict[str, Any]:
+    """What webhooks and buckets have got."""
+    objects = _numbered({name: _content(name, stored.data) for name, stored in web.objects.items()})
+    return {"webhooks": [{"path": path, "body": _json(body) or body} for path, body in web.messages], "bucket": objects}
+
+
+def read_files(home: Path, given: set[str]) -> dict[str, Any]:
+    """The rights and the content of the files that were written."""
+    files = {}
+    for path in home.rglob("*"):
+        name = str(path.relative_to(home))
+        if path.is_file() and name not in given and not name.startswith("usr/"):
+            # A log of etcd is large, and mostly empty.
+            data = b"" if name.endswith(".wal") else path.read_bytes()
+            files[name] = {"rights": stat.filemode(path.stat().st_mode), "content": _content(name, data)}
+    return _numbered(files)
+
+
+def _numbered(files: dict[str, Any]) -> dict[str, Any]:
+    """Names that differ only in their times get numbers. How many files a follower writes depends on its timing."""
+    numbered: dict[str, Any] = {}
+    for name in sorted(name for name in files if ".seg" not in name):
+        plain = steady(name)
+        numbered[plain if plain not in numbered else f"{plain} #{len(numbered)}"] = files[name]
+    return numbered
+
+
+def _content(name: str, data: bytes) -> Any:
+    """What programs read in a file; None if it is for people, or has no fixed content."""
+    if database.is_database(data):
+        return "partial" if name.endswith(".part") else database.content(data)
+    if data.startswith(b"age-encryption.org/"):
+        return "encrypted"
+    text = data.decode(errors="replace")
+    match Path(name).suffix:
+        case ".json" | ".plan" if "schema" not in name:
+            return _json(text)
+        case ".events":
+            return [json.loads(line) for line in text.splitlines()]
+        case ".prom":
+            return sorted({re.split(r"[{ ]", line)[0] for line in text.splitlines() if not line.startswith("#")})
+        case ".txt" | ".csv":
+            return text
+    return None
+
+
+def _json(text: str) -> Any:
+    try:
+        return json.loads(text)
+    except ValueError:
+        return None

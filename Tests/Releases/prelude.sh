@@ -1,0 +1,36 @@
+# Precedes the script of every job. TOOL is the command; RECORDS is the folder for what it did.
+
+# Runs the command, and records its arguments, output and exit code. Where it can print JSON, it is asked to.
+etcd-playbook() {
+    local record=$RECORDS/$EPOCHREALTIME json=() status=0
+    if [[ "$* " =~ ^($PRINTS_JSON)\  && ! " $* " =~ \ (--format|-w)\  ]]; then json=(--format json); fi
+    echo "$*" >"$record.arguments"
+    "$TOOL" "$@" "${json[@]}" <&0 >"$record.output" 2>"$record.errors" &
+    echo $! >"$record.pid"
+    wait $! || status=$?
+    rm "$record.pid"
+    echo $status >"$record.code"
+    cat "$record.output"
+    [ $status = 0 ] || cat "$record.errors" >&2
+    return $status
+}
+
+# Repeats a command until it succeeds, or the command in the background has ended.
+await() {
+    until "$@" >/dev/null 2>&1; do
+        [ -n "$(jobs -r)" ] || return 1
+        sleep 0.1
+    done
+}
+
+# Sends a signal, TERM by default, to the command in the background, and waits for its end.
+interrupt() {
+    kill -s "${1:-TERM}" "$(cat "$RECORDS"/*.pid)"
+    wait
+}
+
+# Succeeds if a followed place has a change of the key.
+has_change() { "$TOOL" snapshot changes "$1" "$2" --decrypt-with age.key --format json | grep -q '"deleted"'; }
+
+# Succeeds if a followed place has its first snapshot.
+has_snapshot() { "$TOOL" snapshot list "$1" | grep -q 'any moment'; }

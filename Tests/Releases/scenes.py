@@ -1,0 +1,178 @@
+"""The scene of each documented job, or the reason why it cannot be run.
+
+The first pattern that is found in a job's title applies. A job without one gets three healthy members with some keys,
+and fails the test if the earlier release cannot do it there. A pattern that applies to no job fails the test, too.
+"""
+
+from jobs import LeftOut, Scene
+
+SAVE = "ETCDCTL_ENDPOINTS=10.0.0.1:2379 etcdctl snapshot save backup.db"
+BACKUP = f"""
+{SAVE}
+mkdir -p backups /var/backups/etcd
+cp backup.db backups/etcd.db
+cp backup.db /var/backups/etcd/etcd-20261224T023000Z.db
+etcdctl del /config/mode
+"""
+DATA_FOLDER = """
+mkdir -p /var/lib/etcd copy-of-member
+cp -r ../members/m1/member /var/lib/etcd
+cp -r ../members/m1/member/. copy-of-member
+"""
+SECRET = "/registry/secrets/shop/database"
+DELETED_SECRET = f"etcdctl put {SECRET} encrypted\n{BACKUP}etcdctl del {SECRET}"
+FOLLOWED = f"""
+etcd-playbook follow --to s3://backups/etcd/prod --encrypt-for "$PUBLIC_KEY" --interval 1s &
+await has_snapshot s3://backups/etcd/prod
+etcdctl put {SECRET} encrypted
+etcdctl del {SECRET}
+await has_change s3://backups/etcd/prod {SECRET}
+interrupt
+"""
+FINISHED_RUN = "etcd-playbook run playbooks/backup.yaml"
+WAITING = """version: 1
+name: waiting
+steps:
+  - {action: put, with: {key: /began, value: "yes", always: true}}
+  - {action: watch, with: {key: /continue, value: "yes", from-revision: 1}, timeout: 10m}
+  - {action: put, with: {key: /ended, value: "yes", always: true}}
+"""
+INTERRUPTED_RUN = """
+etcd-playbook run waiting.yaml &
+await grep -r '^{"step"' "$XDG_STATE_HOME"
+interrupt
+etcdctl put /continue yes
+"""
+USERS = """
+etcdctl role add orders
+etcdctl role grant-permission orders --prefix read /orders/
+etcdctl user add shop:earlier
+etcdctl user grant-role shop orders
+"""
+ROTATION = """
+etcdctl user add shop-a:$ETCD_SHOP_PASSWORD
+etcdctl user add shop-b:earlier
+"""
+V2_KEYS = """python3 -c 'import urllib.request as r
+r.urlopen(r.Request("http://10.0.0.1:2379/v2/keys/shop/mode", b"value=blue", method="PUT"))'"""
+ROOT = "etcdctl user add root:$ETCD_ROOT_PASSWORD\netcdctl user grant-role root root"
+LEASES = """python3 -c 'import urllib.request as r
+for id in 0x694d71ddacfda227, 0x694d71ddacfda228:
+    r.urlopen("http://10.0.0.1:2379/v3/lease/grant", b"{\\"ID\\": \\"%d\\", \\"TTL\\": 3600}" % id)'"""
+NEW_M4 = "--set name=m4 --set peer_url=http://10.0.0.4:2380"
+
+OFFLINE = Scene(members=0)
+ONE = Scene(members=1)
+RESTARTS = LeftOut("it waits until an operator has restarted each member with another release or certificate")
+
+SCENES: dict[str, Scene | LeftOut] = {
+    # What cannot be run.
+    r"(upgrade|downgrade|replace-ca)\.yaml": RESTARTS,
+    r"check-control-plane": LeftOut("it waits for the writes of a Kubernetes control plane"),
+    r"etcd-playbook sandbox": LeftOut("it runs until Ctrl-C, and prints only text for people"),
+    r"--context this-node|--kubernetes": LeftOut("it reads the files of a Kubernetes node"),
+    r"action: downgrade": LeftOut("etcd 3.5 begins a downgrade only on its newest patch releases"),
+    r"`etcd-playbook plan`": LeftOut("the sentence names the subcommand, and no playbook"),
+    r"lock break ID": LeftOut("the ID is that of a lock; a typical job breaks one"),
+    # Commands without a cluster.
+    r"validate - \|\|": Scene(members=0, codes=(65,)),
+    r"validate FILE|actions NAME|explain (CODE|NAME)": Scene(
+        members=0, replace={"FILE": "playbooks/backup.yaml", "NAME": "snapshot", "CODE": "EP0404"}
+    ),
+    r"completion-script": Scene(
+        members=0, before="mkdir -p DIRECTORY .local/share/bash-completion/completions .config/fish/completions"
+    ),
+    r"`(etcd-playbook (validate|explain|actions|schema|init|--version)\b[^;]*(; )?)+`": OFFLINE,
+    r"run chat.yaml --endpoints": Scene(members=0, codes=(69,)),
+    # Journals.
+    r"etcd-playbook (history|show)( last| RUN.*)?`": Scene(members=1, before=FINISHED_RUN, replace={"RUN": "20"}),
+    r"verify /var/lib/etcd-playbook|history --state-dir": Scene(
+        members=1,
+        before="etcd-playbook run playbooks/backup.yaml --state-dir /var/lib/etcd-playbook"
+        " --set folder=/var/lib/etcd-playbook/backups",
+    ),
+    r"--assume": LeftOut("it needs a change whose response was lost; CommandTests kill the command in a call"),
+    r"`etcd-playbook resume": Scene(
+        members=1, files={"waiting.yaml": WAITING}, before=INTERRUPTED_RUN, replace={"20261121T03": "20"}
+    ),
+    # Connections.
+    r"--context": Scene(
+        tls=True, login=True, other_cluster=True, files={".config/etcd-playbook/archive.yaml": "endpoints: [a:2379]\n"},
+        replace={"etcd-playbook ": "ETCDCTL_USER= ETCDCTL_PASSWORD= ETCDCTL_CACERT= etcd-playbook "},
+    ),
+    r"playbook weekly-defragmentation": Scene(tls=True, login=True),
+    r"kubeadm-weekly(\.yaml)?( |$)": Scene(tls=True, inputs="--set endpoints=https://10.0.0.1:2379"),
+    r"--cluster|--cacert|CACERT|kubeadm-weekly|playbook look$": Scene(tls=True),
+    # Members.
+    r"replace-member": Scene(
+        down=(3,),
+        starts_added_members=True,
+        inputs=f"--set failed=m3 {NEW_M4}",
+        replace={"--confirm replace-member": f"--confirm replace-member --set failed=m3 {NEW_M4}"},
+    ),
+    r"add-member.yaml.*name=m2": Scene(members=1, starts_added_members=True),
+    r"add-member": Scene(starts_added_members=True, inputs=NEW_M4),
+    r"recover-quorum": Scene(down=(2, 3), inputs="--set name=m1 --set peer_url=http://10.0.0.1:2380"),
+    r"action: member-promote": Scene(
+        before="etcdctl member add m4 --learner --peer-urls http://10.0.0.4:2380",
+        starts_added_members=True,
+        replace={"name:m4": "http://10.0.0.4:2380"},
+    ),
+    r"action: member-update": Scene(down=(2,)),
+    r"action: member-remove": Scene(down=(3,)),
+    # Whether the cluster is ready depends on the patch release of etcd.
+    r"check-upgrade --to": Scene(members=1, codes=(0, 1)),
+    # Backups.
+    r"etcd-playbook follow": Scene(
+        members=1, replace={"--keep-daily 14": "--keep-daily 14 &"},
+        after="await has_snapshot s3://backups/etcd/prod\ninterrupt",
+    ),
+    r"s3://backups/etcd/prod": Scene(
+        members=1,
+        before=FOLLOWED,
+        replace={"48212": "3", "--at 2026-12-24T12:01:00Z": "--revision 3", "undelete": "undelete --yes"},
+    ),
+    r"--snapshot s3://": Scene(
+        members=1, before='etcd-playbook snapshot save s3://etcd-backups/prod/etcd.db.age encrypt-for="$PUBLIC_KEY"'
+    ),
+    r"--snapshot /var/backups/etcd": Scene(members=1, before=f"{FINISHED_RUN} --set folder=/var/backups/etcd"),
+    r"undelete": Scene(members=1, before=DELETED_SECRET, replace={"etcd-playbook undelete": "etcd-playbook undelete -y"}),
+    r"(status|restore|usage) (/var/lib/etcd|copy-of-member)": Scene(before=SAVE + DATA_FOLDER),
+    r"snapshot restore BACKUP": Scene(
+        members=1, before=BACKUP, replace={"BACKUP": "backup.db --data-dir /var/lib/etcd-new"}
+    ),
+    r"snapshot save": ONE,
+    r"action: restore-keys.*revision": Scene(members=1, before="etcdctl put /config/mode red", replace={"1000": "2"}),
+    r"backup\.db|/var/backups/etcd|backups/etcd\.db": Scene(before=BACKUP),
+    # Keys.
+    r"leave-v2": Scene(members=1, before=V2_KEYS, inputs="--set quiet=1s", replace={"quiet=10m": "quiet=1s"}),
+    r"compare-v2|delete-v2": Scene(members=1, before=f"{V2_KEYS}\netcdctl put /shop/mode blue"),
+    r"migrate-v2": Scene(members=1, before=V2_KEYS),
+    r"rename-prefix": LeftOut("its `pause` waits for an operator at a terminal"),
+    r"rename-key": Scene(members=1, inputs="--set old=/config/mode --set new=/config/colour"),
+    r"playbook under-a-lease": Scene(replace={"ttl: 10s": "ttl: 10m"}),
+    r"action: compact|do compact": Scene(members=1, before="etcdctl put /config/mode red", replace={"1000": "1"}),
+    r"playbook tidy": Scene(inputs="--set prefix=/config/"),
+    r"playbook in-the-night": LeftOut("its result depends on the time of day"),
+    r"action: import": Scene(
+        members=1, files={"backups/config.json": '[{"key": "/config/mode", "value": "a"}, {"key": "/new", "value": "b"}]'}
+    ),
+    r"listed-in": Scene(members=1, files={"old-orders.txt": "/orders/17\n"}),
+    r"action: mirror": Scene(members=1, other_cluster=True),
+    r"action: lease-(revoke|time|list)": Scene(members=1, before=LEASES),
+    r"action: watch.*ready": Scene(
+        members=1, before="etcdctl put /services/shop/state ready", replace={"ready}": "ready, from-revision: 1}"}
+    ),
+    r"action: watch": LeftOut("it waits for the deletion of another client"),
+    # Users and roles.
+    r"action: auth-enable": Scene(members=1, before=ROOT),
+    r"action: auth-disable": Scene(members=1, login=True),
+    r"action: rotate-password": Scene(members=1, login=True, before=ROTATION),
+    r"action: user-grant-role": Scene(members=1, before="etcdctl role add orders\netcdctl user add shop:earlier"),
+    r"action: (user-(delete|passwd|revoke)|role-(delete|grant|revoke))": Scene(members=1, before=USERS),
+    r"application-users": Scene(members=1, inputs="--skip in-use"),
+    r"action: check-certificates": Scene(members=1, tls=True),
+    # One member is enough, and starts sooner.
+    r"action: (put|get|delete|txn|export|rename|sync|lease|snapshot|auth|user|role|notify|alarm)": ONE,
+    r"auth|backup|init put|apply-config|rename-orders|notifications\.md|lock show|with-defaults": ONE,
+}

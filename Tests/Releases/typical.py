@@ -1,0 +1,202 @@
+"""Jobs that operators have, and that no page shows. What a script writes to a .txt file is compared exactly."""
+
+import json
+from collections.abc import Iterator
+
+from jobs import Job, Scene
+from releases import Release
+from scenes import BACKUP, SAVE, USERS
+
+RUN = "etcd-playbook run job.yaml"
+MANY_KEYS = [{"key": f"/new/{number:05}", "value": "v"} for number in range(3000)] + [{"key": "/new/z", "value": "v"}]
+
+
+def playbook(*steps: str, head: str = "") -> dict[str, str]:
+    """The file job.yaml."""
+    return {"job.yaml": f"version: 1\nname: job\n{head}\nsteps:\n" + "".join(f"  - {step}\n" for step in steps)}
+
+
+def one(*steps: str, head: str = "", before: str = "") -> Scene:
+    """One member, and a playbook."""
+    return Scene(members=1, files=playbook(*steps, head=head), before=before)
+
+
+FIRST, THIRD = ("a4e2f9e",), ("238fd6b",)
+# The title, the releases that could not do the job, the script, and the scene.
+JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
+    (
+        "two named keys are deleted",
+        THIRD,
+        f"{RUN} --yes",
+        one("{action: delete, with: {key: /old/a}}", "{action: delete, with: {key: /old/b}}"),
+    ),
+    (
+        "keys are deleted in a loop",
+        THIRD,
+        f"{RUN} --yes",
+        one('{for-each: [a, b], action: delete, with: {key: "/old/${{ item }}"}}'),
+    ),
+    (
+        "a user and a role are deleted",
+        (),
+        RUN,
+        one("{action: user-delete, with: {user: shop}}", "{action: role-delete, with: {role: orders}}", before=USERS),
+    ),
+    (
+        "the playbook names the cluster, and the environment has the login",
+        THIRD,
+        f"unset ETCDCTL_ENDPOINTS\n{RUN}",
+        Scene(
+            members=1,
+            login=True,
+            files=playbook("{action: snapshot, with: {to: a.db}}", head="cluster: {endpoints: [http://10.0.0.1:2379]}"),
+        ),
+    ),
+    (
+        "an input whose default is empty selects all keys",
+        THIRD,
+        RUN,
+        Scene(
+            members=1,
+            other_cluster=True,
+            files=playbook(
+                '{action: export, with: {prefix: "${{ inputs.prefix }}", to: all.json}}',
+                '{action: mirror, with: {from: {endpoints: ["http://10.0.9.1:2379"]}, prefix: "${{ inputs.prefix }}",'
+                " to-prefix: /copy}}",
+                head='inputs: {prefix: {type: string, default: ""}}',
+            ),
+        ),
+    ),
+    (
+        "a defragmentation removes a deleted secret from the file",
+        (),
+        f"{RUN}\ngrep -c stored-by-mistake ../members/m1/member/snap/db >copies.txt",
+        one(
+            "{action: defragment, with: {allow-downtime: true}}",
+            before='etcdctl put /secret "$(seq -f stored-by-mistake-%g 3000)"\netcdctl del /secret\n'
+            "etcdctl compact --physical 4\nfor n in 1 2 3; do etcdctl put /later $n; " + SAVE + "; done",
+        ),
+    ),
+    (
+        "the plan of a plain defragmentation is run after the upgrade",
+        (),
+        "etcd-playbook run job.plan",
+        Scene(
+            fragmented=False, files=playbook("{action: defragment}"), before="etcd-playbook plan job.yaml --out job.plan"
+        ),
+    ),
+    (
+        "the last key of an import is written last",
+        (),
+        f"{RUN} --quiet\netcdctl get --prefix /new/ --keys-only --sort-by MODIFY --order DESCEND --limit 200 |"
+        " grep -c /new/z >last.txt\netcdctl del --prefix /new/",
+        Scene(members=1, files=playbook("{action: import, with: {from: k.json}}") | {"k.json": json.dumps(MANY_KEYS)}),
+    ),
+    (
+        "a message mentions people and has a link",
+        (),
+        RUN,
+        one('{action: notify, with: {url: "https://chat.example.com/h", message: "<!here> & <@U1>: <#C1|ops>"}}'),
+    ),
+    (
+        "a program reads the events",
+        (),
+        f"{RUN} --events run.events &\nawait grep asked run.events\n"
+        "etcdctl member add m2 --learner --peer-urls http://10.0.0.2:2380\nwait",
+        one(
+            "{action: put, with: {key: /a, value: b}}",
+            "{action: pause, with: {message: add m2, until: len(cluster.members) == 2, interval: 200ms}}",
+        ),
+    ),
+    (
+        "a failed step is rescued, and reported",
+        (),
+        f"{RUN} --report json=run.json --report prometheus=run.prom",
+        Scene(
+            members=1,
+            codes=(1,),
+            files=playbook(
+                "{block: [{action: assert, with: {that: [len(cluster.members) == 2]}}],"
+                " rescue: [{action: put, with: {key: /rescued, value: v}}]}"
+            ),
+        ),
+    ),
+    (
+        "a deletion without confirmation is refused",
+        (),
+        RUN,
+        Scene(members=1, codes=(3,), files=playbook("{action: delete, with: {prefix: /orders/}}")),
+    ),
+    (
+        "a backup is taken while a member is down",
+        (),
+        "etcd-playbook run playbooks/backup.yaml",
+        Scene(down=(3,)),
+    ),
+    ("a monitor sees that a member is down", (), "etcd-playbook health", Scene(down=(3,), codes=(1,))),
+    (
+        "old backups are deleted after the upgrade",
+        (),
+        "etcd-playbook run playbooks/backup.yaml --set keep=2",
+        Scene(members=1, before="for night in 1 2 3; do etcd-playbook run playbooks/backup.yaml; sleep 1; done"),
+    ),
+    (
+        "an export of the earlier release is imported",
+        (),
+        RUN,
+        Scene(
+            members=1,
+            files=playbook("{action: import, with: {from: keys.json}}")
+            | {"export.yaml": playbook("{action: export, with: {prefix: /, to: keys.json}}")["job.yaml"]},
+            before="etcd-playbook run export.yaml\netcdctl del --prefix /",
+        ),
+    ),
+    (
+        "the lock of a killed run is broken",
+        (),
+        "etcd-playbook lock show\netcd-playbook lock break $(ls $XDG_STATE_HOME/*/runs | sed s/.jsonl//)",
+        one(
+            "{action: put, with: {key: /began, value: v}}",
+            "{action: watch, with: {key: /never}, timeout: 10m}",
+            head="lock: {ttl: 10m}",
+            before=f'{RUN} &\nawait grep -r \'^{{"step"\' "$XDG_STATE_HOME"\ninterrupt KILL',
+        ),
+    ),
+    (
+        "a folder is verified while etcdctl writes the next backup",
+        FIRST + THIRD,
+        "etcd-playbook snapshot verify backups",
+        Scene(members=1, before=BACKUP + "head -c 5000 backup.db >backups/next.db.part"),
+    ),
+    (
+        "a weekly backup is rehearsed three days later",
+        FIRST + THIRD,
+        "etcd-playbook rehearse playbooks/rehearse-backup.yaml --snapshot weekly",
+        Scene(
+            members=1,
+            before=f"{SAVE}\ntouch -d '3 days ago' backup.db\nmkdir weekly\n"
+            "mv backup.db weekly/etcd-$(date -u -d '3 days ago' +%Y%m%dT%H%M%SZ).db",
+        ),
+    ),
+    (
+        "the only member of a control plane must not be defragmented",
+        FIRST + THIRD,
+        "etcd-playbook run /usr/share/etcd-playbook/playbooks/kubeadm-weekly.yaml --set endpoints=https://10.0.0.1:2379"
+        " --set voters=1 --set min_reclaim=0B --set allow_downtime=false",
+        Scene(members=1, tls=True, codes=(3, 4)),
+    ),
+    (
+        "a member of Kubernetes is restored with a token",
+        FIRST + THIRD,
+        "etcd-playbook snapshot restore backup.db --name m1 --data-dir restored --initial-cluster-token again"
+        " --initial-cluster m1=http://10.0.0.1:2380,m2=http://10.0.0.2:2380,m3=http://10.0.0.3:2380",
+        Scene(before="etcdctl put /registry/namespaces/default k8s\netcdctl put compact_rev_key 1" + BACKUP),
+    ),
+]
+
+
+def typical_jobs(release: Release) -> Iterator[Job]:
+    """The jobs that this release could do."""
+    for title, unable, script, scene in JOBS:
+        if release.commit not in unable:
+            yield Job(release, f"typical: {title}", script, scene)
