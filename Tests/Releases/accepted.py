@@ -20,4 +20,30 @@ class Accepted:
         return bool(re.search(self.job, job.name) and re.search(self.difference, str(difference)))
 
 
-ACCEPTED: list[Accepted] = []
+ACCEPTED = [
+    Accepted(
+        r"^a4e2f9e",
+        r"\.steps\[\d+\]\.(effects \(length\): was 3, is 4|effects\[2\]\.|outputs\.members\[\d\]\.leader: was true)",
+        "since 4b2da17, `defragment` moves the leadership before the leader's turn, which is one more effect",
+    ),
+    Accepted(
+        r"^a4e2f9e .*space-recovery",
+        r'\.status: was "planned", is "may"',
+        "a plan does not know what a defragmentation after a compaction will gain, and now says so",
+    ),
+    Accepted(
+        r"^(a4e2f9e|4b2da17)",
+        r"\.outputs\.revision_at_least: was \d+, is \d+",
+        "a snapshot's revision is one higher if the run has taken its lock, and these releases took it at other times",
+    ),
+    Accepted(
+        r"^4b2da17 .*snapshot restore",
+        r'\.token: was "etcd-cluster"',
+        "without --initial-cluster-token, a restore makes a token, so that old members cannot undo it",
+    ),
+    Accepted(
+        r"^4b2da17 .*snapshot restore BACKUP",
+        r"\.members(\[0\]\.(name|command)|\.http://)",
+        "the only member of a backup keeps its name and peer URL; it was `default` at localhost, which no peer reaches",
+    ),
+]

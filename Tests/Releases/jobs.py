@@ -1,8 +1,13 @@
 """What a job is, and what it needs around it."""
 
+import re
 from dataclasses import dataclass, field
 
-from releases import Release
+from releases import REPOSITORY, Release
+
+# Every job has the file age.key, and $PUBLIC_KEY.
+AGE_KEY = (REPOSITORY / "Tests/StoredFiles/age.key").read_text()
+PUBLIC_KEY = re.findall(r"age1\w+", AGE_KEY)[0]
 
 
 @dataclass(frozen=True)

@@ -9,7 +9,7 @@ import tempfile
 import textwrap
 import time
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from queue import SimpleQueue
@@ -68,7 +68,7 @@ def results(
         yield from zip(jobs, pool.map(compare, jobs))
 
 
-def judge(found: Iterator[tuple[Job, list[Difference] | Exception]], is_complete: bool) -> bool:
+def judge(found: Iterable[tuple[Job, list[Difference] | Exception]], is_complete: bool) -> bool:
     """Prints what is wrong. Returns whether everything is right."""
     counts: Counter[str] = Counter()
     unused = set(ACCEPTED)

@@ -48,7 +48,7 @@ def name_of(playbook: str) -> str:
 
 def files(page: str) -> dict[str, str]:
     """The files that a page lets its reader write: by the name in their first line, or in the playbook."""
-    named = {f"{name_of(text)}.yaml": text for text in playbooks(page)}
+    named = {f"{name_of(text)}.yaml": text for text in playbooks(page) if text in yaml_blocks(page)}
     for text in yaml_blocks(page):
         if found := re.match(r"# (\S+\.yaml)\n", text):
             named[found[1]] = text

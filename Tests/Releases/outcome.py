@@ -16,7 +16,10 @@ CHANGING = {
     r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z": "TIME",
     r"(?<=127\.0\.0\.1:)\d+": "PORT",
     r"\b[0-9a-f]{13,16}\b": "ID",
+    r"\bm\d \(ID\)": "MEMBER",
 }
+# How many of these there are depends on the speed of the machine.
+REPEATED_EVENTS = ("waiting", "progress")
 
 
 @dataclass(frozen=True)
@@ -96,7 +99,8 @@ def _content(name: str, data: bytes) -> Any:
         case ".json" | ".plan" if "schema" not in name:
             return _json(text)
         case ".events":
-            return [json.loads(line) for line in text.splitlines()]
+            events = [json.loads(line) for line in text.splitlines()]
+            return [event for event in events if event["event"] not in REPEATED_EVENTS]
         case ".prom":
             return sorted({re.split(r"[{ ]", line)[0] for line in text.splitlines() if not line.startswith("#")})
         case ".txt" | ".csv":

@@ -29,8 +29,8 @@ interrupt() {
     wait
 }
 
-# Succeeds if a followed place has a change of the key.
-has_change() { "$TOOL" snapshot changes "$1" "$2" --decrypt-with age.key --format json | grep -q '"deleted"'; }
+# Succeeds if a followed place has the deletion of a key.
+has_deletion() { "$TOOL" snapshot changes "$1" "$2" --deletions --decrypt-with age.key | grep -q -- --revision; }
 
 # Succeeds if a followed place has its first snapshot.
 has_snapshot() { "$TOOL" snapshot list "$1" | grep -q 'any moment'; }

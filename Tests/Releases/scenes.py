@@ -4,7 +4,7 @@ The first pattern that is found in a job's title applies. A job without one gets
 and fails the test if the earlier release cannot do it there. A pattern that applies to no job fails the test, too.
 """
 
-from jobs import LeftOut, Scene
+from jobs import PUBLIC_KEY, LeftOut, Scene
 
 SAVE = "ETCDCTL_ENDPOINTS=10.0.0.1:2379 etcdctl snapshot save backup.db"
 BACKUP = f"""
@@ -20,13 +20,18 @@ cp -r ../members/m1/member /var/lib/etcd
 cp -r ../members/m1/member/. copy-of-member
 """
 SECRET = "/registry/secrets/shop/database"
-DELETED_SECRET = f"etcdctl put {SECRET} encrypted\n{BACKUP}etcdctl del {SECRET}"
+DELETED_SECRET = f"""
+etcdctl put /registry/namespaces/shop encrypted
+etcdctl put {SECRET} encrypted
+{BACKUP}
+etcdctl del --prefix /registry/
+"""
 FOLLOWED = f"""
 etcd-playbook follow --to s3://backups/etcd/prod --encrypt-for "$PUBLIC_KEY" --interval 1s &
 await has_snapshot s3://backups/etcd/prod
 etcdctl put {SECRET} encrypted
 etcdctl del {SECRET}
-await has_change s3://backups/etcd/prod {SECRET}
+await has_deletion s3://backups/etcd/prod {SECRET}
 interrupt
 """
 FINISHED_RUN = "etcd-playbook run playbooks/backup.yaml"
@@ -36,6 +41,12 @@ steps:
   - {action: put, with: {key: /began, value: "yes", always: true}}
   - {action: watch, with: {key: /continue, value: "yes", from-revision: 1}, timeout: 10m}
   - {action: put, with: {key: /ended, value: "yes", always: true}}
+"""
+# With `run.stamp`, the backups of two clusters get the same name if they are taken within a second.
+BACKUP_OF_EACH = """version: 1
+name: backup
+inputs: {folder: {type: path, default: backups}}
+steps: [{action: snapshot, with: {to: "${{ inputs.folder }}/${{ run.id }}.db"}}]
 """
 INTERRUPTED_RUN = """
 etcd-playbook run waiting.yaml &
@@ -97,7 +108,10 @@ SCENES: dict[str, Scene | LeftOut] = {
     ),
     # Connections.
     r"--context": Scene(
-        tls=True, login=True, other_cluster=True, files={".config/etcd-playbook/archive.yaml": "endpoints: [a:2379]\n"},
+        tls=True,
+        login=True,
+        other_cluster=True,
+        files={".config/etcd-playbook/archive.yaml": "endpoints: [10.0.0.1:2379]\n", "backup.yaml": BACKUP_OF_EACH},
         replace={"etcd-playbook ": "ETCDCTL_USER= ETCDCTL_PASSWORD= ETCDCTL_CACERT= etcd-playbook "},
     ),
     r"playbook weekly-defragmentation": Scene(tls=True, login=True),
@@ -136,11 +150,14 @@ SCENES: dict[str, Scene | LeftOut] = {
         members=1, before='etcd-playbook snapshot save s3://etcd-backups/prod/etcd.db.age encrypt-for="$PUBLIC_KEY"'
     ),
     r"--snapshot /var/backups/etcd": Scene(members=1, before=f"{FINISHED_RUN} --set folder=/var/backups/etcd"),
-    r"undelete": Scene(members=1, before=DELETED_SECRET, replace={"etcd-playbook undelete": "etcd-playbook undelete -y"}),
+    r"undelete": Scene(members=1, before=DELETED_SECRET, replace={"undelete ": "undelete --yes "}),
     r"(status|restore|usage) (/var/lib/etcd|copy-of-member)": Scene(before=SAVE + DATA_FOLDER),
     r"snapshot restore BACKUP": Scene(
         members=1, before=BACKUP, replace={"BACKUP": "backup.db --data-dir /var/lib/etcd-new"}
     ),
+    r"nightly-backup.md: playbook": Scene(members=1, replace={"$(age-keygen -y ~/age.key)": PUBLIC_KEY}),
+    r"restore \S+\.db --data-dir /var/lib/etcd(-new| --bump-revision auto)`": Scene(members=1, before=BACKUP),
+    r"do defragment": Scene(),
     r"snapshot save": ONE,
     r"action: restore-keys.*revision": Scene(members=1, before="etcdctl put /config/mode red", replace={"1000": "2"}),
     r"backup\.db|/var/backups/etcd|backups/etcd\.db": Scene(before=BACKUP),

@@ -12,13 +12,12 @@ from functools import cache
 from pathlib import Path
 
 from cluster import CLIENT_PORT, PATIENCE, PEER_PORT, ROOT_PASSWORD, Cluster, encoded
-from jobs import Job, Scene
+from jobs import AGE_KEY, PUBLIC_KEY, Job, Scene
 from outcome import Outcome, read_calls, read_files, read_web
-from releases import HERE, REPOSITORY, Problem
+from releases import HERE, Problem
 from web import WEB_PORT, Web
 
 OTHER_CLUSTER = 9
-AGE_KEY = REPOSITORY / "Tests/StoredFiles/age.key"
 KEYS = {
     "/config/mode": "green",
     "/config/limit": "10",
@@ -98,7 +97,7 @@ class Stage:
     def _write_files(self, scene: Scene, installed: Installation) -> None:
         shipped = {f"usr/share/etcd-playbook/{name}": text for name, text in installed.playbooks.items()}
         files = {name: self.localized(text, scene.tls) for name, text in (shipped | scene.files).items()}
-        files["age.key"] = AGE_KEY.read_text()
+        files["age.key"] = AGE_KEY
         for source, names in CERTIFICATES.items() if scene.tls else ():
             files |= dict.fromkeys(names.split(), (self._certificates / source).read_text())
         for name, text in files.items():
@@ -120,10 +119,10 @@ class Stage:
                 cluster = Cluster(self._etcd, self._run / "members", self._network, numbers, certificates)
                 cleanup.callback(cluster.stop)
                 cluster.start()
-                puts = [{"request_put": {"key": encoded(key), "value": encoded(value)}} for key, value in KEYS.items()]
-                cluster.call("kv/txn", {"success": puts})
                 if len(numbers) > 1 and scene.fragmented:
                     cluster.fragment()
+                puts = [{"request_put": {"key": encoded(key), "value": encoded(value)}} for key, value in KEYS.items()]
+                cluster.call("kv/txn", {"success": puts})
                 clusters[name] = cluster
         if scene.login:
             clusters["cluster"].call("auth/user/add", {"name": "root", "password": ROOT_PASSWORD})
@@ -145,7 +144,7 @@ class Stage:
             "ETCD_PLAYBOOK_TEST_ROOT": "/nowhere",
             "ETCDCTL_ENDPOINTS": ",".join(endpoints),
             "ETCDCTL_COMMAND_TIMEOUT": f"{PATIENCE}s",
-            "PUBLIC_KEY": re.findall(r"age1\w+", AGE_KEY.read_text())[0],
+            "PUBLIC_KEY": PUBLIC_KEY,
             "AWS_ENDPOINT_URL": web,
             "AWS_REGION": "eu-central-1",
         }

@@ -17,11 +17,11 @@ def outcomes(job: Job, stage: Stage, old: Installation, today: Installation) -> 
     if job.confirmation and any(call.code == REFUSED for call in before.calls):
         confirmation = job.confirmation
         before = stage.perform(job, old, old, confirmation)
-    _require_done(job, before)
+    require_done(job, before)
     return before, stage.perform(job, old, today, confirmation)
 
 
-def _require_done(job: Job, outcome: Outcome) -> None:
+def require_done(job: Job, outcome: Outcome) -> None:
     """Two runs that fail in the same way would prove nothing."""
     advice = "Give the job a scene in scenes.py, or a reason to leave it out."
     if not 0 < manuals.calls(job.script) == len(outcome.calls):

@@ -69,7 +69,7 @@ JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
     ),
     (
         "a defragmentation removes a deleted secret from the file",
-        (),
+        THIRD,
         f"{RUN}\ngrep -c stored-by-mistake ../members/m1/member/snap/db >copies.txt",
         one(
             "{action: defragment, with: {allow-downtime: true}}",
@@ -88,7 +88,7 @@ JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
     (
         "the last key of an import is written last",
         (),
-        f"{RUN} --quiet\netcdctl get --prefix /new/ --keys-only --sort-by MODIFY --order DESCEND --limit 200 |"
+        f"{RUN}\netcdctl get --prefix /new/ --keys-only --sort-by MODIFY --order DESCEND --limit 200 |"
         " grep -c /new/z >last.txt\netcdctl del --prefix /new/",
         Scene(members=1, files=playbook("{action: import, with: {from: k.json}}") | {"k.json": json.dumps(MANY_KEYS)}),
     ),
