@@ -6,6 +6,7 @@ import subprocess
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from pathlib import Path
+from typing import Any
 
 import manuals
 from jobs import Job, LeftOut, Scene
@@ -97,7 +98,8 @@ class Catalogue:
         yield job
         scene = job.scene
         if not scene.down:
-            planned = replace(scene, before=f"{scene.before}\netcd-playbook plan job.yaml {scene.inputs} --out job.plan")
+            saving = f"etcd-playbook plan job.yaml {scene.inputs} --out job.plan"
+            planned = replace(scene, before=f"{scene.before}\n{saving}")
             yield replace(job, title=f"{name} as a plan", script="etcd-playbook run job.plan $CONFIRM", scene=planned)
         script = f"etcd-playbook run /usr/share/etcd-playbook/{name} {scene.inputs} $CONFIRM"
         yield replace(job, title=f"{name} of the package", script=script)
@@ -106,7 +108,7 @@ class Catalogue:
 def subcommands_with_json(command: Path) -> str:
     """A pattern for the subcommands that have --format json."""
 
-    def search(words: list[str], description: dict) -> Iterator[str]:
+    def search(words: list[str], description: dict[str, Any]) -> Iterator[str]:
         for argument in description.get("arguments", []):
             if argument.get("valueName") == "format" and "json" in json.dumps(argument.get("completionKind")):
                 yield " ".join(words)
@@ -123,7 +125,7 @@ def _starters(command: Path) -> Iterator[tuple[str, str]]:
         yield name, _output(command, "init", name, "-")
 
 
-def _description(command: Path) -> dict:
+def _description(command: Path) -> dict[str, Any]:
     return json.loads(_output(command, "--experimental-dump-help"))["command"]
 
 

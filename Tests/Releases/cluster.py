@@ -7,6 +7,7 @@ import ssl
 import subprocess
 import time
 from collections.abc import Callable
+from contextlib import closing
 from pathlib import Path
 from typing import Any
 
@@ -37,7 +38,7 @@ class Cluster:
         for number in self._numbers:
             self._launch(number, self._numbers, "new")
         for number in self._numbers:
-            self._await(lambda: self.call("kv/range", {"key": encoded("any")}, member=number), f"m{number} serves")
+            self._await(lambda: self._has_version(number), f"m{number} serves")
         self._await(self._lead_first, "the first member leads")
 
     def fragment(self) -> None:
@@ -104,22 +105,29 @@ class Cluster:
         self, path: str, request: Any = None, member: int = 0, token: str | None = None, may_fail: bool = False
     ) -> Any:
         """The response of etcd's JSON gateway, by default that of the first member."""
-        host = f"{self._network}.{member or self._numbers[0]}"
-        connection = http.client.HTTPConnection(host, CLIENT_PORT, timeout=PATIENCE)
-        if self._certificates:
-            context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-            context.load_verify_locations(self._certificates / "ca.pem")
-            connection = http.client.HTTPSConnection(host, CLIENT_PORT, timeout=PATIENCE, context=context)
-        try:
-            headers = {"Authorization": token} if token else {}
+        headers = {"Authorization": token} if token else {}
+        with closing(self._connection(member or self._numbers[0])) as connection:
             connection.request("POST", f"/v3/{path}", json.dumps(request or {}), headers)
             response = connection.getresponse()
             body = response.read()
-        finally:
-            connection.close()
         if response.status != 200 and not may_fail:
             raise ConnectionError(f"etcd refused {path}: {body.decode()}")
         return json.loads(body)
+
+    def _connection(self, number: int) -> http.client.HTTPConnection:
+        host = f"{self._network}.{number}"
+        if not self._certificates:
+            return http.client.HTTPConnection(host, CLIENT_PORT, timeout=PATIENCE)
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        context.load_verify_locations(self._certificates / "ca.pem")
+        return http.client.HTTPSConnection(host, CLIENT_PORT, timeout=PATIENCE, context=context)
+
+    def _has_version(self, number: int) -> bool:
+        """Whether the cluster has agreed on its version, which is the last write of its start."""
+        with closing(self._connection(number)) as connection:
+            connection.request("GET", "/version")
+            versions = json.load(connection.getresponse())
+        return versions["etcdcluster"].split(".")[:2] == versions["etcdserver"].split(".")[:2]
 
     def _client_url(self, number: int) -> str:
         return f"{'https' if self._certificates else 'http'}://{self._network}.{number}:{CLIENT_PORT}"

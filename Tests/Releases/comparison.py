@@ -11,9 +11,9 @@ from outcome import Call, Outcome, steady
 # Of these fields only the type is compared. They are patterns for the end of a path, without its indexes.
 FOR_PEOPLE = "message notes warnings what reason summary problems? detail help cure effects.before effects.after"
 TIMES = r"\w*[sS]econds started ended at expires latency blocked waited took age"
-IDS = "process digest sha256 hash"
+IDS = "process sequence digest sha256 hash"
 # What etcd decides differently each time: the layout of pages, and which of equal members is chosen.
-MEASURED = r"db_?[sS]ize\w* size \w*[bB]ytes reclaimed members.before members.after free raft\w+ lag term consistentIndex"
+MEASURED = r"db_?[sS]ize\w* size \w*[bB]ytes reclaimed members.(before|after) free raft\w+ lag term consistentIndex"
 CHOSEN = "members.role change.member.name source"
 ANY_VALUE = re.compile(r"\.(%s)$" % "|".join(f"{FOR_PEOPLE} {TIMES} {IDS} {MEASURED} {CHOSEN}".split()))
 # Today's command may have more elements in these lists.

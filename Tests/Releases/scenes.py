@@ -144,7 +144,12 @@ SCENES: dict[str, Scene | LeftOut] = {
     r"s3://backups/etcd/prod": Scene(
         members=1,
         before=FOLLOWED,
-        replace={"48212": "3", "--at 2026-12-24T12:01:00Z": "--revision 3", "undelete": "undelete --yes"},
+        replace={
+            "48212": "3",
+            "--at 2026-12-24T12:01:00Z": "--revision 3",
+            # 238fd6b finds the place only with a slash at its end.
+            "undelete --from s3://backups/etcd/prod": "undelete --yes --from s3://backups/etcd/prod/",
+        },
     ),
     r"--snapshot s3://": Scene(
         members=1, before='etcd-playbook snapshot save s3://etcd-backups/prod/etcd.db.age encrypt-for="$PUBLIC_KEY"'
@@ -172,7 +177,8 @@ SCENES: dict[str, Scene | LeftOut] = {
     r"playbook tidy": Scene(inputs="--set prefix=/config/"),
     r"playbook in-the-night": LeftOut("its result depends on the time of day"),
     r"action: import": Scene(
-        members=1, files={"backups/config.json": '[{"key": "/config/mode", "value": "a"}, {"key": "/new", "value": "b"}]'}
+        members=1,
+        files={"backups/config.json": '[{"key": "/config/mode", "value": "a"}, {"key": "/new", "value": "b"}]'},
     ),
     r"listed-in": Scene(members=1, files={"old-orders.txt": "/orders/17\n"}),
     r"action: mirror": Scene(members=1, other_cluster=True),

@@ -54,5 +54,5 @@ class Comparison(unittest.TestCase):
             self.assertFalse(judge([(JOB, [])], is_complete=True))
 
     def test_only_calls_and_variables_are_taken_from_a_page(self) -> None:
-        page = "```sh\nsudo make install\nexport A=b\nsudo etcd-playbook run \\\n  a.yaml\n```\nOr `etcd-playbook health`."
+        page = "```sh\nsudo make install\nexport A=b\nsudo etcd-playbook run \\\n  a.yaml\n```\n`etcd-playbook health`."
         self.assertEqual(list(manuals.scripts(page)), ["export A=b\netcd-playbook run a.yaml", "etcd-playbook health"])

@@ -82,19 +82,21 @@ JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
         (),
         "etcd-playbook run job.plan",
         Scene(
-            fragmented=False, files=playbook("{action: defragment}"), before="etcd-playbook plan job.yaml --out job.plan"
+            fragmented=False,
+            files=playbook("{action: defragment}"),
+            before="etcd-playbook plan job.yaml --out job.plan",
         ),
     ),
     (
         "the last key of an import is written last",
-        (),
+        THIRD,
         f"{RUN}\netcdctl get --prefix /new/ --keys-only --sort-by MODIFY --order DESCEND --limit 200 |"
         " grep -c /new/z >last.txt\netcdctl del --prefix /new/",
         Scene(members=1, files=playbook("{action: import, with: {from: k.json}}") | {"k.json": json.dumps(MANY_KEYS)}),
     ),
     (
         "a message mentions people and has a link",
-        (),
+        THIRD,
         RUN,
         one('{action: notify, with: {url: "https://chat.example.com/h", message: "<!here> & <@U1>: <#C1|ops>"}}'),
     ),

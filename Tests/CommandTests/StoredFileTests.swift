@@ -1,0 +1,219 @@
+import EtcdClient
+import EtcdSandbox
+import Foundation
+import PlaybookRecord
+import SystemTools
+import TestSupport
+import Testing
+
+extension Command {
+    /// Released commands wrote these files; `Tests/StoredFiles/README.md` says which, and `write.sh` there says how.
+    @Suite("Files that earlier releases wrote")
+    struct StoredFiles {
+        @Test("The journal of a finished run is shown like its report", arguments: StoredCopy.all)
+        func history(version: String) async throws {
+            let stored = try StoredCopy(version)
+            let id = try stored.install(journal: "finished.jsonl")
+            (try await stored.run("history")).expect(0, id, "export", "done")
+            let shown = try await stored.run("history", id, "--format", "json")
+            shown.expect(0)
+            for json in [shown.output, try stored.folder.read("finished.json")] {
+                let record = try JSONDecoder().decode(RunRecord.self, from: Data(json.utf8))
+                #expect(record.verdict == .done && record.playbook.name == "export")
+                #expect(record.steps.map(\.status) == [.succeeded])
+                #expect(record.cluster?.members.map(\.name) == ["m1"])
+            }
+        }
+
+        @Test("A killed run is resumed: it keeps its outputs, and repeats nothing", arguments: StoredCopy.all)
+        func resumed(version: String) async throws {
+            let stored = try StoredCopy(version)
+            let id = try stored.install(journal: "interrupted.jsonl")
+            try await StoredCopy.onItsCluster { client, endpoint in
+                try await client.put("/first", "once")
+                try await client.put("/continue", "now")
+                (try await stored.run("resume", id, "--endpoints", endpoint)).expect(0)
+                #expect(try await client.get("/first")?.version == 1)
+                #expect(try await client.get("/last")?.valueText == "version 1")
+            }
+            (try await stored.run("history", id)).expect(0, "3 of 3 steps succeeded")
+        }
+
+        @Test("A saved plan is run, and imports an export with its bytes", arguments: StoredCopy.all)
+        func plan(version: String) async throws {
+            let stored = try StoredCopy(version)
+            try stored.change("reviewed.plan") { $0.replacing(/"expires": "\d{4}/, with: #""expires": "2096"#) }
+            try await StoredCopy.onItsCluster { client, endpoint in
+                (try await stored.run("run", "reviewed.plan", "--endpoints", endpoint)).expect(0)
+                #expect(try await client.get("/reviewed")?.valueText == "planned")
+                #expect(try await client.get("/exported/text")?.valueText == "grün")
+                #expect(try await client.get("/exported/bytes").map { Array($0.value) } == [0xff, 0x01])
+                (try await stored.run("run", "reviewed.plan", "--endpoints", endpoint)).expect(3, "out of date")
+            }
+        }
+
+        @Test("A run that fails keeps the last success in the file of metrics", arguments: StoredCopy.all)
+        func metrics(version: String) async throws {
+            let stored = try StoredCopy(version)
+            let lines = try stored.folder.read("finished.prom").split(separator: "\n")
+            let success = try #require(lines.first { $0.hasPrefix("etcd_playbook_last_success_timestamp_seconds{") })
+            try stored.folder.playbook("export", "  - {action: assert, with: {that: [len(cluster.members) == 2]}}")
+            try await StoredCopy.onItsCluster { _, endpoint in
+                let report = "prometheus=finished.prom"
+                (try await stored.run("run", "export.yaml", "--report", report, "--endpoints", endpoint)).expect(1)
+            }
+            let now = try stored.folder.read("finished.prom").split(separator: "\n")
+            #expect(now.contains(success))
+            #expect(now.contains { $0.hasPrefix("etcd_playbook_last_exit_code{") && $0.hasSuffix(" 1") })
+        }
+
+        @Test("The current context stays the current one", arguments: StoredCopy.having("contexts"))
+        func contexts(version: String) async throws {
+            let stored = try StoredCopy(version)
+            try stored.move("contexts", to: "config/etcd-playbook")
+            (try await stored.run("context", "show")).expect(0, "production", "http://127.0.0.1:2379")
+            (try await stored.run("context", "show", "staging")).expect(0, "http://127.0.0.1:1")
+        }
+
+        @Test("An encrypted backup is read with its key, and not without", arguments: StoredCopy.having(backup))
+        func encrypted(version: String) async throws {
+            let stored = try StoredCopy(version)
+            let key = StoredCopy.root + "/age.key"
+            #expect(try await stored.keys(in: Self.backup, "--decrypt-with", key) == ["/followed/a": "2"])
+            (try await stored.run("snapshot", "verify", Self.backup, "--decrypt-with", key)).expect(0, "good")
+            let locked = try await stored.run("snapshot", "status", Self.backup)
+            #expect(locked.code != 0 && locked.description.contains("--decrypt-with"), "\(locked)")
+        }
+
+        @Test("Each moment of a followed place can be restored", arguments: StoredCopy.having("place"))
+        func moments(version: String) async throws {
+            let stored = try StoredCopy(version)
+            let moments = [
+                2: ["/followed/a": "1"], 3: ["/followed/a": "1", "/followed/b": "precious"],
+                4: ["/followed/a": "2", "/followed/b": "precious"], 5: ["/followed/a": "2"],
+            ]
+            for (revision, keys) in moments {
+                let data = "restored-\(revision)"
+                (try await stored.run("snapshot", "restore", "place", "--revision", "\(revision)", "--data-dir", data))
+                    .expect(0)
+                #expect(try await stored.keys(in: data) == keys, "at revision \(revision)")
+            }
+        }
+
+        @Test("A follower continues its history, and misses no change", arguments: StoredCopy.having("place"))
+        func follower(version: String) async throws {
+            let stored = try StoredCopy(version)
+            let history = try #require(try stored.names(in: "place").first)
+            let digest = try await stored.folder.shell(#"printf %s "$(pwd -P)/place" | sha256sum"#).output.prefix(8)
+            let state = "state/etcd-playbook/follow-place-\(digest)"
+            try stored.move("follower-state.json", to: "\(state)/state.json")
+            // As if the place could not be reached before the follower was stopped.
+            try stored.move("place/\(history)/log", to: "\(state)/\(history)/log")
+            try await StoredCopy.onItsCluster { client, endpoint in
+                for (key, value) in [("a", "1"), ("b", "precious"), ("a", "2")] {
+                    try await client.put("/followed/\(key)", value)
+                }
+                _ = try await client.delete(DeleteRequest(key: "/followed/b"))
+                try await client.put("/followed/c", "during the upgrade")
+                try await client.put("/followed/c", "later")
+                let follower = try await BuiltCommand.start(
+                    ["follow", "--to", "place", "--interval", "1s", "--metrics", "follow.prom"],
+                    environment: stored.environment.merging(["ETCDCTL_ENDPOINTS": endpoint]) { $1 },
+                    folder: stored.folder.path)
+                defer { if follower.status == nil { follower.signal(SIGKILL) } }
+                try await eventually("the changes are stored") {
+                    let changes = try await stored.run("snapshot", "changes", "place", "/followed/c", "-w", "json")
+                    return changes.output.contains(#""revision": 7"#)
+                }
+                follower.signal(SIGTERM)
+                #expect(await follower.wait()?.code == 0, "\(follower.errors)")
+            }
+            #expect(try stored.names(in: "place") == [history])
+            #expect(try await stored.keys(in: "place", "--revision", "3")["/followed/b"] == "precious")
+            #expect(try await stored.keys(in: "place", "--revision", "6")["/followed/c"] == "during the upgrade")
+        }
+
+        private static let backup = "backup.db.zst.age"
+    }
+}
+
+/// A temporary copy of the files that one release wrote.
+private struct StoredCopy {
+    static let root = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../StoredFiles")
+        .standardizedFileURL.path
+
+    /// The folders of all releases. That of the first is always there, so that a test without files fails.
+    static var all: [String] {
+        let names = (try? FileManager.default.contentsOfDirectory(atPath: root)) ?? []
+        return Set(names.filter { $0.hasPrefix("version-") } + ["version-1"]).sorted()
+    }
+
+    /// The folders of the releases that had a format; the third had all that are tested so far.
+    static func having(_ name: String) -> [String] {
+        all.filter { $0 == "version-3" || FileManager.default.fileExists(atPath: "\(root)/\($0)/\(name)") }
+    }
+
+    /// Starts an empty cluster with the IDs that are in the files. They follow from the peer URL and the token.
+    static func onItsCluster(_ body: (EtcdClient, _ endpoint: String) async throws -> Void) async throws {
+        var options = ClusterOptions.one
+        options.etcd = EtcdRelease.v35.binary
+        options.extraArguments += [
+            "--initial-advertise-peer-urls=http://127.0.0.1:1", "--initial-cluster=m1=http://127.0.0.1:1",
+            "--initial-cluster-token=stored",
+        ]
+        try await withEtcdCluster(options) { cluster in
+            try await withEtcdClient(cluster.clientConfiguration) { try await body($0, cluster.endpoints[0]) }
+        }
+    }
+
+    let folder: PlaybookFolder
+
+    init(_ version: String) throws {
+        folder = try PlaybookFolder()
+        for name in try FileManager.default.contentsOfDirectory(atPath: "\(Self.root)/\(version)") {
+            try FileManager.default.copyItem(atPath: "\(Self.root)/\(version)/\(name)", toPath: folder.file(name))
+        }
+    }
+
+    var environment: [String: String] {
+        ["XDG_STATE_HOME": folder.file("state"), "XDG_CONFIG_HOME": folder.file("config")]
+    }
+
+    func run(_ arguments: String...) async throws -> Ended { try await folder.run(arguments, environment: environment) }
+
+    func names(in name: String) throws -> [String] {
+        try FileManager.default.contentsOfDirectory(atPath: folder.file(name)).sorted()
+    }
+
+    func change(_ name: String, _ change: (String) -> String) throws {
+        try folder.write(change(try folder.read(name)), to: name)
+    }
+
+    /// Moves a file into folders that only their owner can read, as the command creates them.
+    func move(_ name: String, to target: String) throws {
+        var parent = folder.path
+        for part in target.split(separator: "/").dropLast() {
+            parent += "/\(part)"
+            mkdir(parent, 0o700)
+        }
+        try FileManager.default.moveItem(atPath: folder.file(name), toPath: folder.file(target))
+    }
+
+    /// Puts a journal among those of the command, as that of a run in this folder. Returns the run's ID.
+    func install(journal name: String) throws -> String {
+        let id = String(try #require(try folder.read(name).firstMatch(of: /"run":\{"id":"([^"]+)"/)).1)
+        try change(name) { $0.replacing("/srv/playbooks", with: folder.path) }
+        chmod(folder.file(name), 0o600)
+        try move(name, to: "state/etcd-playbook/runs/\(id).jsonl")
+        return id
+    }
+
+    /// The keys and values of a backup.
+    func keys(in backup: String, _ flags: String...) async throws -> [String: String] {
+        let file = "keys-\(UUID()).json"
+        let arguments = ["snapshot", "export", backup, "--prefix", "/followed/", "--to", file] + flags
+        (try await folder.run(arguments, environment: environment)).expect(0)
+        let pairs = try JSONDecoder().decode([[String: String]].self, from: Data(try folder.read(file).utf8))
+        return Dictionary(uniqueKeysWithValues: pairs.map { ($0["key"] ?? "", $0["value"] ?? "") })
+    }
+}

@@ -1,0 +1,75 @@
+#!/usr/bin/env bash
+# Lets a released command write each of its stored formats: write.sh COMMAND FOLDER. Files that exist are kept.
+# It runs in namespaces of its own, so that the files have the same host name and addresses wherever they are written.
+set -euo pipefail
+if [ -z "${IS_UNSHARED:-}" ]; then IS_UNSHARED=1 exec unshare --map-root-user --uts --net "$0" "$@"; fi
+hostname db1
+ip link set lo up
+
+here=$(dirname "$(realpath "$0")") tool=$(realpath "$1") target=$(realpath -m "$2") work=$(mktemp -d)
+trap 'kill $(jobs -p); wait; rm -rf "$work"' EXIT
+export PATH=$here/../../.tools/etcd-3.5:$PATH XDG_CONFIG_HOME=$work/config XDG_STATE_HOME=$work/state
+export ETCDCTL_ENDPOINTS=http://127.0.0.1:2379
+mkdir -p "$work/files" "$target"
+cd "$work/files"
+
+await() { until "$@" >/dev/null 2>&1; do sleep 0.2; done; }
+has() { "$tool" --help | grep "^  $1 " >/dev/null; }
+prints() { "$tool" "${@:2}" | grep "$1"; }
+
+# A new cluster, with the IDs that StoredFileTests.swift gives its own.
+new_cluster() {
+    if [ -n "${etcd:-}" ]; then kill "$etcd" && wait "$etcd" || true; fi
+    etcd --name m1 --data-dir "$(mktemp -d -p "$work")" --initial-advertise-peer-urls http://127.0.0.1:1 \
+        --initial-cluster m1=http://127.0.0.1:1 --initial-cluster-token stored 2>/dev/null &
+    etcd=$!
+    await etcdctl get any
+}
+
+# playbook NAME STEP...
+playbook() { { printf 'version: 1\nname: %s\nsteps:\n' "$1" && printf '  - %s\n' "${@:2}"; } >"$1.yaml"; }
+
+new_cluster
+etcdctl put /exported/text 'grün'
+etcdctl put /exported/bytes $'\xff\x01'
+playbook export '{action: export, with: {prefix: /exported/, to: export.json}}'
+"$tool" run export.yaml --state-dir "$work/finished" --report json=finished.json --report prometheus=finished.prom
+cp "$work"/finished/runs/*.jsonl finished.jsonl
+
+new_cluster
+playbook reviewed '{action: put, with: {key: /reviewed, value: planned}}' '{action: import, with: {from: export.json}}'
+"$tool" plan reviewed.yaml --out reviewed.plan
+
+playbook interrupted '{id: first, action: put, with: {key: /first, value: once, always: true}}' \
+    '{action: watch, with: {key: /continue, from-revision: 1}, timeout: 10m}' \
+    '{action: put, with: {key: /last, value: "version ${{ steps.first.outputs.version }}"}}'
+"$tool" run interrupted.yaml --state-dir "$work/interrupted" &
+await grep -r '^{"step"' "$work/interrupted"
+kill -KILL $! && wait $! || true
+cp "$work"/interrupted/runs/*.jsonl interrupted.jsonl
+
+if has context; then
+    mkdir -p "$XDG_CONFIG_HOME/etcd-playbook"
+    printf 'contexts:\n  %s\n  %s\n' 'staging: {endpoints: ["http://127.0.0.1:1"]}' \
+        'production: {endpoints: ["http://127.0.0.1:2379"]}' >"$XDG_CONFIG_HOME/etcd-playbook/contexts.yaml"
+    "$tool" context use production
+    cp -r "$XDG_CONFIG_HOME/etcd-playbook" contexts
+fi
+
+if has follow; then
+    new_cluster
+    etcdctl put /followed/a 1
+    "$tool" follow --to place --interval 1s --state-dir "$work/follower" --metrics follow.prom &
+    await prints 'any moment' snapshot list place
+    etcdctl put /followed/b precious
+    etcdctl put /followed/a 2
+    etcdctl del /followed/b
+    await prints deleted snapshot changes place /followed/b --deletions
+    kill $! && wait $!
+    cp "$work"/follower/follow-*/state.json follower-state.json
+    "$tool" snapshot save backup.db.zst.age compress=true "encrypt-for=$(grep -o 'age1.*' "$here/age.key")"
+fi
+
+grep -rlI "$work" . | xargs sed -i "s|$work/files|/srv/playbooks|g"
+chmod -R u=rwX,go=rX .
+cp -rn . "$target"

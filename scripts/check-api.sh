@@ -1,0 +1,85 @@
+#!/usr/bin/env bash
+# Fails if code that uses the library products of the last release would no longer compile.
+#   scripts/check-api.sh [COMMIT]    compares with that commit instead
+# Today's API is read from the usual debug build. That of the release is built once, and kept in .build/api.
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/.."
+
+release=${1:-$(awk '/^[^#]/ { commit = $2 } END { print commit }' Tests/Releases/releases.txt)}
+commit=$(git rev-parse --verify --quiet --short=12 "$release^{commit}") ||
+    { echo "check-api: this clone has no commit $release; the check needs the whole history" >&2; exit 1; }
+work=$PWD/.build/api
+# Another compiler describes the same API differently.
+baseline=$work/$commit-$(swift --version 2>&1 | cksum | cut -d ' ' -f 1)
+digester=$(dirname "$(realpath "$(command -v swiftc)")")/swift-api-digester
+[ -x "$digester" ] || digester=swift-api-digester
+
+# library_modules PACKAGE: the modules of its library products.
+library_modules() {
+    swift package --package-path "$1" dump-package | python3 -c '
+import json, sys
+for product in json.load(sys.stdin)["products"]:
+    if "library" in product["type"]:
+        print(*product["targets"], sep="\n")'
+}
+
+# dump PACKAGE MODULE FILE: writes the public API of a module that was built.
+dump() {
+    local map maps=()
+    for map in "$1"/Sources/*/module.modulemap "$1"/Sources/*/include/module.modulemap \
+        "$1"/.build/debug/*.build/module.modulemap; do
+        if [ -e "$map" ]; then maps+=(-Xcc "-fmodule-map-file=$map"); fi
+    done
+    "$digester" -dump-sdk -module "$2" -o "$3" -I "$1/.build/debug/Modules" "${maps[@]}" \
+        -module-cache-path "$work/module-cache" -abort-on-module-fail -avoid-location -avoid-tool-args
+    # An empty description would agree with every other one.
+    grep -q '"declKind"' "$3" || { echo "check-api: found no public symbol in $2" >&2; exit 1; }
+}
+
+build_baseline() {
+    local sources=$work/release module modules
+    echo "Building the libraries of $release. This takes some minutes, once."
+    mkdir -p "$sources/.build"
+    find "$sources" -mindepth 1 -maxdepth 1 ! -name .build -exec rm -rf {} +
+    git archive "$commit" | tar -x -C "$sources"
+    # With today's versions of the dependencies, which need no second download.
+    cp Package.resolved "$sources"
+    [ -d "$sources/.build/checkouts" ] || cp -a .build/{checkouts,repositories,workspace-state.json} "$sources/.build"
+    rm -rf "$baseline.part"
+    mkdir "$baseline.part"
+    modules=$(library_modules "$sources")
+    for module in $modules; do
+        swift build --package-path "$sources" --target "$module" --disable-index-store -debug-info-format none --quiet
+        dump "$sources" "$module" "$baseline.part/$module.json"
+    done
+    mv "$baseline.part" "$baseline"
+}
+
+swift build
+[ -d "$baseline" ] || build_baseline
+
+today=$(library_modules .)
+checked=0 broken=0
+for described in "$baseline"/*.json; do
+    module=$(basename "$described" .json)
+    if grep -qx "$module" <<<"$today"; then
+        dump "$PWD" "$module" "$work/today.json"
+        rm -f "$work/changes.txt"
+        "$digester" -diagnose-sdk -input-paths "$described" -input-paths "$work/today.json" -o "$work/changes.txt"
+        # The digester prints a heading for each kind of change, also if there is none.
+        changes=$(sed -E '/^(\/\*.*\*\/)?$/d' "$work/changes.txt")
+    else
+        changes="it is no longer a library product"
+    fi
+    checked=$((checked + 1))
+    if [ -n "$changes" ]; then
+        broken=$((broken + 1))
+        sed "s/^/$module: /" <<<"$changes"
+    fi
+done
+if [ "$broken" != 0 ]; then
+    echo "check-api: $broken of $checked modules break code that was written for $release." >&2
+    echo "Keep the old declarations next to the new ones; they may be deprecated." >&2
+    exit 1
+fi
+echo "check-api: $checked modules keep the public API of $release"
