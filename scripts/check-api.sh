@@ -23,6 +23,20 @@ for product in json.load(sys.stdin)["products"]:
         print(*product["targets"], sep="\n")'
 }
 
+# keep_public FILE: the digester also describes imports, and what is `package` or stored in a public type.
+keep_public() {
+    python3 -c '
+import json, pathlib, sys
+def public(node):
+    if "children" in node:
+        node["children"] = [one for one in node["children"] if not one.get("isInternal") and one["kind"] != "Import"]
+    if "accessors" in node:
+        node["accessors"] = [one for one in node["accessors"] if not one.get("isInternal")]
+    return node
+file = pathlib.Path(sys.argv[1])
+file.write_text(json.dumps(json.loads(file.read_text(), object_hook=public)))' "$1"
+}
+
 # dump PACKAGE MODULE FILE: writes the public API of a module that was built.
 dump() {
     local map maps=()
@@ -32,6 +46,7 @@ dump() {
     done
     "$digester" -dump-sdk -module "$2" -o "$3" -I "$1/.build/debug/Modules" "${maps[@]}" \
         -module-cache-path "$work/module-cache" -abort-on-module-fail -avoid-location -avoid-tool-args
+    keep_public "$3"
     # An empty description would agree with every other one.
     grep -q '"declKind"' "$3" || { echo "check-api: found no public symbol in $2" >&2; exit 1; }
 }

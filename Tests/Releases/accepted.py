@@ -32,11 +32,6 @@ ACCEPTED = [
         "a plan does not know what a defragmentation after a compaction will gain, and now says so",
     ),
     Accepted(
-        r"^(a4e2f9e|4b2da17)",
-        r"\.outputs\.revision_at_least: was \d+, is \d+",
-        "a snapshot's revision is one higher if the run has taken its lock, and these releases took it at other times",
-    ),
-    Accepted(
         r"^4b2da17 .*snapshot restore",
         r'\.token: was "etcd-cluster"',
         "without --initial-cluster-token, a restore makes a token, so that old members cannot undo it",

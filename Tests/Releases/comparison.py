@@ -12,9 +12,9 @@ from outcome import Call, Outcome, steady
 FOR_PEOPLE = "message notes warnings what reason summary problems? detail help cure effects.before effects.after"
 TIMES = r"\w*[sS]econds started ended at expires latency blocked waited took age"
 IDS = "process sequence digest sha256 hash"
-# What etcd decides differently each time: the layout of pages, and which of equal members is chosen.
+# What etcd decides differently each time: the layout of pages, which of equal members is chosen, and how far it is.
 MEASURED = r"db_?[sS]ize\w* size \w*[bB]ytes reclaimed members.(before|after) free raft\w+ lag term consistentIndex"
-CHOSEN = "members.role change.member.name source"
+CHOSEN = "members.role change.member.name source revision_at_least"
 ANY_VALUE = re.compile(r"\.(%s)$" % "|".join(f"{FOR_PEOPLE} {TIMES} {IDS} {MEASURED} {CHOSEN}".split()))
 # Today's command may have more elements in these lists.
 GROWING = set("guards diagnostics findings".split())
