@@ -8,7 +8,7 @@ from releases import Release
 from scenes import BACKUP, SAVE, USERS
 
 RUN = "etcd-playbook run job.yaml"
-MANY_KEYS = [{"key": f"/new/{number:05}", "value": "v"} for number in range(3000)] + [{"key": "/new/z", "value": "v"}]
+MANY_KEYS = [{"key": f"/new/{number:05}", "value": "v"} for number in range(5000)]
 
 
 def playbook(*steps: str, head: str = "") -> dict[str, str]:
@@ -88,10 +88,11 @@ JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
         ),
     ),
     (
-        "the last key of an import is written last",
+        "an import writes in the order of its file",
         THIRD,
-        f"{RUN}\netcdctl get --prefix /new/ --keys-only --sort-by MODIFY --order DESCEND --limit 200 |"
-        " grep -c /new/z >last.txt\netcdctl del --prefix /new/",
+        # The revisions of the keys never go down.
+        f"{RUN}\netcdctl get --prefix /new/ -w fields | grep ModRevision | sort -c -k 3n\n"
+        "echo $? >unordered.txt\netcdctl del --prefix /new/",
         Scene(members=1, files=playbook("{action: import, with: {from: k.json}}") | {"k.json": json.dumps(MANY_KEYS)}),
     ),
     (
