@@ -23,7 +23,8 @@ for product in json.load(sys.stdin)["products"]:
         print(*product["targets"], sep="\n")'
 }
 
-# keep_public FILE: the digester also describes imports, and what is `package` or stored in a public type.
+# keep_public MODULE FILE: the digester also describes imports, what is `package` or stored in a public type, and how
+# the types of other modules conform to the protocols of other modules.
 keep_public() {
     python3 -c '
 import json, pathlib, sys
@@ -32,9 +33,12 @@ def public(node):
         node["children"] = [one for one in node["children"] if not one.get("isInternal") and one["kind"] != "Import"]
     if "accessors" in node:
         node["accessors"] = [one for one in node["accessors"] if not one.get("isInternal")]
+    if node.get("isExternal") and "conformances" in node:
+        node["conformances"] = [one for one in node["conformances"] if one["usr"].startswith(ours)]
     return node
-file = pathlib.Path(sys.argv[1])
-file.write_text(json.dumps(json.loads(file.read_text(), object_hook=public)))' "$1"
+module, file = sys.argv[1], pathlib.Path(sys.argv[2])
+ours = f"s:{len(module)}{module}"
+file.write_text(json.dumps(json.loads(file.read_text(), object_hook=public)))' "$1" "$2"
 }
 
 # dump PACKAGE MODULE FILE: writes the public API of a module that was built.
@@ -46,7 +50,7 @@ dump() {
     done
     "$digester" -dump-sdk -module "$2" -o "$3" -I "$1/.build/debug/Modules" "${maps[@]}" \
         -module-cache-path "$work/module-cache" -abort-on-module-fail -avoid-location -avoid-tool-args
-    keep_public "$3"
+    keep_public "$2" "$3"
     # An empty description would agree with every other one.
     grep -q '"declKind"' "$3" || { echo "check-api: found no public symbol in $2" >&2; exit 1; }
 }
