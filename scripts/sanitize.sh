@@ -15,6 +15,8 @@ tests=${2:-'^(HTTP2WireTests|CurlHTTPTests|EtcdClientWireTests|EtcdClientTests|E
 # Leaks are the business of tests that count; what libcurl and Foundation keep until the end is none.
 export ASAN_OPTIONS=detect_leaks=0:exitcode=86
 export TSAN_OPTIONS=halt_on_error=0:exitcode=86
+# A test takes many times as long as without a sanitizer.
+export ETCD_PLAYBOOK_TEST_LIMIT=3600
 
 # See there why. Only the compiler that comes with Swift knows how Swift calls.
 explain_mutex() {
@@ -34,10 +36,10 @@ for sanitizer in "${sanitizers[@]}"; do
         explain_mutex "$preload"
     fi
     status=0
-    LD_PRELOAD=$preload swift test --skip-build --disable-xctest --scratch-path "$folder" --sanitize="$sanitizer" --filter "$tests" \
+    LD_PRELOAD=$preload python3 scripts/test-lanes.py "$folder"/debug/*PackageTests.xctest --filter "$tests" \
         >"$log" 2>&1 </dev/null || status=$?
     found=$(grep -acE '(WARNING: ThreadSanitizer|ERROR: AddressSanitizer)' "$log" || true)
-    grep -aE 'Test run with' "$log" || true
+    grep -aE '^Lane ' "$log" || true
     if [ "$status" = 0 ] && [ "$found" = 0 ] && grep -aqE 'Test run with [1-9]' "$log"; then
         echo "$sanitizer sanitizer: nothing found"
         continue

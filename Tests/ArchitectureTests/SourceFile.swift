@@ -13,8 +13,9 @@ struct SourceFile: Sendable {
 
     /// The modules that the file's `import` lines name, with the lines' numbers.
     var imports: [(module: String, line: Int)] {
-        text.split(separator: "\n", omittingEmptySubsequences: false).enumerated().compactMap { index, line in
-            importedModule(line).map { ($0, index + 1) }
+        text.components(separatedBy: "\n").enumerated().compactMap { index, line in
+            // To split every line into words takes seconds.
+            strstr(line, "import") == nil ? nil : importedModule(line[...]).map { ($0, index + 1) }
         }
     }
 }

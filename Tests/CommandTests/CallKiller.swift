@@ -47,7 +47,7 @@ struct CallKiller {
             let command = try await BuiltCommand.start(arguments, environment: environment, folder: folder.path)
             let (next, longestPause) = try await nextCall(of: command, except: killed)
             // On a busy machine an intent is seen late: the calls have to take longer, or several pass before the kill.
-            delay = min(max(Self.shortestDelay, longestPause * 2), .milliseconds(100))
+            delay = min(max(Self.shortestDelay, longestPause * 2), .milliseconds(500))
             guard let call = next else {
                 let status = await command.wait()
                 heal()

@@ -28,12 +28,14 @@ struct DiagnosticCodeTests {
         var uses = ""
         for file in files ?? [] where file.pathExtension == "swift" {
             let text = try String(contentsOf: file, encoding: .utf8)
-            let found = text.matches(of: /static let (\w+) = (?:error|warning)\(\s*"(EP\d{4})"/)
+            // A regular expression takes seconds for all sources.
+            let candidate = strstr(text, "\"EP") == nil ? "" : text
+            let found = candidate.matches(of: /static let (\w+) = (?:error|warning)\(\s*"(EP\d{4})"/)
             for match in found { declared[String(match.2)] = String(match.1) }
             if found.isEmpty { uses += text }
         }
         #expect(declared.keys.sorted() == DiagnosticCode.all.map(\.id))
-        for (id, name) in declared { #expect(uses.contains(".\(name)"), "nothing emits \(id)") }
+        for (id, name) in declared { #expect(strstr(uses, ".\(name)") != nil, "nothing emits \(id)") }
     }
 
     @Test("A code of a later version is kept as it is")

@@ -12,10 +12,7 @@ extension Command {
         private static let reports = ["text", "json", "junit", "markdown", "github", "html"]
         private static let asRoot = "username: root, password: {env: LEAK_ROOT}"
 
-        // Later servers accept no password of more than 72 bytes.
-        @Test(
-            "F24: no piece of a secret is in anything that commands say or leave behind, in any form",
-            .only(.v34, from: "3.4", before: "3.4.28"))
+        @Test("F24: no piece of a secret is in anything that commands say or leave behind, in any form")
         func nowhere() async throws {
             let scene = try LeakScene(TestCluster.current.endpoints)
             try await bootstrap(scene)

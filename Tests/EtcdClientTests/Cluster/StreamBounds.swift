@@ -19,7 +19,8 @@ extension OnClusters.OneMember {
             for number in 0..<4 {
                 let key = [UInt8](OnClusters.uniquePrefix().utf8)
                 try await client.put(
-                    PutRequest(key: key, value: [UInt8](repeating: UInt8(number), count: 1_000_000)))
+                    PutRequest(key: key, value: [UInt8](repeating: UInt8(number), count: 1_000_000)),
+                    options: .timeout(.manyHours))
             }
             // All of it takes twice as long as a request may; the size may be told without what is not on the disk yet.
             let size = try await client.status(of: EtcdEndpoint(proxy.url)).dbSize
