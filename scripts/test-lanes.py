@@ -25,6 +25,7 @@ LONG = "|".join([
     r"BackupPlacesTests\.RealStoreTests/",
     r"CommandTests\.PowerCutTests/",
     r"EtcdClientTests\.\w+/(Histories|Restarts)/",
+    r"EtcdClientTests\.OnClusters/Watching/slowAmidAnswer",
 ])
 LANES = {
     "unit": f"(?!{SERVERS}|{LONG})",
