@@ -1,7 +1,7 @@
 import TestSupport
 import Testing
 
-/// Suites that start the command, one after the other.
+/// Suites that start the command.
 @Suite("The command", .suitesSideBySide)
 struct Command {}
 
