@@ -25,6 +25,8 @@ LONG = "|".join([
     r"BackupPlacesTests\.RealStoreTests/",
     r"CommandTests\.PowerCutTests/",
     r"EtcdClientTests\.\w+/(Histories|Restarts)/",
+    r"EtcdClientTests\.OnClusters/Watching/slowAmidAnswer",
+    r"EtcdSnapshotTests\.DamagedFilesOnClusters/random",
 ])
 LANES = {
     "unit": f"(?!{SERVERS}|{LONG})",
