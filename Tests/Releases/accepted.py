@@ -32,6 +32,11 @@ ACCEPTED = [
         "a plan does not know what a defragmentation after a compaction will gain, and now says so",
     ),
     Accepted(
+        r"^4b2da17 .*rehearse-backup",
+        r"\.steps\[6\]\.(changed|effects|guards|outputs)|\.quorum\.",
+        "a plain `defragment` skips a small member of a cluster that was never compacted: nothing can have been freed",
+    ),
+    Accepted(
         r"^4b2da17 .*snapshot restore",
         r'\.token: was "etcd-cluster"',
         "without --initial-cluster-token, a restore makes a token, so that old members cannot undo it",
