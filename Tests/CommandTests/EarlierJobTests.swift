@@ -129,8 +129,7 @@ extension Command {
                 #expect(resumed.status?.code == 0 && resumed.errors.contains("has changed since"), "\(resumed.errors)")
                 #expect(try await client.get("kept/result")?.valueText == "first")
             }
-            let left = try FileManager.default.contentsOfDirectory(atPath: folder.file("state-kept/runs"))
-            #expect(!left.contains { $0.hasSuffix(".playbook") }, "\(left)")
+            #expect(try FileManager.default.contentsOfDirectory(atPath: folder.file("state-kept/runs-playbooks")) == [])
         }
 
         @Test("A playbook with a secret in it is not copied")
@@ -141,9 +140,8 @@ extension Command {
                   - {action: user-add, with: {user: carl, password: Zq4-rT9x}}
                   - {action: wait-for, with: {until: "len(cluster.members) > 5"}, timeout: 100ms}
                 """)
-            (try await run("run", "literal.yaml", "--allow-literal-secrets")).expect(4)
-            let left = try FileManager.default.contentsOfDirectory(atPath: folder.file("state/etcd-playbook/runs"))
-            #expect(left.contains { $0.hasSuffix(".jsonl") } && !left.contains { $0.hasSuffix(".playbook") }, "\(left)")
+            (try await run("run", "literal.yaml", "--allow-literal-secrets")).expect(1, "To resume")
+            #expect(try FileManager.default.contentsOfDirectory(atPath: folder.file("state/etcd-playbook")) == ["runs"])
         }
 
         @Test("The saved plan of a shipped playbook runs after a package has replaced the file")

@@ -34,10 +34,10 @@ extension Command {
             return text.matches(of: /(?s)```yaml\n(.*?)```/).enumerated().map { number, match in
                 let block = String(match.output.1)
                 let name = block.prefixMatch(of: /# (\S+\.yaml)\n/).map { String($0.output.1) }
-                let isPlaybook = block.contains(/(?m)^version: 1$/)
+                let isPlaybook = block.contains(/(?m)^version: 2$/)
                 return Example(
                     name: name ?? "example-\(number).yaml",
-                    text: isPlaybook ? block : "version: 1\nname: example\nsteps:\n\(block)",
+                    text: isPlaybook ? block : "version: 2\nname: example\nsteps:\n\(block)",
                     isIncluded: isPlaybook && !block.contains(/(?m)^name:/))
             }
         }

@@ -111,8 +111,7 @@ extension Command {
             #expect(after == 1)
             try folder.write(try folder.read("others.yaml") + "# changed\n", to: "others.yaml")
             // As after a run of an earlier release, which kept no copy.
-            let copy = try #require(try journals.first { $0.hasSuffix(".playbook") })
-            try FileManager.default.removeItem(atPath: folder.file("state/runs/\(copy)"))
+            try FileManager.default.removeItem(atPath: folder.file("state/runs-playbooks"))
             (try await folder.run(["resume"] + (try flags))).expect(3, "has changed since run")
             #expect(try await revision(endpoints) == before)
         }

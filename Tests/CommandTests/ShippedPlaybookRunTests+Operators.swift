@@ -120,6 +120,8 @@ extension ShippedPlaybookRunTests {
             #expect(stopped == .exited(130), "\(first.output)\(first.errors)")
 
             _ = try await cluster.addProcess(name: name, peerURL: url)
+            // The name of the snapshot has the second in which the run starts.
+            try await Task.sleep(for: .seconds(1.1))
             let again = try await BuiltCommand.run(
                 ["run"] + arguments, environment: environment, within: .seconds(180))
             #expect(again.status == .exited(0), "\(again.outputText)\(again.errorText)")
@@ -129,7 +131,6 @@ extension ShippedPlaybookRunTests {
                     return members.map(\.name).sorted() == ["m1", "m2", name] && members.allSatisfy { !$0.isLearner }
                 }
             }
-            // The name of the snapshot has the second in which the run starts.
             try await Task.sleep(for: .seconds(1.1))
             let third = try await BuiltCommand.run(
                 ["run"] + arguments, environment: environment, within: .seconds(180))

@@ -202,7 +202,7 @@ private struct StoredCopy {
     /// Puts a journal among those of the command, as that of a run in this folder. Returns the run's ID.
     func install(journal name: String) throws -> String {
         let id = String(try #require(try folder.read(name).firstMatch(of: /"run":\{"id":"([^"]+)"/)).1)
-        try change(name) { $0.replacing("/srv/playbooks", with: folder.path) }
+        try change(name) { $0.replacing("/opt/playbooks", with: folder.path) }
         chmod(folder.file(name), 0o600)
         try move(name, to: "state/etcd-playbook/runs/\(id).jsonl")
         return id

@@ -128,15 +128,15 @@ extension OnClusters.Locks {
                 let leadership = try await election.campaign("0")
                 try await election.observe { leaders in
                     #expect(try await leaders.next().valueText == "0")
-                    // More than is kept for a slow reader: the server pauses the watch.
+                    // More than the client, the connection and the server keep for a slow reader: the server pauses the watch.
                     let value = [UInt8](repeating: 0x61, count: 64 << 10)
-                    for _ in 0..<200 { try await leadership.proclaim(value) }
+                    for _ in 0..<500 { try await leadership.proclaim(value) }
                     try await leadership.proclaim("last")
                     let revision = try await client.get(prefix: name).header.revision
                     try await client.compact(CompactRequest(revision: revision))
                     var seen = 0
                     while try await leaders.next().valueText != "last" { seen += 1 }
-                    #expect(seen < 200)
+                    #expect(seen < 500)
                     try await leadership.proclaim("after")
                     #expect(try await leaders.next().valueText == "after")
                     try await leadership.proclaim("at last")

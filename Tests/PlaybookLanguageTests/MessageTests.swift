@@ -235,7 +235,7 @@ struct MessageTests {
     func onlySteps() {
         #expect(
             Self.told("- action: check-health\n") == [
-                "1:1-1:23 expected a mapping, found a list: begin the playbook with version: 1 and name:, and put its "
+                "1:1-1:23 expected a mapping, found a list: begin the playbook with version: 2 and name:, and put its "
                     + "steps below steps:"
             ])
     }

@@ -70,6 +70,6 @@ if has follow; then
     "$tool" snapshot save backup.db.zst.age compress=true "encrypt-for=$(grep -o 'age1.*' "$here/age.key")"
 fi
 
-grep -rlI "$work" . | xargs sed -i "s|$work/files|/srv/playbooks|g"
+grep -rlI "$work" . | xargs sed -i "s|$work/files|/opt/playbooks|g"
 chmod -R u=rwX,go=rX .
 cp -rn . "$target"

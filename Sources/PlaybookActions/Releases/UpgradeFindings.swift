@@ -244,8 +244,13 @@ extension UpgradeFacts {
     private func difference(_ stored: DatabaseMember, _ member: MemberView, _ owner: MemberView) -> Difference? {
         if stored.isLearner != member.isLearner, !member.isMislisted {
             let (right, wrong) = member.isLearner ? ("a learner", "a voter") : ("a voter", "a learner")
+            // A member announces itself when it starts, and that corrects its record in those that already run the fix.
+            let isFixed = usesDatabase && owner.version.map { !ServerVersion.isOlder($0, "3.5.24") } == true
             return Difference(
-                what: "\(member.reference) is \(right), but \(wrong)", cure: repaired(by: "3.5.24", owner))
+                what: "\(member.reference) is \(right), but \(wrong)",
+                cure: isFixed
+                    ? "restart \(member.reference): its start repairs this in all members that run 3.5.24 or later"
+                    : repaired(by: "3.5.24", owner))
         }
         guard Set(stored.peerURLs) != Set(member.peerURLs) else { return nil }
         return Difference(

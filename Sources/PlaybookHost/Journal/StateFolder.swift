@@ -30,12 +30,15 @@ package struct StateFolder: Sendable {
     package func path(of run: String) -> String { "\(runs)/\(run)\(Self.ending)" }
 
     /// Creates the folder if it does not exist.
-    package func make() throws(FileProblem) {
-        try Self.make(runs)
+    package func make() throws(FileProblem) { try Self.makePrivate(runs) }
+
+    /// Creates a folder, or checks that nobody else can use the one that exists.
+    static func makePrivate(_ folder: String) throws(FileProblem) {
+        try make(folder)
         var status = stat()
-        guard lstat(runs, &status) == 0 else { throw FileProblem(runs, "cannot be read", errno) }
-        guard status.st_mode & S_IFMT == S_IFDIR else { throw FileProblem(runs, "is not a folder") }
-        guard status.isPrivate(forReading: false) else { throw FileProblem(runs, Self.rule) }
+        guard lstat(folder, &status) == 0 else { throw FileProblem(folder, "cannot be read", errno) }
+        guard status.st_mode & S_IFMT == S_IFDIR else { throw FileProblem(folder, "is not a folder") }
+        guard status.isPrivate(forReading: false) else { throw FileProblem(folder, rule) }
     }
 
     /// Rejects a folder that another user could have written to. A journal decides which playbook `resume` runs, and

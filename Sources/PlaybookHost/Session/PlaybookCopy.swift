@@ -50,11 +50,12 @@ package struct PlaybookCopy: Sendable, Codable {
     }
 }
 
-/// The copies are next to the journals, and are deleted with them or when their run is done.
+/// The copies are in a folder next to the journals. Each is deleted when its run is done, or with its journal.
 extension StateFolder {
     /// Writes the copy for a run. It is not synced: if a power cut loses it, `resume` reads the playbook's file.
     package func keep(_ copy: PlaybookCopy, for run: String) throws(FileProblem) {
         guard let data = try? JSONEncoder().encode(copy) else { throw FileProblem(copyPath(run), "cannot be encoded") }
+        try Self.makePrivate(copies)
         try writeFile(copyPath(run), Array(data))
     }
 
@@ -67,5 +68,7 @@ extension StateFolder {
 
     package func removePlaybook(of run: String) { unlink(copyPath(run)) }
 
-    private func copyPath(_ run: String) -> String { "\(runs)/\(run).playbook" }
+    // Not among the journals, because scripts list that folder.
+    private var copies: String { runs + "-playbooks" }
+    private func copyPath(_ run: String) -> String { "\(copies)/\(run).json" }
 }

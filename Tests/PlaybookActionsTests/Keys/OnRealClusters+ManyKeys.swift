@@ -81,7 +81,6 @@ extension OnRealClusters.ManyKeys {
                 var session = session
                 session.version = version
                 try await Self.fill(session.client, "n5/", 100_001)
-                let before = try await session.client.get(GetRequest(key: "none")).header.revision
                 let run = try await session.run("- action: delete\n  with: {prefix: n5/, expect-count: 100001}")
                 #expect(run.verdict == .done, "\(run.problems)")
                 #expect(run.output("deleted") == .integer(100_001))
@@ -89,7 +88,10 @@ extension OnRealClusters.ManyKeys {
                 #expect(run.steps[0].notes.contains { $0.contains("several transactions") } == (version == 2))
                 let after = try await session.client.get(GetRequest(.prefix("n5/")))
                 #expect(after.count == 0)
-                #expect((after.header.revision > before + 1) == (version == 2))
+                guard case .integer(let last)? = run.output("revision") else { throw CancellationError() }
+                var beforeLast = GetRequest(.prefix("n5/"))
+                (beforeLast.revision, beforeLast.countOnly) = (last - 1, true)
+                #expect((try await session.client.get(beforeLast).count == 100_001) == (version == 1))
             }
         }
     }
