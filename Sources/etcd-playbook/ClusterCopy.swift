@@ -211,7 +211,7 @@ extension CopyMaking {
     private mutating func expectRecent() throws(SessionFailure) {
         guard let age = record.age, age > longestAge else { return }
         try object(
-            "the newest backup, \(record.snapshot), is \(HumanValue.age(age))",
+            "the newest backup, \(record.snapshot), is \(HumanValue.age(age)), and was due after \(longestAge / 3600) hours",
             help: "check the job that takes the backups. To allow an older one, compare run.backup_age in the "
                 + "playbook, as rehearse-backup does; to rehearse an old backup, name the file")
     }

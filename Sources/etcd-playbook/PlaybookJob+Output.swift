@@ -159,6 +159,7 @@ extension PlaybookJob {
             var outcome = try await body(session)
             outcome.record.diagnostics = SourceSecrets.clean(session.findings, in: session.sources)
             outcome.record.warnings += session.secretWarnings
+            if let help = session.loginHelp, outcome.record.verdict == .denied { outcome.record.error?.help = help }
             outcome.notice = notice
             return outcome
         } catch {

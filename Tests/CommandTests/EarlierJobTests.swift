@@ -47,7 +47,15 @@ extension Command {
                         environment: variables.merging(["ETCDCTL_PASSWORD": "Zq4-rT9x"]) { $1 })
                     #expect((ended.code == 0) == isSent, "\(command) \(variables): \(ended)")
                     #expect("\(ended)".contains("is not used") != isSent, "\(command) \(variables): \(ended)")
+                    if ended.code == 77 { ended.expect(77, "help: the login from --user is not used") }
                 }
+                // The operator has named one of two endpoints.
+                let both = "cluster: {endpoints: [\"\(own)\", \"\(own.replacing("127.0.0.1", with: "localhost"))\"]}\n"
+                try folder.playbook("both", cluster: both, Steps.put)
+                let login = ["ETCDCTL_ENDPOINTS": own, "ETCDCTL_USER": "root:Zq4-rT9x"]
+                (try await folder.run("plan", "both.yaml", environment: login)).expect(0)
+                (try await folder.run("plan", "both.yaml", environment: login.merging(request) { $1 }))
+                    .expect(77, "the plan of a pull request")
             }
         }
 
@@ -126,10 +134,36 @@ extension Command {
                     try await waiting.letGo(client)
                     return resumed.status != nil
                 }
-                #expect(resumed.status?.code == 0 && resumed.errors.contains("has changed since"), "\(resumed.errors)")
+                #expect(resumed.status?.code == 0 && resumed.errors.contains("kept.yaml is gone"), "\(resumed.errors)")
                 #expect(try await client.get("kept/result")?.valueText == "first")
             }
             #expect(try FileManager.default.contentsOfDirectory(atPath: folder.file("state-kept/runs-playbooks")) == [])
+        }
+
+        @Test("A damaged copy does not keep a run from being resumed with its unchanged playbook")
+        func damagedCopy() async throws {
+            try folder.write(
+                "version: 1\nsteps: [{action: put, with: {key: copy/result, value: first}}]\n", to: "part.yaml")
+            try folder.playbook(
+                "copied",
+                """
+                  - {id: go, action: watch, with: {key: copied/go}, timeout: 1h}
+                  - include: part.yaml
+                """)
+            let waiting = WaitingRun("copied", folder, try TestCluster.current.endpoints)
+            let command = try await waiting.start()
+            command.signal(SIGTERM)
+            #expect(await command.wait()?.code == 143)
+            (try await folder.shell("cd state-copied/runs-playbooks && sed -i s/first/wrong/ * && grep -q wrong *"))
+                .expect(0)
+            let resumed = try await BuiltCommand.start(["resume"] + waiting.flags, folder: folder.path)
+            try await withClient { client in
+                try await eventually("it ends") {
+                    try await waiting.letGo(client)
+                    return resumed.status != nil
+                }
+                #expect(try await client.get("copy/result")?.valueText == "first", "\(resumed.errors)")
+            }
         }
 
         @Test("A playbook with a secret in it is not copied")

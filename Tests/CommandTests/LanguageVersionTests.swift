@@ -73,7 +73,7 @@ extension Command {
                     let comment: Comment = "version \(version), confirmed: \(isConfirmed)\n\(text)\n\(ended)"
                     #expect(present == (runs ? all.subtracting(steps.flatMap(\.removes)) : all), comment)
                     #expect(ended.code == (runs ? 0 : 3), comment)
-                    let warns = (ended.output + ended.errors).contains("not confirmed;")
+                    let warns = (ended.output + ended.errors).contains("runs without a confirmation")
                     #expect(warns == (version == 1 && first == 2 && !isConfirmed), comment)
                 }
             }
@@ -119,7 +119,7 @@ extension Command {
                 try folder.playbook("move", version: 2, steps.joined(separator: "\n"))
                 (try await folder.run("run", "move.yaml", environment: reach)).expect(4, "nothing responds at")
                 try folder.playbook("move", steps.joined(separator: "\n"))
-                (try await folder.run("run", "move.yaml", environment: reach)).expect(0, "the step is refused")
+                (try await folder.run("run", "move.yaml", environment: reach)).expect(0, "version: 2 refuses this")
             }
         }
 

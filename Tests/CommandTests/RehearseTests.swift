@@ -86,7 +86,8 @@ extension Command {
             let old = try await save(hoursAgo: 75, keys: 40)
             (try await folder.run(command)).expect(1, "the newest backup, \(old), is 3 days old")
             #expect(try folder.read("r.json").contains("\"age\": 2700"))
-            (try await folder.run(lenient)).expect(0, "is 3 days old; with version: 2, the rehearsal fails")
+            (try await folder.run(lenient)).expect(
+                0, "is 3 days old, and was due after 26 hours; with version: 2, the rehearsal fails")
 
             let playbook = "\(DocumentedPage.root)/playbooks/rehearse-backup.yaml"
             let shipped = ["rehearse", playbook, "--snapshot", "backups", "--members", "1"]

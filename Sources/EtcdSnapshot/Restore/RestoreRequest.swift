@@ -139,7 +139,7 @@ package struct RestoreRequest: Sendable {
     private static func needsToken(_ now: Int64) -> SnapshotError {
         .invalid(
             "this restores one of several members, and their revisions must be raised to the same number",
-            "on each host, add the same token: --initial-cluster-token \(token(now)) (in a playbook: "
+            "on each host, use this token, whose number becomes the revision: --initial-cluster-token \(token(now)) (in a playbook: "
                 + "initial-cluster-token: \(token(now))); or restore all members at once with --all-members")
     }
 }
@@ -187,8 +187,23 @@ enum RestoreNotes {
         _ summary: DatabaseSummary, _ cluster: RestoredCluster, _ folders: [RestoredFolder], _ options: RestoreOptions,
         _ request: RestoreRequest, _ database: EtcdDatabase
     ) -> [String] {
-        (database.lost ?? []) + log(database.log) + addresses(summary, cluster, folders, request)
+        let isStale = isStale(summary, options, request)
+        return (isStale ? [staleWarning(summary)] : []) + (database.lost ?? []) + log(database.log)
+            + addresses(summary, cluster, folders, request, namesToken: !isStale)
             + content(summary, options, request) + owner(folders)
+    }
+
+    /// Whether the revision of Kubernetes goes back only because the members are restored one after the other.
+    private static func isStale(_ summary: DatabaseSummary, _ options: RestoreOptions, _ request: RestoreRequest)
+        -> Bool
+    {
+        options.bumpRevision == 0 && summary.hasKubernetesKeys && request.rise == nil
+    }
+
+    private static func staleWarning(_ summary: DatabaseSummary) -> String {
+        "WARNING: the revision goes back to \(summary.revision), so Kubernetes can keep old data. To avoid that, delete "
+            + "this folder, and restore every member with --bump-revision auto --initial-cluster-token "
+            + "\(RestoreRequest.token(RestoreRequest.now)). Otherwise, restart the control plane and all kubelets."
     }
 
     private static func log(_ log: MemberLog?) -> [String] {
@@ -199,7 +214,8 @@ enum RestoreNotes {
     }
 
     private static func addresses(
-        _ summary: DatabaseSummary, _ cluster: RestoredCluster, _ folders: [RestoredFolder], _ request: RestoreRequest
+        _ summary: DatabaseSummary, _ cluster: RestoredCluster, _ folders: [RestoredFolder], _ request: RestoreRequest,
+        namesToken: Bool
     ) -> [String] {
         var notes: [String] = []
         let members = cluster.members.flatMap { member in member.peerURLs.map { "\(member.name)=\($0)" } }
@@ -215,8 +231,8 @@ enum RestoreNotes {
         let others = cluster.members.map(\.name).filter { name in !folders.contains { $0.member == name } }
         if !others.isEmpty {
             notes.append(
-                "Restore \(others.joined(separator: " and ")), too: from the same snapshot, with the same flags, and with "
-                    + "--initial-cluster-token \(cluster.token)")
+                "Restore \(others.joined(separator: " and ")), too: from the same snapshot, with the same flags"
+                    + (namesToken ? ", and with --initial-cluster-token \(cluster.token)" : ""))
         } else if cluster.members.count == 1, let url = cluster.members[0].peerURLs.first(where: isLocal) {
             notes.append(
                 "Other hosts cannot reach \(url). Before you add members, change it: etcdctl member update ID "
@@ -253,12 +269,7 @@ enum RestoreNotes {
                 "A downgrade to \(target) was in progress. To stay with the present version, run after the start: "
                     + "etcdctl downgrade cancel")
         }
-        if options.bumpRevision == 0, summary.hasKubernetesKeys, request.rise == nil {
-            notes.append(
-                "Warning: the revision goes back to \(summary.revision), so Kubernetes can keep old data. Restart its "
-                    + "control plane and all kubelets; or restore every member with --bump-revision auto "
-                    + "--initial-cluster-token \(RestoreRequest.token(RestoreRequest.now)).")
-        } else if options.bumpRevision == 0 {
+        if options.bumpRevision == 0, !isStale(summary, options, request) {
             notes.append(
                 "The revision goes back to \(summary.revision). Restart clients that watch or cache keys, or restore with "
                     + "--bump-revision auto (in a playbook: bump-revision: auto).")

@@ -70,7 +70,7 @@ struct MemberUpdate: Action {
             "update", .memberUpdate(target.reference, peerURLs: peerUrls),
             before: Member.words(isLearner: target.isLearner, peerURLs: target.peerURLs),
             after: Member.words(isLearner: target.isLearner, peerURLs: peerUrls))
-        let warning = danger(in: seen).map { ["warning: \($0.message); with version: 2, the step is refused"] } ?? []
+        let warning = danger(in: seen).map { ["warning: \($0.message); a playbook with version: 2 refuses this"] } ?? []
         return Prediction(effects: [effect], outputs: outputs, notes: warning + [Self.restart(target, peerUrls)])
     }
 

@@ -13,6 +13,9 @@ package struct ConnectionPlan: Sendable {
     /// Says which cluster was found on this host; nil if another source names the cluster.
     package private(set) var announcement: String?
 
+    /// Why the operator's login is not used, and what to do; nil if it is used, or if there is none.
+    private(set) var loginHelp: String?
+
     /// For commands without a playbook.
     package init(
         flags: ConnectionSettings, clusterFile: String?, context: ContextChoice? = nil, _ environment: HostEnvironment,
@@ -83,9 +86,11 @@ package struct ConnectionPlan: Sendable {
             let login = try OperatorLogin(request, variables, for: own, environment)
             let merged = login.flags.over(own).over(login.variables).over(.defaults)
             if let file = bound.file { try requireEndpoints(merged, of: file.value) }
-            return ConnectionPlan(
+            var plan = ConnectionPlan(
                 login.isSent ? merged.takingPassword(from: environment) : merged,
                 notes + login.warnings + surprises(login.flags, own))
+            if !login.isSent { plan.loginHelp = login.warnings.first }
+            return plan
         } catch { throw SessionFailure(error) }
     }
 

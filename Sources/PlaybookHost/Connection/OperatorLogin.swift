@@ -20,7 +20,7 @@ struct OperatorLogin {
     ) throws(StepFailure) {
         (flags, self.variables) = (request.flags, variables)
         let isNamed = !own.hasPlace || flags.hasPlace || own.isAmong(variables)
-        let reason = isNamed ? nil : Self.reasonToHoldBack(request, environment)
+        let reason = isNamed ? nil : Self.reasonToHoldBack(request, environment, isSameCluster: own.overlaps(variables))
         isSent = reason == nil
         let source = flags.login != nil ? "--user" : own.login == nil ? variables.login?.variable : nil
         guard let reason else {
@@ -39,8 +39,10 @@ struct OperatorLogin {
     }
 
     /// Why endpoints that only the playbook names do not get the login; nil if they do.
-    private static func reasonToHoldBack(_ request: SessionRequest, _ environment: HostEnvironment) -> String? {
-        if let variable = ContextChoice.variableWithPlace(environment) {
+    private static func reasonToHoldBack(_ request: SessionRequest, _ environment: HostEnvironment, isSameCluster: Bool)
+        -> String?
+    {
+        if !isSameCluster, let variable = ContextChoice.variableWithPlace(environment) {
             return "\(variable) names other endpoints than the playbook"
         }
         guard request.isOnlyPlanned, environment.isPullRequest else { return nil }
@@ -64,6 +66,11 @@ extension ConnectionSettings {
         if discovery != nil { return discovery == other.discovery }
         let known = Set((other.endpoints ?? []).map(Self.address))
         return other.discovery == nil && endpoints?.allSatisfy { known.contains(Self.address($0)) } == true
+    }
+
+    /// Whether both settings name one of the same endpoints.
+    fileprivate func overlaps(_ other: ConnectionSettings) -> Bool {
+        !Set((endpoints ?? []).map(Self.address)).isDisjoint(with: (other.endpoints ?? []).map(Self.address))
     }
 
     /// An endpoint without its scheme.

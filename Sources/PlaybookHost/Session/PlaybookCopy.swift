@@ -11,31 +11,45 @@ package struct PlaybookCopy: Sendable, Codable {
     /// The version of the format.
     private var playbookCopy = 1
     private let playbook: Data
-    /// The texts of the included files, by their names.
-    private let included: [String: String]
+    /// In the order in which they were read.
+    private let included: [Included]
+
+    private struct Included: Sendable, Codable {
+        var name: String
+        var text: String
+    }
 
     init(_ bytes: [UInt8], included: [SourceText] = []) {
         playbook = Data(bytes)
-        self.included = Dictionary(included.map { ($0.name, $0.text) }) { first, _ in first }
+        self.included = included.map { Included(name: $0.name, text: $0.text) }
     }
 
     var bytes: [UInt8] { Array(playbook) }
+
+    /// Whether this is that playbook, and undamaged.
+    func isOf(_ identity: PlaybookIdentity) -> Bool {
+        PlaybookFiles.digest(bytes + included.flatMap(\.text.utf8)) == identity.digest
+    }
 
     /// Reads included files from the copy.
     var includeReader: IncludedFile.Reader {
         { [included] path, from in
             let name = IncludedFiles.name(of: path, from: from)
-            guard let text = included[name] else { return .failure(UnreadableContent("the run's copy lacks it")) }
-            return .success(IncludedFile(name: name, identity: name, bytes: Array(text.utf8)))
+            guard let file = included.first(where: { $0.name == name }) else {
+                return .failure(UnreadableContent("the run's copy lacks it"))
+            }
+            return .success(IncludedFile(name: name, identity: name, bytes: Array(file.text.utf8)))
         }
     }
 
-    /// Whether the playbook at this path, or a file that it includes, is missing or has another content now.
-    func differs(from path: String) -> Bool {
-        (try? YAMLFile.read(path)) != bytes
-            || included.contains { name, text in
-                (try? YAMLFile.read(name)).map { YAMLDocument.parse($0, name: name).source.text } != text
-            }
+    /// The files that are missing or have another content now.
+    ///
+    /// - Parameter path: the playbook's own.
+    func changedFiles(_ path: String) -> [String] {
+        let others = included.filter { file in
+            (try? YAMLFile.read(file.name)).map { YAMLDocument.parse($0, name: file.name).source.text } != file.text
+        }
+        return ((try? YAMLFile.read(path)) == bytes ? [] : [path]) + others.map(\.name)
     }
 
     /// A shipped playbook as an earlier release had it; nil for other playbooks.
@@ -44,7 +58,7 @@ package struct PlaybookCopy: Sendable, Codable {
     static func shipped(_ playbook: PlaybookIdentity) -> PlaybookCopy? {
         guard let path = IncludedFiles.canonical(playbook.path), playbook.digest.allSatisfy(\.isHexDigit),
             let bytes = try? YAMLFile.read("\(parentFolder(of: path))/.earlier/\(playbook.digest.prefix(12)).yaml"),
-            PlaybookFiles.digest(bytes) == playbook.digest
+            PlaybookCopy(bytes).isOf(playbook)
         else { return nil }
         return PlaybookCopy(bytes)
     }

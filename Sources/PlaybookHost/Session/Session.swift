@@ -23,6 +23,8 @@ package struct Session: Sendable {
     package fileprivate(set) var copy: PlaybookCopy?
     /// Says that the run uses the playbook as it was, and not as it is now; nil if there is no difference.
     package fileprivate(set) var changeWarning: String?
+    /// What to do if the cluster denies a call because the operator's login was held back; nil if it was not.
+    package fileprivate(set) var loginHelp: String?
     /// Whether the client logs in with a password or a token.
     package fileprivate(set) var hasLogin = false
     private let secrets: SecretStore
@@ -48,7 +50,9 @@ package struct Session: Sendable {
     ) async throws(SessionFailure) -> Session {
         var request = request
         let earlier = request.history?.header.playbook ?? request.saved?.plan.playbook
-        request.original = request.original ?? earlier.flatMap(PlaybookCopy.shipped)
+        request.original = earlier.flatMap { [kept = request.original] in
+            kept?.isOf($0) == true ? kept : PlaybookCopy.shipped($0)
+        }
         let bytes =
             if let original = request.original { original.bytes } else { try await PlaybookFiles.read(request.path) }
         let opening = SessionOpening(request, catalog, environment, redactor)
@@ -134,9 +138,8 @@ private struct SessionOpening {
             if request.path != "-", !hasSecret(checked) {
                 session.copy = PlaybookCopy(bytes, included: checked.included)
             }
-            if request.original?.differs(from: request.path) == true {
-                session.changeWarning = changedSince(request.history == nil ? "the plan was made" : "the run began")
-            }
+            session.changeWarning = changeWarning
+            session.loginHelp = client?.loginHelp
             session.rehearsal = request.rehearsal?.record
             session.announcement = client?.announcement
             session.hasLogin = client?.configuration.hasLogin ?? false
@@ -156,9 +159,11 @@ private struct SessionOpening {
             || checked.sources.contains { redactor.redact($0.text) != $0.text }
     }
 
-    private func changedSince(_ event: String) -> String {
-        "the playbook \(request.path) has changed since \(event), and is used as it was then; to use the new one, start "
-            + "a new run"
+    private var changeWarning: String? {
+        guard let file = request.original?.changedFiles(request.path).first else { return nil }
+        let event = request.history == nil ? "the plan was made" : "the run began"
+        guard isRegularFile(file) else { return "\(file) is gone; the run uses it as it was when \(event)" }
+        return "\(file) has changed since \(event), and is used as it was then; to use the new one, start a new run"
     }
 
     /// The words of the playbook and of paths remain in all output, even if one of them is a password.
@@ -206,7 +211,8 @@ private struct SessionOpening {
             let client = try Self.connect(configuration)
             return Connected(
                 client: client, configuration: configuration,
-                warnings: connection.warnings + configuration.warnings, announcement: connection.announcement)
+                warnings: connection.warnings + configuration.warnings, announcement: connection.announcement,
+                loginHelp: connection.loginHelp)
         } catch { throw SessionFailure(error) }
     }
 
@@ -215,6 +221,7 @@ private struct SessionOpening {
         var configuration: EtcdConfiguration
         var warnings: [String]
         var announcement: String?
+        var loginHelp: String?
     }
 
     private static func connect(_ configuration: EtcdConfiguration) throws(StepFailure) -> EtcdClient {
@@ -233,7 +240,8 @@ extension RunHistory {
     fileprivate func expectSame(_ playbook: PlaybookIdentity) throws(SessionFailure) {
         guard playbook.digest != header.playbook.digest else { return }
         throw SessionFailure(
-            .refused, "the playbook \(playbook.path) has changed since run \(header.run.id) started",
+            .refused,
+            "the playbook \(playbook.path), or a file that it includes, has changed since run \(header.run.id) started",
             help: "restore the original playbook to resume, or start a new run, which skips what is already done")
     }
 }
