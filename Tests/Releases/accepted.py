@@ -32,9 +32,19 @@ ACCEPTED = [
         "a plan does not know what a defragmentation after a compaction will gain, and now says so",
     ),
     Accepted(
-        r"^4b2da17 .*rehearse-backup",
-        r"\.steps\[6\]\.(changed|effects|guards|outputs)|\.quorum\.",
+        r"^4b2da17 .*(rehearse-backup|weekly backup is rehearsed)",
+        r"\.steps\[5\]\.(changed|effects|guards|outputs)|\.quorum\.",
         "a plain `defragment` skips a small member of a cluster that was never compacted: nothing can have been freed",
+    ),
+    Accepted(
+        r"^4b2da17 typical: the only member of a control plane",
+        r"\.quorum\.available: was 0, is 1",
+        "the report of a run has the quorum of the changes that were made, and not that of a refused one",
+    ),
+    Accepted(
+        r"rehearse",
+        r'JSON of rehearse \.cluster\.\S*endpoint\S*: was "http://127\.0\.0\.1:\d+", is "unix://',
+        "the temporary copy listens on private sockets, because every user of the host could read it through a port",
     ),
     Accepted(
         r"^4b2da17 .*snapshot restore",
