@@ -58,6 +58,9 @@ extension OnRealClusters.Space {
                 let value = [UInt8](repeating: 1, count: 100_000)
                 let compact = "  - {action: compact, with: {keep-revisions: 1000, below: 20%}}\n"
                 for _ in 0..<20 { try await session.client.put(PutRequest(key: Array("k".utf8), value: value)) }
+                try await eventually("the server has committed the values, and counts their size") {
+                    try await session.client.status(of: session.client.endpoints[0]).dbSizeInUse > 20 * value.count
+                }
                 let tenth = try await session.run(compact)
                 #expect(tenth.verdict == .done, "\(tenth.problems)")
                 #expect(tenth.output("revision") == .integer(12), "100 are too many, 10 fit")
