@@ -150,9 +150,9 @@ extension Command {
             first.signal(SIGINT)
             #expect(await first.wait()?.code == 130)
             let before = try await revision(endpoints)
-            let id = try #require(
-                try FileManager.default.contentsOfDirectory(atPath: folder.file("state/runs")).max()
-                    .map { String($0.dropLast(".jsonl".count)) })
+            // Both runs can start in the same second, so the order of their ids says nothing.
+            let begun = try #require(try folder.read("k.jsonl").firstMatch(of: /"run":"([^"]+)"/))
+            let id = String(begun.1)
             (try await folder.run(["show", id, "--state-dir", "state"])).expect(
                 0, "INTERRUPTED", "the cluster is unchanged", "resume \(id)")
             #expect(try await revision(endpoints) == before)
