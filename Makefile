@@ -64,7 +64,7 @@ test-all: test
 # What the tests do for a few seconds, for long; another seed each time unless SEED= names one.
 soak: dependencies tools
 	@ETCD_PLAYBOOK_SOAK_SECONDS=$(SECONDS) ETCD_PLAYBOOK_SOAK_SEED=$(SEED) ETCD_PLAYBOOK_TEST_RESTARTS=100 \
-		ETCD_PLAYBOOK_TEST_LIMIT=$$((2 * $(SECONDS) + 1800)) scripts/test.sh --filter 'Histories|Restarts'
+		ETCD_PLAYBOOK_TEST_LIMIT=$$((2 * $(SECONDS) + 1800)) scripts/test.sh --filter 'Histories|Restarts|atLength'
 
 build: dependencies
 	@scripts/static-libraries.sh $(COMMIT_OBJECT)

@@ -26,6 +26,7 @@ LONG = "|".join([
     r"CommandTests\.PowerCutTests/",
     r"EtcdClientTests\.\w+/(Histories|Restarts)/",
     r"EtcdClientTests\.OnClusters/Watching/slowAmidAnswer",
+    r"PlaybookActionsTests\.OnRealClusters/(Advice|GuardsAndTruth)/atLength",
     r"EtcdSnapshotTests\.DamagedFilesOnClusters/random",
 ])
 LANES = {

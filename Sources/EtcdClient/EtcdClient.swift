@@ -101,6 +101,12 @@ public final class EtcdClient: Sendable {
     /// the new endpoints if necessary, without missing anything.
     public func setEndpoints(_ endpoints: [EtcdEndpoint]) { core.replaceEndpoints(endpoints) }
 
+    /// Turns later calls away from these endpoints, if there is another one.
+    package func avoid(_ avoided: [EtcdEndpoint]) {
+        guard endpoints.contains(where: { !avoided.contains($0) }) else { return }
+        for _ in avoided { avoided.forEach(core.leave) }
+    }
+
     /// Sets the credentials for later calls. `nil` makes them anonymous.
     public func setCredentials(_ provider: EtcdConfiguration.CredentialsProvider?) {
         core.tokens.replaceProvider(provider)

@@ -215,6 +215,12 @@ extension EtcdCluster {
     /// Isolates one member from all others; see ``isolate(_:)-([ClusterMember])``.
     public func isolate(_ member: ClusterMember) throws(SandboxError) { try isolate([member]) }
 
+    /// Drops everything between two members, and connects all others.
+    package func separate(_ one: ClusterMember, from other: ClusterMember) throws(SandboxError) {
+        guard let network else { throw .noNetwork }
+        network.isolate([], separating: [one.name, other.name])
+    }
+
     /// Connects all members again; does not wait until they are connected.
     public func rejoin() { network?.isolate([]) }
 

@@ -11,12 +11,14 @@ final class PeerNetwork: Sendable {
         var members: [ClusterMember] = []
         var doors: [UInt16: PeerProxy] = [:]
         var isolated: Set<String> = []
+        /// Two members that cannot reach each other.
+        var separated: Set<String> = []
         var delay = Duration.zero
 
         func isBlocked(from name: String, to port: UInt16) -> Bool {
             let target = members.last { EtcdSandbox.port(ofURL: $0.peerURL) == port }?.name
             guard let target, target != name else { return false }
-            return isolated.contains(name) != isolated.contains(target)
+            return isolated.contains(name) != isolated.contains(target) || separated == [name, target]
         }
     }
     private let state = Mutex(State())
@@ -39,9 +41,11 @@ final class PeerNetwork: Sendable {
     func add(_ member: ClusterMember) { state.withLock { $0.members.append(member) } }
 
     /// Isolates the members with these names from all others; an empty set connects all.
-    func isolate(_ names: Set<String>) {
+    ///
+    /// - Parameter pair: two members that cannot reach each other.
+    func isolate(_ names: Set<String>, separating pair: Set<String> = []) {
         state.withLock { state in
-            state.isolated = names
+            (state.isolated, state.separated) = (names, pair)
             for (port, door) in state.doors {
                 for name in Set(state.members.map(\.name)) {
                     door.setBlocked(state.isBlocked(from: name, to: port), from: name)

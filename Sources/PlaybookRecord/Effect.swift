@@ -67,6 +67,8 @@ package enum RiskOverride: String, Sendable, Hashable, Codable, CaseIterable {
     case removalOfUnproven
     /// `allow-risky-release`: a release with a known bug may be defragmented.
     case riskyRelease
+    /// `even-if-worse`: a member may lead although it cannot reach every voter, or has a much slower disk.
+    case worseLeader
 }
 
 /// The severity of an effect, for its confirmation.

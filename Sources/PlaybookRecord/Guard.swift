@@ -31,7 +31,7 @@ package enum Guard: Sendable, Hashable {
     case onlyLearner
     /// Does not add a second voter to a cluster of one member.
     case notSecondVoter
-    /// The target is a healthy voter and can lead.
+    /// The target is a healthy voter, reaches every working voter, and has no much slower disk than the leader.
     case canLead(MemberReference)
 
     package var name: String {

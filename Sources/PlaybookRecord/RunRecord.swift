@@ -153,6 +153,11 @@ package struct FailureRecord: Sendable, Hashable, Codable, Error {
     /// process died.
     package static let running = "running"
     package static let cutOff = "cut-off"
+
+    /// The last words of the help if `resume` would only end in the same way.
+    package static let newRun = "start a new run"
+    /// Whether `resume` would only end in the same way.
+    package var advisesNewRun: Bool { help?.hasSuffix(Self.newRun) == true }
 }
 
 extension RunRecord {

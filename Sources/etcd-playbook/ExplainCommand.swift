@@ -5,15 +5,16 @@ import PlaybookHost
 import PlaybookLanguage
 import PlaybookReports
 
-/// `explain`: the manual of actions and of the codes of findings, and the schema of playbooks.
+/// `explain`: the manual of actions, of guards and of the codes of findings, and the schema of playbooks.
 struct ExplainCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "explain",
-        abstract: "Explain an action or a code, or print the schema.",
+        abstract: "Explain an action, a guard or a code, or print the schema.",
         discussion: """
             Examples:
               etcd-playbook explain actions
               etcd-playbook explain defragment
+              etcd-playbook explain voters-healthy
               etcd-playbook explain EP0306
               etcd-playbook explain schema > playbook.schema.json
 
@@ -23,7 +24,8 @@ struct ExplainCommand: ParsableCommand {
     )
 
     @ArgumentParser.Argument(
-        help: "An action, the code of a finding, or one of: actions, codes, schema.", completion: .manualTopic)
+        help: "An action, a guard, the code of a finding, or one of: actions, guards, codes, schema.",
+        completion: .manualTopic)
     var topic: String?
 
     @OptionGroup var options: ManualOptions
@@ -73,20 +75,25 @@ struct SchemaCommand: ParsableCommand {
 
 /// A part of the manual.
 enum ManualTopic {
-    case actions, codes, schema
+    case actions, guards, codes, schema
     case action(String)
+    case rule(String)
     case code(DiagnosticCode)
 
-    private static let parts: [String: ManualTopic] = ["actions": .actions, "codes": .codes, "schema": .schema]
+    private static let parts: [String: ManualTopic] = [
+        "actions": .actions, "guards": .guards, "codes": .codes, "schema": .schema,
+    ]
 
     /// All words that name a topic.
     static var names: [String] {
-        parts.keys.sorted() + Catalog.all.declarations.map(\.name) + DiagnosticCode.all.map(\.id)
+        parts.keys.sorted() + Catalog.all.declarations.map(\.name) + GuardManual.names + DiagnosticCode.all.map(\.id)
     }
 
     init(_ name: String) throws {
         if let topic = Self.parts[name] ?? DiagnosticCode.named(name).map(Self.code) {
             self = topic
+        } else if GuardManual.names.contains(name) {
+            self = .rule(name)
         } else if name.last?.isNumber == true, !name.contains("-") {
             let near = Self.suggestion(name.uppercased(), DiagnosticCode.all.map(\.id))
             throw ValidationError("unknown code \"\(name)\"; \(near)etcd-playbook explain lists them all.")
@@ -114,6 +121,10 @@ enum ManualTopic {
         switch self {
         case .actions: try output.finish(showing: format == .text ? actions.table(style: style) : actions.markdown())
         case .codes: try output.finish(showing: format == .text ? codes.table(style: style) : codes.markdown())
+        case .guards:
+            try output.finish(
+                showing: format == .text ? GuardManual.text(of: GuardManual.names, style: style) : GuardManual.markdown)
+        case .rule(let name): try output.finish(showing: GuardManual.text(of: [name], style: style))
         case .action(let name): try output.finish(showing: actions.page(of: name, style: style) ?? "")
         case .code(let code): try output.finish(showing: codes.page(of: code, style: style))
         case .schema:
@@ -126,7 +137,7 @@ enum ManualTopic {
 
 /// The flags for the form of the manual.
 struct ManualOptions: ParsableArguments {
-    @Option(help: "The output format: text, or markdown for all actions or all codes in one page.")
+    @Option(help: "The output format: text, or markdown for all actions, guards or codes in one page.")
     var format = ManualFormat.text
 
     @Option(help: .rare("Whether to use colours."))
@@ -134,8 +145,8 @@ struct ManualOptions: ParsableArguments {
 
     func check(_ topic: ManualTopic) throws {
         switch (format, topic) {
-        case (.text, _), (_, .actions), (_, .codes): break
-        default: throw ValidationError("markdown prints all actions or all codes: remove --format")
+        case (.text, _), (_, .actions), (_, .guards), (_, .codes): break
+        default: throw ValidationError("markdown prints all actions, guards or codes: remove --format")
         }
     }
 }

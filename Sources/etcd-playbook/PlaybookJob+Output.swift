@@ -18,8 +18,8 @@ extension PlaybookJob {
         var saves: Saving?
         /// The plan that the operator confirmed at the terminal.
         var shownPlan: RunRecord?
-        /// The command that resumes the run; nil if there is nothing to resume.
-        var resume: String?
+        /// How to get the work done; nil if the run has finished, or never began.
+        var next: NextStep?
         /// Files of steps that reports must not replace, in addition to those in the record.
         var keeps: [String] = []
         /// The webhook for the result of the run.
@@ -67,7 +67,7 @@ extension PlaybookJob {
             },
             { await attempt(kind, events, body) })
         var record = outcome.record.ended(by: signal)
-        record.resume = outcome.resume
+        record.resume = outcome.next?.resume
         if record.playbook.name.isEmpty, let name = output.origin?.name { record.playbook.name = name }
         if record.run.host == nil { record.run.note(.current) }
         if kind == .run { await noteAttempt(record) }
@@ -84,7 +84,7 @@ extension PlaybookJob {
             }
             ContinuousIntegration(options.ci, output).tell(record)
             try await kept.write { try await $0.render(record, output.redactor) }
-            if let resume = outcome.resume { output.console.say("To resume: \(resume)") }
+            for line in outcome.next?.lines ?? [] { output.console.say(line) }
             if let saves = outcome.saves { try await saves.file.save(record, saves.inputs, output) }
             if let missing = unshown ?? missingEvents { throw missing }
             if let place = dropped.first, outcome.failure == nil { throw .replacesStepFile(place) }
@@ -96,11 +96,11 @@ extension PlaybookJob {
         return code
     }
 
-    /// Writes a journal for a run that has none, unless its playbook could not be read.
+    /// Writes a journal for a run that has none, so that `resume` does not take an earlier run for it.
     private func noteAttempt(_ record: RunRecord) async {
-        guard !record.playbook.digest.isEmpty, let folder = try? state.folder(output),
-            access(folder.path(of: record.run.id), F_OK) != 0
-        else { return }
+        guard let folder = try? state.folder(output), access(folder.path(of: record.run.id), F_OK) != 0 else { return }
+        // A wrong path does not create the folder.
+        guard !record.playbook.digest.isEmpty || access(folder.runs, F_OK) == 0 else { return }
         await state.note(attempt: record, output)
     }
 

@@ -89,7 +89,7 @@ struct PlaybookJob: Sendable {
             // At the same time as the observation of the cluster.
             async let begun = state.begin(session.setting.runID, output)
             async let person = JournalPerson.current
-            let plan = await progress.during { await Planner.plan(session.setting) }
+            var plan = await progress.during { await Planner.plan(session.setting) }
             if let clash = clash(plan, session) { return clash }
             if let stale = staleness(of: Runner.record(of: plan, session.setting)) {
                 return Outcome(record: Runner.refuse(plan, session.setting, because: stale))
@@ -107,7 +107,11 @@ struct PlaybookJob: Sendable {
                 }
                 terminal?.show(text)
             }
-            if let objection = confirmations.objection(to: plan, of: session.setting.identity, at: terminal) {
+            let objection = confirmations.objection(to: plan, of: session.setting.identity, at: terminal)
+            let isUnconfirmed = objection != nil && terminal == nil && confirmations.name == nil
+            if let objection, isUnconfirmed, plan.beginsWithFiles {
+                plan.refusal = plan.refusal ?? StepFailure(.refused, objection.message, help: objection.help)
+            } else if let objection {
                 let record = Runner.refuse(plan, session.setting, because: objection)
                 // The operator has just seen the plan.
                 return Outcome(record: record, failure: isShown ? SessionFailure(.refused, objection.message) : nil)
@@ -116,11 +120,12 @@ struct PlaybookJob: Sendable {
             guard plan.blocker == nil else { return Outcome(record: await Runner.run(plan, setting)) }
             setting.origin = RunOrigin(
                 request, session.inputs, by: await person, isConfirmed: setting.isConfirmed,
-                mayDestroy: plan.mayDestroy || confirmations.name != nil)
+                mayDestroy: plan.mayDestroy && !isUnconfirmed || confirmations.name != nil)
+            if isUnconfirmed { setting.origin.lacksConfirmation = true }
             let planned = Runner.record(of: plan, session.setting)
             let journal = try await begun.get()
             keepPlaybook(of: session)
-            var outcome = await journalled(setting, journal) { setting in
+            var outcome = await journalled(setting, journal) { [plan] setting in
                 var record = await progress.during { await Runner.run(plan, setting) }
                 var rehearsal = session.rehearsal
                 rehearsal?.compare(planned, with: record)
@@ -177,13 +182,11 @@ struct PlaybookJob: Sendable {
         var record = await run(setting)
         if let problem = await journal.finish() { record.warnings.append("the journal \(problem)") }
         await pruned
-        // A failed run without an error has run to its end, because its playbook continued after failures.
-        let isOver = record.verdict == .failed && record.error == nil
         // A run that was stopped while it waited for the lock has no journal.
         let hasJournal = access(journal.path, F_OK) == 0
         if record.verdict == .done || !hasJournal { try? state.folder(output).removePlaybook(of: id) }
-        let mayBeResumed = record.verdict.mayBeResumed && !isOver && copied == nil && hasJournal
-        return Outcome(record: record, resume: mayBeResumed ? state.resumption(of: setting.runID) : nil)
+        guard copied == nil, hasJournal else { return Outcome(record: record) }
+        return Outcome(record: record, next: NextStep(after: record, state.resumption(of: id), setting.history?.end))
     }
 
     /// Keeps a copy of the playbook for `resume`. A playbook that a command has written is kept already.

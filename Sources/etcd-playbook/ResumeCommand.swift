@@ -81,7 +81,9 @@ struct ResumeCommand: AsyncParsableCommand {
         guard history.end?.hasBegun != false else {
             throw SessionFailure(
                 .refused, "run \(run) did not start, so there is nothing to resume",
-                help: "see why with etcd-playbook history \(run), then run the playbook again")
+                help:
+                    "see why with etcd-playbook history \(run), then start a new run; to continue an earlier one, name its id"
+            )
         }
         if history.end?.verdict == .done {
             output.console.say("Run \(run) has finished; there is nothing to resume.")
@@ -90,6 +92,9 @@ struct ResumeCommand: AsyncParsableCommand {
         if let line = read.corruptLine { throw .harmed(journal.path, line, run) }
         try check(history)
         if id == nil {
+            if let rejected = folder.lastRejected() {
+                output.warn("the latest run, \(rejected), did not start; resume does not do its work")
+            }
             output.console.say(
                 "Resuming run \(run) of \(history.header.playbook.name), started \(history.header.run.started).")
         }
@@ -129,6 +134,12 @@ struct ResumeCommand: AsyncParsableCommand {
         let isComplete = !history.header.origin.lacksInputs || !settings.isEmpty
         guard isComplete else { throw .lacksInputs }
         guard history.header.origin.lacksInputs || settings.isEmpty else { throw .hasInputs }
+        let name = history.header.playbook.name
+        guard history.header.origin.lacksConfirmation != true || confirm == name else {
+            throw SessionFailure(
+                .refused, "run \(history.header.run.id) was not confirmed, and has only taken its backups",
+                help: "confirm it with --confirm \(name)")
+        }
     }
 }
 

@@ -41,6 +41,26 @@ struct PeerTrafficTests {
         #expect(!Self.traffic(readings: 13, live: 2).hasHeardAll)
     }
 
+    @Test("All links are proven early, and a missing one is never called whole", arguments: [2, 20, 30], 2...4)
+    func proof(size: Int, peers: Int) {
+        for phase in stride(from: 0.01, to: 1, by: 0.02) {
+            #expect(Self.traffic(readings: 6, live: peers, size: size, phase: phase).hasLinks(to: peers) == true)
+            for readings in 1...9 {
+                let short = Self.traffic(readings: readings, live: peers - 1, size: size, phase: phase)
+                #expect(short.hasLinks(to: peers) != true && (readings < 9 || short.hasLinks(to: peers) == false))
+            }
+        }
+    }
+
+    @Test("A disk is much slower only if most of several syncs are slow")
+    func disks() {
+        let fast = DiskSpeed(syncs: 4, slow: 0, mean: .milliseconds(2))
+        let slow = DiskSpeed(syncs: 4, slow: 4, mean: .milliseconds(300))
+        #expect(slow.isMuchSlower(than: fast) && !slow.isMuchSlower(than: slow) && !fast.isMuchSlower(than: slow))
+        #expect(!DiskSpeed(syncs: 4, slow: 1, mean: .milliseconds(300)).isMuchSlower(than: fast))
+        #expect(!DiskSpeed(syncs: 1, slow: 1, mean: .milliseconds(300)).isMuchSlower(than: fast))
+    }
+
     @Test("A follower counts its live links, whatever the size and time of heartbeats", arguments: [2, 20, 30], 1...4)
     func links(size: Int, live: Int) {
         #expect(Self.traffic(readings: 6, live: live, size: size).liveLinks == nil)

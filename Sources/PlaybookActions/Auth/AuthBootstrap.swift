@@ -150,7 +150,9 @@ struct AuthBootstrap: Action {
         enable ? rootPassword.map { (rootName, $0) } : nil
     }
 
-    private var rootPassword: SecretReference? { users.first { $0.name == rootName }?.password }
+    func newPassword(of user: String) -> SecretReference? { users.first { $0.name == user }?.password }
+
+    private var rootPassword: SecretReference? { newPassword(of: rootName) }
 
     private func passwords(
         _ cluster: ClusterReader

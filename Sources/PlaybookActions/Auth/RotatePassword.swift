@@ -43,6 +43,8 @@ struct RotatePassword: Action {
     var reads: [Subject] { [.auth] }
     var secretReferences: [SecretReference] { [current, password] }
 
+    func newPassword(of user: String) -> SecretReference? { users.contains(user) ? password : nil }
+
     func validate() -> [FieldProblem] {
         guard users.count == 2, users[0] != users[1] else {
             return [FieldProblem("users", "expected two different users, found \(users.count)")]

@@ -34,6 +34,8 @@ struct UserPasswd: AuthEdit {
 
     var secretReferences: [SecretReference] { [password] }
 
+    func newPassword(of name: String) -> SecretReference? { name == user ? password : nil }
+
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> AuthSeen {
         let isOn = try await cluster.authIsOn()
         var seen = try await AuthSeen.read(cluster, isOn: isOn, permissionsOf: [])

@@ -9,8 +9,9 @@ struct MoveLeader: Action {
     static let otherNames = ["transfer-leader"]
     static let summary = "Transfer leadership to another voter."
     static let discussion = """
-        Without to:, the step chooses the healthy voter that is the least behind, and of equals the one that \
-        responds fastest. If the member in to: is already the leader, nothing changes.
+        Without to:, the step chooses a healthy voter that reaches all others and has no much slower disk: the one \
+        that is the least behind, and of equals the one that responds fastest. If the member in to: is already the \
+        leader, nothing changes. If a member stops serving after the transfer, leadership goes back, and the step fails.
         """
     static let examples = [
         ActionExample(
@@ -24,6 +25,7 @@ struct MoveLeader: Action {
     static let isIdempotent = false
 
     @Argument("The new leader.") var to: MemberSelector?
+    @Argument("Accept a leader that cannot reach every voter, or whose disk is much slower.") var evenIfWorse = false
 
     struct Outputs: OutputSet {
         @Output("The name of the previous leader.") var from: String?
@@ -33,7 +35,7 @@ struct MoveLeader: Action {
     var outputsOfTheMoment: [String] { to == nil ? ["to"] : [] }
     var reads: [Subject] { [.members, .leader] }
 
-    func observe(_ cluster: ClusterReader) async throws(StepFailure) -> ClusterView { try await cluster.view() }
+    func observe(_ cluster: ClusterReader) async throws(StepFailure) -> ClusterView { try await cluster.viewOfVoters() }
 
     func predict(_ seen: ClusterView) throws(StepFailure) -> Prediction<Outputs> {
         if seen.withholdsLeader { for voter in seen.voters { try voter.expectShown() } }
@@ -51,7 +53,8 @@ struct MoveLeader: Action {
         guard leader.isReachable else { throw .leaderNotReached(leader, "only the leader can transfer leadership") }
         let effect = Effect(
             "move", .leader(to: target.reference), before: "\(leader.reference)", after: "\(target.reference)",
-            certainty: to == nil ? Self.certainty(from: leader, in: seen) : .will)
+            certainty: to == nil ? Self.certainty(from: leader, in: seen) : .will,
+            overrides: evenIfWorse ? [.worseLeader] : [])
         return Prediction(effects: [effect], outputs: outputs)
     }
 
@@ -61,12 +64,12 @@ struct MoveLeader: Action {
         guard let effect = prediction.effects.first, case .leader(let target) = effect.change else {
             return prediction.outputs
         }
-        try await Self.move(to: target, effect, performer)
+        try await Self.move(to: target, effect, from: seen, performer)
         return prediction.outputs
     }
 
     func settle(_ earlier: [EarlierIntent], _ cluster: ClusterReader) async throws(StepFailure) -> Settlement {
-        guard let last = earlier.last, last.isOpen || last.isMade,
+        guard let last = earlier.last, last.isOpen || last.isMade, last.intent.effects.first?.id != Self.movingBack,
             case .leader(let target)? = last.intent.effects.first?.change
         else { return .lookAgain }
         let leader = try await cluster.view().leader?.hexID
@@ -79,14 +82,51 @@ struct MoveLeader: Action {
         return others > 1 ? .may("another voter may be healthier at run time") : .will
     }
 
-    /// Transfers leadership and waits until a majority reports the new leader.
+    /// Transfers leadership, and takes it back if a member does not serve under the new leader.
+    ///
+    /// - Parameter before: the cluster before the transfer.
     static func move(
-        to target: MemberReference, _ effect: Effect, _ performer: Performer
+        to target: MemberReference, _ effect: Effect, from before: ClusterView, _ performer: Performer
     ) async throws(StepFailure) {
+        var view = try await transfer(to: target, effect, performer)
+        guard !effect.overrides.contains(.worseLeader), let old = before.leader?.reference else { return }
+        // A member that does not respond has another problem than its leader.
+        func leftOut() -> [MemberView] {
+            view.voters.filter { $0.isReachable && !$0.isServing && before.member($0.id)?.isServing == true }
+        }
+        // Members need a moment to learn of the new leader.
+        let end = ContinuousClock.now + .seconds(5)
+        while !leftOut().isEmpty {
+            let isLast = ContinuousClock.now >= end
+            performer.reader.wait(for: "every member to follow \(target)")
+            try await performer.reader.sleep(.milliseconds(200))
+            view = try await performer.reader.view()
+            if isLast { break }
+        }
+        let names = leftOut().map { "\($0.reference)" }.joined(separator: ", ")
+        guard !names.isEmpty else { return }
+        let back = Effect(
+            movingBack, .leader(to: old), before: "\(target)", after: "\(old)", overrides: [.worseLeader])
+        _ = try await transfer(to: old, back, performer)
+        throw StepFailure(
+            .failed, "\(names) did not serve while \(target) was the leader, so leadership went back to \(old)",
+            help: "check the network between their peer URLs, and the members with etcd-playbook health")
+    }
+
+    private static let movingBack = "move-back"
+
+    /// Transfers leadership and waits until a majority reports the new leader.
+    ///
+    /// - Returns: the cluster then.
+    private static func transfer(
+        to target: MemberReference, _ effect: Effect, _ performer: Performer
+    ) async throws(StepFailure) -> ClusterView {
         guard let id = MemberID.parse(target.id) else { throw StepFailure(.failed, "\(target.id) is not a member id") }
         try await performer.perform(effect) { client in try await handOver(to: id, client, performer.reader) }
         let end = ContinuousClock.now + .seconds(10)
-        while try await performer.reader.view().leader?.id != id {
+        while true {
+            let view = try await performer.reader.view()
+            if view.leader?.id == id { return view }
             guard ContinuousClock.now < end else {
                 throw StepFailure(.failed, "leadership did not move to \(target) within 10s")
             }
@@ -115,10 +155,11 @@ struct MoveLeader: Action {
 
     /// The healthiest voter other than the leader.
     static func successor(of leader: MemberView, in view: ClusterView) -> MemberView? {
-        view.healthyVoters.filter { $0.id != leader.id }
-            .min {
-                (view.lag(of: $0), $0.status?.latency ?? .zero, $0.id)
-                    < (view.lag(of: $1), $1.status?.latency ?? .zero, $1.id)
-            }
+        func rank(_ member: MemberView) -> (Int, Int, UInt64, Duration, UInt64) {
+            let slowness = view.slowerDisk(of: member) != nil ? 2 : member.disk?.isSlow == true ? 1 : 0
+            let latency = member.status?.latency ?? .zero
+            return (view.unlinked(from: member).count, slowness, view.lag(of: member), latency, member.id)
+        }
+        return view.healthyVoters.filter { $0.id != leader.id }.min { rank($0) < rank($1) }
     }
 }

@@ -140,6 +140,11 @@ struct Compact: Action {
         return Prediction(effects: [Self.effect("compact", target, seen.newest)], outputs: outputs, notes: notes)
     }
 
+    func possibleEffects(_ seen: Observation, isTouched: (Subject) -> Bool) -> [Effect] {
+        guard let keepRevisions, isTouched(.revision), evenIfKubernetes || !seen.servesKubernetes else { return [] }
+        return [Effect("compact", .revision(seen.target ?? 1), after: "the last \(keepRevisions) revisions remain")]
+    }
+
     private static func effect(_ id: String, _ target: Int64, _ newest: Int64) -> Effect {
         Effect(id, .revision(target), after: "history starts at revision \(target) of \(newest)")
     }

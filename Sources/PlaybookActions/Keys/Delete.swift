@@ -135,6 +135,10 @@ struct Delete: Action {
         return prediction
     }
 
+    func possibleEffects(_ found: Found, isTouched: (Subject) -> Bool) -> [Effect] {
+        listedIn == nil ? keys.possibleDeletion(Self.effectID, isTouched) : []
+    }
+
     func act(
         _ found: Found, _ prediction: Prediction<Outputs>, through performer: Performer
     ) async throws(StepFailure) -> Outputs {
@@ -214,17 +218,22 @@ struct Delete: Action {
         count == 0 ? [] : ["\(KeyWords.range(keys)) has \(KeyWords.count(count)) again, written after the deletion"]
     }
 
-    /// A transaction deletes either all of its keys or none. So if no observed key is left, the last one was applied.
+    /// A transaction deletes all of its keys or none, and only if no other key was written since it read them.
     func settle(_ earlier: [EarlierIntent], _ cluster: ClusterReader) async throws(StepFailure) -> Settlement {
         guard listedIn == nil, let last = earlier.last, last.isOpen || last.isMade, let seen = last.intent.seen else {
             return .lookAgain
         }
-        var request = GetRequest(keys)
-        (request.maxModRevision, request.limit, request.keysOnly) = (seen, 1, true)
-        let answer = try await cluster.get(request)
-        if !answer.keyValues.isEmpty { return .lookAgain }
-        if last.isMade || answer.count == 0 { return .made(["revision": .integer(answer.header.revision)]) }
-        return .open("\(KeyWords.range(keys)) has \(KeyWords.count(answer.count)), all written since then")
+        switch try await cluster.fate(of: keys, at: seen) {
+        case .kept: return .lookAgain
+        // Keys can be written again between the parts of a large deletion.
+        case .deleted(let revision, let isEmpty) where isEmpty || earlier.contains(where: \.isMade):
+            return .made(["revision": .integer(revision)])
+        case .unknown(let reason, isEmpty: false) where !last.isMade:
+            return .open("\(reason), and \(KeyWords.range(keys)) has only keys that were written since")
+        case .deleted where !last.isMade, .replaced where !last.isMade: return .notMade
+        case .deleted, .replaced, .unknown:
+            return .made(["revision": .integer(try await cluster.get(countRequest).header.revision)])
+        }
     }
 
     private var changedMeanwhile: StepFailure { .changedMeanwhile(KeyWords.range(keys)) }
@@ -269,6 +278,13 @@ private struct DeletionParts {
     }
 
     private static let size = 50_000
+}
+
+extension KeyRange {
+    /// The deletion of the range, if an earlier step of the plan may write keys in it.
+    func possibleDeletion(_ id: String, _ isTouched: (Subject) -> Bool) -> [Effect] {
+        isTouched(.keys(key, end: rangeEnd)) ? [Effect(id, deletion, before: "what earlier steps write")] : []
+    }
 }
 
 extension StepFailure {

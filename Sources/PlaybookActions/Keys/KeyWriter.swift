@@ -36,6 +36,8 @@ struct KeyWriter {
     /// The number of changes in one transaction, which shrinks if the server accepts fewer.
     private var size: Int
     private let revisions = Revisions()
+    /// Whether the journal gets the first and the last key of each call, for ``EarlierWrites``.
+    var notesKeys = false
 
     /// The revisions of the transactions that have succeeded.
     private final class Revisions: Sendable {
@@ -93,7 +95,8 @@ struct KeyWriter {
             rest = rest.dropFirst(group.count)
             bytes = group.reduce(bytes) { $0 + $1.bytes }
         }
-        return try await performer.perform(effect) { [groups] client in
+        let keys = ends(from: groups.first?.first, to: groups.last?.last)
+        return try await performer.perform([effect], keys: keys, made: { _ in [effect] }) { [groups] client in
             let failures = await concurrently(groups) { await fill(with: $0, client) }
             let count = zip(groups, failures).reduce(0) { $0 + ($1.1 == nil ? $1.0.count : 0) }
             _ = performer.count(Int64(count))
@@ -134,7 +137,14 @@ struct KeyWriter {
     }
 
     private func write(_ changes: [KeyChange], _ effects: [Effect], _ seen: Int64?) async throws(StepFailure) {
-        try await performer.perform(effects, seen: seen, made: { _ in effects }) { try await send(changes, $0) }
+        let keys = ends(from: changes.first, to: changes.last)
+        try await performer.perform(effects, seen: seen, keys: keys, made: { _ in effects }) {
+            try await send(changes, $0)
+        }
+    }
+
+    private func ends(from first: KeyChange?, to last: KeyChange?) -> [KeyText]? {
+        notesKeys ? [first, last].compactMap { $0?.seen.first.map { KeyText($0.key) } } : nil
     }
 
     /// Sends a transaction that compares each key.
@@ -155,6 +165,7 @@ struct KeyWriter {
         }
         guard response.succeeded else { return false }
         let revision = response.header.revision
+        performer.reader.see(revision: revision)
         revisions.span.withLock { $0 = (min($0.first, revision), max($0.last, revision), $0.count + 1) }
         return true
     }

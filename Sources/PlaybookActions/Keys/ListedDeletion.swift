@@ -29,8 +29,12 @@ struct ListedKeys: Sendable, Equatable {
                 help: "the file must have one complete key on each line")
         }
         let pairs = KeyPairs(listed.lazy.map { KeyFile.Pair(key: $0, value: []) })
+        // A key that was created after the step began to delete is not the one that the file means.
+        let begun = cluster.earlierCalls.first { $0.isOpen || $0.isMade }?.intent.seen ?? .max
         try await cluster.look(for: pairs, most: 128) { places, found in
-            for (place, pair) in zip(places, found) { add(pair, listed[place]) }
+            for (place, pair) in zip(places, found) where pair?.createRevision ?? 0 <= begun {
+                add(pair, listed[place])
+            }
         }
         if count > Self.mostEffects { effects = [] }
     }

@@ -14,9 +14,13 @@ struct Mirror: Action {
         differ here are written in transactions that check that they have not changed since they were read.
 
         With follow, the step then copies all changes after that revision, including deletions, for the given \
-        time. Leases and the run lock are not copied. If a run is interrupted, run the step again: keys that are \
+        time. The run lock is not copied. If a run is interrupted, run the step again: keys that are \
         already copied stay unchanged. With --cluster FILE, a from that contains a login is refused unless it \
         names a file, too.
+
+        The copy of a key with a lease never expires, and the step warns of that. With keep-leases, it gets the same \
+        lease. If the source is another cluster, the lease is granted here with the same id and its full time to live. \
+        Only the application renews it, once it uses this cluster.
         """
     static let examples = [
         ActionExample(
@@ -45,6 +49,7 @@ struct Mirror: Action {
     @Argument("The prefix of the copies; the same by default.")
     var toPrefix: KeyArgument<ByteText>?
     @Argument("Delete keys here that do not exist in the source.") var prune = false
+    @Argument("Give the copies the leases of their keys, so that they expire, too.") var keepLeases = false
     @Argument("Continue to copy changes for this time.") var follow: PlaybookDuration?
     @Argument("The number of keys in one transaction; fewer if the server accepts fewer.", in: 1...10_000)
     var batch: Int64 = 127
@@ -99,6 +104,7 @@ struct Mirror: Action {
 
     func predict(_ seen: MirrorDifference) throws(StepFailure) -> Prediction<Outputs> {
         var prediction = Prediction<Outputs>()
+        if keepLeases, from != nil, seen.leased > 0 { prediction.effects.append(MirrorLeases.effect) }
         if seen.writes > 0 {
             prediction.effects.append(
                 Effect(
@@ -131,7 +137,16 @@ struct Mirror: Action {
         if !prune, seen.surplus > 0 {
             notes.append("\(KeyWords.count(seen.surplus)) only here; to delete such keys, set prune: true")
         }
+        if !keepLeases, seen.leased > 0 {
+            notes.append(
+                "warning: the copy of \(KeyWords.count(seen.leased)) with a lease never expires; to change that, set "
+                    + "keep-leases: true")
+        }
         return notes
+    }
+
+    func possibleEffects(_ seen: MirrorDifference, isTouched: (Subject) -> Bool) -> [Effect] {
+        prune ? target.possibleDeletion(Self.pruning) { _ in reads.contains(where: isTouched) } : []
     }
 
     func act(
@@ -139,13 +154,17 @@ struct Mirror: Action {
     ) async throws(StepFailure) -> Outputs {
         var outputs = prediction.outputs
         var writer = MirrorWriter(performer, batch: batch, what: KeyWords.range(target))
-        for effect in prediction.effects {
+        if keepLeases { writer.leases = MirrorLeases(from: from) }
+        for effect in prediction.effects where effect.id != MirrorLeases.effect.id {
             performer.beginParts(of: [effect])
             switch effect.id {
             case Self.copying: try await copy(seen, effect, &writer, of: seen.writes) { $0.value != nil }
             case Self.pruning: try await copy(seen, effect, &writer, of: seen.surplus) { $0.value == nil }
             default: outputs.revision = try await follow(after: seen.revision, effect, &writer)
             }
+        }
+        if writer.madePermanent > seen.leased {
+            performer.note("warning: keys with a lease were copied while following, and their copies never expire")
         }
         outputs.written = writer.written
         outputs.deleted = writer.deleted
@@ -196,6 +215,7 @@ struct Mirror: Action {
                 source: PairStream(KeyPages(source, revision: revision ?? there.header.revision)),
                 target: KeyPages(target, revision: here.header.revision), renaming: renaming,
                 leavingOut: cluster.lockKey)
+            comparison.keepsLeases = keepLeases
             return try await comparison.run(other, cluster, revision: revision ?? there.header.revision, take)
         }
     }

@@ -13,6 +13,8 @@ struct MirrorDifference: Sendable, Equatable {
     /// How many keys the source has, and how many of them are already equal in the copy.
     var count: Int64 = 0
     var equal: Int64 = 0
+    /// How many keys have a lease that their copy does not have yet.
+    var leased: Int64 = 0
     /// The revision of the source.
     var revision: Int64
 
@@ -27,10 +29,13 @@ struct MirrorWrite: Sendable {
     var value: [UInt8]?
     /// The key in the copy; nil if it does not exist.
     var found: KeyValue?
+    /// The lease of the key in the source; 0 for none.
+    var lease: Int64 = 0
 
-    var change: KeyChange {
+    func change(keepingLease: Bool) -> KeyChange {
         let revision = found?.modRevision ?? 0
-        return value.map { .put(key, $0, found: revision) } ?? .delete(key, found: revision)
+        return value.map { .put(key, $0, lease: keepingLease ? lease : 0, found: revision) }
+            ?? .delete(key, found: revision)
     }
 
     var bytes: Int { key.count + (value?.count ?? 0) + (found?.value.count ?? 0) + 64 }
@@ -48,10 +53,11 @@ struct MirrorRenaming: Sendable {
 struct MirrorChange: Sendable {
     var key: [UInt8]
     var value: [UInt8]?
+    var lease: Int64
 
     /// Nil for keys that are not copied.
     init?(_ event: WatchEvent, _ renaming: MirrorRenaming, leavingOut lockKey: [UInt8]?) {
-        key = renaming.renamed(event.keyValue.key)
+        (key, lease) = (renaming.renamed(event.keyValue.key), event.keyValue.lease)
         guard event.keyValue.key != lockKey, key != lockKey else { return nil }
         switch event.kind {
         case .put: value = event.keyValue.value
@@ -67,6 +73,8 @@ struct MirrorComparison {
     private var target: PairStream
     private let renaming: MirrorRenaming
     private let lockKey: [UInt8]?
+    /// Whether keys with different leases differ.
+    var keepsLeases = false
 
     init(source: PairStream, target: KeyPages, renaming: MirrorRenaming, leavingOut lockKey: [UInt8]?) {
         self.source = source
@@ -91,7 +99,7 @@ struct MirrorComparison {
                 copy = try await target.next(here)
             } else if let pair = original, let wanted {
                 let found = copy?.key == wanted ? copy : nil
-                if pair.key != lockKey, wanted != lockKey { write = difference.add(pair, wanted, found) }
+                if pair.key != lockKey, wanted != lockKey { write = difference.add(pair, wanted, found, keepsLeases) }
                 original = try await source.next(there)
                 if found != nil { copy = try await target.next(here) }
             }
@@ -111,15 +119,18 @@ struct MirrorComparison {
 
 extension MirrorDifference {
     /// - Returns: the change that the key needs; nil if it is equal.
-    fileprivate mutating func add(_ pair: KeyValue, _ key: [UInt8], _ found: KeyValue?) -> MirrorWrite? {
+    fileprivate mutating func add(_ pair: KeyValue, _ key: [UInt8], _ found: KeyValue?, _ keepsLeases: Bool)
+        -> MirrorWrite?
+    {
         count += 1
-        guard found?.value != pair.value else {
+        if pair.lease != 0, found?.lease != pair.lease || found?.value != pair.value { leased += 1 }
+        guard found?.value != pair.value || keepsLeases && found?.lease != pair.lease else {
             equal += 1
             return nil
         }
         writes += 1
         if found != nil { replaced += 1 }
-        return MirrorWrite(key: key, value: pair.value, found: found)
+        return MirrorWrite(key: key, value: pair.value, found: found, lease: pair.lease)
     }
 
     fileprivate mutating func addSurplus(_ found: KeyValue) -> MirrorWrite {

@@ -8,6 +8,10 @@ struct MirrorWriter {
     private var writer: KeyWriter
     private(set) var written: Int64 = 0
     private(set) var deleted: Int64 = 0
+    /// How many keys were written without the lease that they have in the source.
+    private(set) var madePermanent: Int64 = 0
+    /// Nil if the copies get no leases.
+    var leases: MirrorLeases?
 
     /// - Parameter what: the target, in words.
     init(_ performer: Performer, batch: Int64, what: String) {
@@ -46,8 +50,9 @@ struct MirrorWriter {
         var writes: [MirrorWrite] = []
         for change in changes {
             let found = try await performer.reader.get(GetRequest(.key(change.key))).keyValues.first
-            guard found?.value != change.value else { continue }
-            writes.append(MirrorWrite(key: change.key, value: change.value, found: found))
+            let lacksLease = leases != nil && found?.lease ?? 0 != change.lease
+            guard found?.value != change.value || lacksLease else { continue }
+            writes.append(MirrorWrite(key: change.key, value: change.value, found: found, lease: change.lease))
         }
         return writes
     }
@@ -57,11 +62,17 @@ struct MirrorWriter {
         _ writes: [MirrorWrite], _ effects: (ArraySlice<MirrorWrite>) -> [Effect], _ revision: Int64,
         _ report: (Int) -> Void
     ) async throws(StepFailure) {
-        var rest = writes[...]
+        let (performer, keepsLeases) = (performer, leases != nil)
+        var rest = (try await leases?.provide(for: writes, performer) ?? writes)[...]
         while !rest.isEmpty {
-            let count = try await writer.writeFirst(of: rest.lazy.map(\.change), seen: revision) { count in
-                effects(rest.prefix(count))
+            let changes = rest.lazy.map { $0.change(keepingLease: keepsLeases) }
+            let count: Int
+            do throws(StepFailure) {
+                count = try await writer.writeFirst(of: changes, seen: revision) { effects(rest.prefix($0)) }
+            } catch {
+                throw error.code == .leaseNotFound ? StepFailure(.conflict, "a lease expired during the copy") : error
             }
+            if !keepsLeases { madePermanent += Int64(rest.prefix(count).count { $0.lease != 0 }) }
             let puts = Int64(rest.prefix(count).count { $0.value != nil })
             written += puts
             deleted += Int64(count) - puts

@@ -40,6 +40,8 @@ struct PairWriter: Sendable {
         /// Keys that keep another value; only those of a file that is read at once.
         var kept: [[UInt8]] = []
         var summary = ImportSummary()
+        /// Keys that the step has written before, and that have changed since.
+        var changedSince: Int64 = 0
     }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
@@ -62,9 +64,13 @@ struct PairWriter: Sendable {
         return seen
     }
 
-    private func sort(_ places: [Int], of pairs: KeyPairs, _ found: [KeyValue?], into part: inout ImportPart) {
+    /// - Parameter written: the places of pairs that the step has written before.
+    private func sort(
+        _ places: [Int], of pairs: KeyPairs, _ found: [KeyValue?], except written: Set<Int> = [],
+        into part: inout ImportPart
+    ) {
         for (place, found) in zip(places, found) {
-            if let found, found.value == pairs[place].value {
+            if found.map({ $0.value == pairs[place].value }) == true || written.contains(place) {
                 part.equal += 1
             } else if found != nil, existing == .keep {
                 part.kept.append(pairs[place].key)
@@ -82,7 +88,11 @@ struct PairWriter: Sendable {
         outputs.written = Int64(summary.count)
         let kept = summary.kept
         outputs.unchanged = summary.equal + kept
-        let notes = kept == 0 ? [] : ["\(KeyWords.count(kept)) with another value \(kept == 1 ? "is" : "are") kept"]
+        var notes = kept == 0 ? [] : ["\(KeyWords.count(kept)) with another value \(kept == 1 ? "is" : "are") kept"]
+        if seen.changedSince > 0 {
+            notes.append(
+                "not written again: \(KeyWords.count(seen.changedSince)) that changed after this step wrote them")
+        }
         let effects = effect(of: seen).map { [$0] } ?? seen.writes?.map(effect) ?? []
         var prediction = Prediction(effects: effects, outputs: outputs, notes: notes)
         // Another client may change the other keys before the writes.
@@ -98,6 +108,7 @@ struct PairWriter: Sendable {
         let effect = effect(of: seen)
         let total = Int64(seen.summary.count)
         var writer = KeyWriter(performer, batch: batch, what: source)
+        writer.notesKeys = true
         var written = performer.count(0)
         if let effect { performer.beginParts(of: [effect]) }
         if let writes = seen.writes {
@@ -125,12 +136,17 @@ struct PairWriter: Sendable {
     private func eachComparedPart(
         _ cluster: ClusterReader, _ take: (ImportPart) async throws(StepFailure) -> Void
     ) async throws(StepFailure) {
+        var earlier = EarlierWrites(cluster.earlierCalls)
         try await eachPart(cluster) { pairs throws(StepFailure) in
-            if pairs.count > Self.mostEffects, try await cluster.isVacant(for: pairs) {
+            let sent = earlier.calls(of: pairs)
+            if sent.isEmpty, pairs.count > Self.mostEffects, try await cluster.isVacant(for: pairs) {
                 return try await take(ImportPart(writes: ImportWrites(filling: pairs)))
             }
             var part = ImportPart(writes: ImportWrites(of: pairs))
-            try await cluster.look(for: pairs, most: Int(min(batch, 128))) { sort($0, of: pairs, $1, into: &part) }
+            let most = Int(min(batch, 128))
+            let written = try await earlier.changedSince(pairs, sent, most: most, cluster)
+            part.changedSince = Int64(written.count)
+            try await cluster.look(for: pairs, most: most) { sort($0, of: pairs, $1, except: written, into: &part) }
             try await take(part)
         }
     }
@@ -203,12 +219,15 @@ private struct ImportPart {
     var equal: Int64 = 0
     /// Keys that keep another value.
     var kept: [[UInt8]] = []
+    /// Keys that the step has written before, and that have changed since.
+    var changedSince: Int64 = 0
 }
 
 extension PairWriter.Observation {
     fileprivate mutating func add(_ part: ImportPart) {
         summary.add(part.writes)
         summary.equal += part.equal
+        changedSince += part.changedSince
         summary.kept += Int64(part.kept.count)
     }
 }

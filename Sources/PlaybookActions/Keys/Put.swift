@@ -101,19 +101,25 @@ struct Put: Action {
         }
         var outputs = prediction.outputs
         outputs.revision = response.header.revision
+        performer.reader.see(revision: response.header.revision)
         return outputs
     }
 
-    /// The write compares the observation, so a key that is unchanged since then was not written.
     func settle(_ earlier: [EarlierIntent], _ cluster: ClusterReader) async throws(StepFailure) -> Settlement {
         guard let last = earlier.last, last.isOpen || last.isMade, let seen = last.intent.seen else {
             return .lookAgain
         }
         let found = try await cluster.get(GetRequest(.key(fields.key.bytes))).keyValues.first
-        let now = found?.modRevision ?? 0
-        if last.isMade || (now > seen && holdsAlready(found)) { return .made(["revision": .integer(now)]) }
-        guard now != seen else { return .lookAgain }
-        return .open("\(key) has changed since revision \(seen), so it is unknown whether this run wrote it")
+        if last.isMade { return .made(["revision": .integer(found?.modRevision ?? 0)]) }
+        // For a new key, journals up to version 3 have no revision from which to search.
+        guard let start = last.intent.after ?? (seen > 0 ? seen : found.map { $0.createRevision - 1 }) else {
+            return .lookAgain
+        }
+        switch try await cluster.firstWrite(of: fields.key.bytes, after: start, where: fields.request.explains) {
+        case .found(let pair): return .made(["revision": .integer(pair.modRevision)])
+        case .none: return .notMade
+        case .unknown(let reason): return .open("\(reason), and \(key) does not have the value now")
+        }
     }
 
     private var key: KeyText { KeyText(fields.key.bytes) }
@@ -195,6 +201,11 @@ struct PutFields: ArgumentSet {
 }
 
 extension PutRequest {
+    /// Whether this request can have written the pair.
+    func explains(_ pair: KeyValue) -> Bool {
+        (ignoreValue || pair.value == value) && (ignoreLease || pair.lease == lease)
+    }
+
     /// The pair after the write; nil if the key must exist and does not.
     func result(on found: KeyValue?) -> KeyValue? {
         guard found != nil || !(ignoreValue || ignoreLease) else { return nil }

@@ -121,6 +121,10 @@ struct Rename: Action {
         return Prediction(effects: effects, outputs: outputs)
     }
 
+    func possibleEffects(_ seen: Found, isTouched: (Subject) -> Bool) -> [Effect] {
+        old.possibleDeletion("delete", isTouched)
+    }
+
     func act(
         _ seen: Found, _ prediction: Prediction<Outputs>, through performer: Performer
     ) async throws(StepFailure) -> Outputs {
@@ -161,6 +165,19 @@ struct Rename: Action {
         guard !prediction.effects.isEmpty else { return [] }
         let left = try await observe(cluster).count
         return left == 0 ? [] : ["\(KeyWords.count(left)) written again under the old name by other clients"]
+    }
+
+    /// The step is finished if the last key that it saw is gone. Keys with an old name are new then.
+    func settle(_ earlier: [EarlierIntent], _ cluster: ClusterReader) async throws(StepFailure) -> Settlement {
+        guard let last = earlier.last, last.isOpen || last.isMade, let seen = last.intent.seen else {
+            return .lookAgain
+        }
+        switch try await cluster.fate(of: old, at: seen) {
+        case .deleted: return try await observe(cluster).count > 0 ? .made([:]) : .lookAgain
+        case .unknown(let reason, isEmpty: false) where key != nil:
+            return last.isMade ? .made([:]) : .open("\(reason), and \(KeyWords.range(old)) was written since")
+        case .kept, .replaced, .unknown: return .lookAgain
+        }
     }
 
     // MARK: Names

@@ -127,6 +127,15 @@ struct Transaction: Action {
         return Prediction(outputs: outputs, notes: [Self.nothingToWrite(seen.succeeded)])
     }
 
+    // An earlier step can also make the server choose the other branch.
+    func possibleEffects(_ seen: Observation, isTouched: (Subject) -> Bool) -> [Effect] {
+        guard reads.contains(where: isTouched) else { return [] }
+        return fields.txn.writes().flatMap { write -> [Effect] in
+            guard case .delete(let request) = write.operation, !request.range.isSingleKey else { return [] }
+            return request.range.possibleDeletion(write.path) { _ in true }
+        }
+    }
+
     func act(
         _ seen: Observation, _ prediction: Prediction<Outputs>, through performer: Performer
     ) async throws(StepFailure) -> Outputs {
@@ -148,21 +157,22 @@ struct Transaction: Action {
         return outputs
     }
 
-    /// A transaction is atomic, and the server selects its branches. So the current state of all its keys shows what it
-    /// did.
+    /// A transaction is atomic, and the server selects its branches. So the history of all its keys shows what it did.
     func settle(_ earlier: [EarlierIntent], _ cluster: ClusterReader) async throws(StepFailure) -> Settlement {
         guard let last = earlier.last, last.isOpen || last.isMade else { return .lookAgain }
         let writes = fields.txn.writes()
         if last.isMade { return made(writes.filter { last.outcomes[$0.path] == .done }, last) }
         guard let seen = last.intent.seen else { return .open("it was started") }
         var traces = TransactionTraces()
-        for write in writes { traces[write.path] = try await trace(of: write.operation, since: seen, cluster) }
-        if traces.areUntouched { return .lookAgain }
+        for write in writes {
+            traces[write.path] = try await TransactionTrace(of: write.operation, since: seen, cluster)
+        }
+        guard traces.allow(fields.txn) else { return .notMade }
         let courses = traces.courses(of: fields.txn)
         if courses.count == 1, let paths = courses.first {
             return made(writes.filter { paths.contains($0.path) }, last)
         }
-        return .open("some of its keys have changed since revision \(seen)")
+        return .open(traces.gap ?? "some of its keys have changed since revision \(seen)")
     }
 
     /// The result if these writes were applied, whatever was predicted.
@@ -170,30 +180,6 @@ struct Transaction: Action {
         let effects = Self.made(writes, intent.intent.effects.map { Effect($0) })
         let outputs = writes.first.map { ["succeeded": Value.bool($0.path.hasPrefix("then"))] }
         return .made(outputs ?? [:], effects: effects)
-    }
-
-    private func trace(
-        of operation: Txn.Operation, since seen: Int64, _ cluster: ClusterReader
-    ) async throws(StepFailure) -> TransactionTrace {
-        switch operation {
-        case .put(let request):
-            var look = GetRequest(.key(request.key))
-            guard let found = try await cluster.get(look).keyValues.first else {
-                look.revision = seen
-                look.keysOnly = true
-                return try await cluster.getIfKept(look)?.keyValues.isEmpty == false ? .other : .untouched
-            }
-            guard found.modRevision > seen else { return .untouched }
-            return request.result(on: found)?.value == found.value ? .written(found.modRevision) : .other
-        case .delete(let request):
-            var look = GetRequest(request.range)
-            look.keysOnly = true
-            let found = try await cluster.get(look).keyValues
-            guard found.isEmpty else { return found.contains { $0.modRevision <= seen } ? .untouched : .other }
-            look.revision = seen
-            return try await cluster.getIfKept(look)?.keyValues.isEmpty == true ? .nothing : .gone
-        case .get, .txn: return .nothing
-        }
     }
 
     /// What an operation would change, based on the probe's read; nil if nothing.

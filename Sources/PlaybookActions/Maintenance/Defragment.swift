@@ -11,7 +11,7 @@ struct Defragment: Action {
     static let discussion = """
         A member is unavailable while its database is rewritten. Members are therefore defragmented one at a time, \
         followers first, and the cluster must be healthy again before the next one starts. Only the leader renews \
-        leases, so it transfers leadership before its turn if another healthy voter can lead.
+        leases, so it transfers leadership before its turn if another voter can lead as well.
 
         Learners cannot be defragmented and are skipped. Members that are down are skipped, too, unless they are \
         named. The new file is written next to the old one, so each member needs free disk space for a second copy \
@@ -100,11 +100,17 @@ struct Defragment: Action {
         var leftAlone: [String]
         /// Nil if the current keys use more of the database than old revisions do.
         var longHistory: KeptHistory?
+        /// The members that are skipped, but may qualify after earlier steps of the plan.
+        var candidates: [MemberView] = []
+        /// The share of the data that remains after the compactions of earlier steps; nil if the plan has none.
+        var remainingShare: Double?
     }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
         let view = try await cluster.view(quotas: `where`?.condition.mentionsQuota == true, peers: true)
-        var seen = Observation(view: view, targets: [], leftAlone: [], longHistory: await cluster.longHistory(in: view))
+        var seen = Observation(view: view, targets: [], leftAlone: [])
+        seen.remainingShare = await cluster.shareAfterCompaction(in: view)
+        if seen.remainingShare == nil { seen.longHistory = await cluster.longHistory(in: view) }
         let isPlain = minReclaim == nil && `where` == nil && !view.hasAlarm(.noSpace)
         let hasFreedNothing = isPlain ? await Self.wasNeverCompacted(view, cluster) : false
         for member in try chosen(view) {
@@ -115,7 +121,10 @@ struct Defragment: Action {
                 seen.targets.append(member)
                 continue
             }
-            seen.leftAlone.append("\(member.reference): \(reason)")
+            if member.status != nil { seen.candidates.append(member) }
+            let mayQualify = seen.remainingShare != nil && member.status != nil && !member.isLearner
+            seen.leftAlone.append(
+                "\(member.reference)\(mayQualify ? ", unless the compaction frees enough" : ""): \(reason)")
         }
         return seen
     }
@@ -134,10 +143,17 @@ struct Defragment: Action {
                 prediction.effects += move
                 if move.isEmpty { prediction.notes.append(Self.leasesEnd(member)) }
             }
-            prediction.effects.append(effect(on: member))
+            prediction.effects.append(effect(on: member, keeping: seen.remainingShare))
         }
         prediction.notes += Self.notes(of: seen)
         return prediction
+    }
+
+    func possibleEffects(_ seen: Observation, isTouched: (Subject) -> Bool) -> [Effect] {
+        let mayQualify = isTouched(.compaction) || `where` != nil && reads.contains(where: isTouched)
+        return inOrder(seen.candidates, leader: seen.view.leader)
+            .filter { $0.isLearner ? isTouched(.members) : mayQualify }
+            .map { effect(on: $0, keeping: seen.remainingShare) }
     }
 
     func act(
@@ -150,7 +166,7 @@ struct Defragment: Action {
         while !rest.isEmpty {
             leadership.see(view, at: .now)
             let next = rest.remove(at: indexOfNext(rest, leader: view.leader))
-            if next.id == view.leader?.id, try await moveLeader(from: next, view, performer) {
+            if next.id == view.leader?.id, try await moveLeader(from: next, performer) {
                 view = try await performer.reader.view()
             }
             performer.progress(
@@ -252,7 +268,7 @@ struct Defragment: Action {
         let end = ContinuousClock.now + memberTimeout.duration
         for member in busy {
             while try await cluster.view().members.first(where: { $0.hexID == member.id })?.isReachable == false {
-                guard ContinuousClock.now < end else { return .open("\(member) does not respond") }
+                guard ContinuousClock.now < end else { return .open("\(member) does not respond", hasRest: true) }
                 cluster.wait(for: "\(member) to respond")
                 try await cluster.sleep(.milliseconds(500))
             }
@@ -264,15 +280,20 @@ struct Defragment: Action {
         (allowDowntime ? [.downtime] : Set()).union(allowRiskyRelease ? [.riskyRelease] : [])
     }
 
-    private func effect(on member: MemberView) -> Effect {
+    /// - Parameter share: how much of its data remains after earlier steps; nil for all.
+    private func effect(on member: MemberView, keeping share: Double? = nil) -> Effect {
+        var member = member
         let size = member.status?.dbSize ?? 0
-        let used = member.status?.dbSizeInUse ?? 0
+        var used = member.status?.dbSizeInUse ?? 0
+        if let share, share < 1 { used = Int64(Double(used) * share) }
+        member.status?.dbSizeInUse = used
         return Effect(
             Self.effectID(of: member),
             .defragment(
                 member.reference, estimate: Self.seconds(for: member),
                 reclaim: max(member.status?.dbSizeFree ?? 0, 0)),
-            before: "\(ByteSize(size)), \(ByteSize(used)) in use", after: "about \(ByteSize(used))",
+            before: "\(ByteSize(size)), \(ByteSize(used)) in use" + (share == nil ? "" : " after the compaction"),
+            after: "about \(ByteSize(used))",
             overrides: overrides)
     }
 
@@ -284,6 +305,9 @@ struct Defragment: Action {
                 .failed,
                 "there is no other healthy voter to take over leadership while \(leader.reference) is defragmented")
         }
+        guard order == .moveLeader || view.unlinked(from: target).isEmpty && view.slowerDisk(of: target) == nil else {
+            return []
+        }
         return [
             Effect(
                 "move-leader:\(leader.hexID)", .leader(to: target.reference), before: "\(leader.reference)",
@@ -292,13 +316,12 @@ struct Defragment: Action {
     }
 
     /// - Returns: whether another member leads now.
-    private func moveLeader(
-        from leader: MemberView, _ view: ClusterView, _ performer: Performer
-    ) async throws(StepFailure) -> Bool {
+    private func moveLeader(from leader: MemberView, _ performer: Performer) async throws(StepFailure) -> Bool {
+        let view = try await performer.reader.viewOfVoters()
         guard let effect = try leadershipMove(from: leader, view).first, case .leader(let target) = effect.change else {
             return false
         }
-        try await MoveLeader.move(to: target, effect, performer)
+        try await MoveLeader.move(to: target, effect, from: view, performer)
         return true
     }
 

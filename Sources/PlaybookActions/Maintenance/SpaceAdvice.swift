@@ -1,6 +1,7 @@
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
+import PlaybookRecord
 
 /// The advice how to free space in a full database, which depends on what fills it.
 struct SpaceAdvice {
@@ -87,4 +88,21 @@ extension ClusterReader {
 
     // The revision, the other fields of the record, and its place in the page.
     private static let bytesAroundKey: Int64 = 64
+}
+
+extension ClusterReader {
+    /// About what share of the data remains after the compactions of earlier steps in the plan; nil if there are none.
+    ///
+    /// It assumes values of equal size, and one of them in each revision.
+    func shareAfterCompaction(in view: ClusterView) async -> Double? {
+        let targets = expected.compactMap { effect -> Int64? in
+            guard case .revision(let target) = effect.change else { return nil }
+            return target
+        }
+        guard let target = targets.max() else { return nil }
+        guard let history = await history(in: view) else { return 1 }
+        let keys = Double(max(history.keys, 1))
+        let stored = history.isCompacted ? keys + Double(history.revisions) : max(keys, Double(history.revisions))
+        return min(1, (keys + Double(max(view.revision &- target, 0))) / stored)
+    }
 }

@@ -3,7 +3,7 @@ import EtcdClient
 /// Finds out whether members that do not respond to this host work, from the metrics of those that do: the witnesses.
 extension ClusterObserver {
     /// How often the witnesses are read at most: for five seconds.
-    private static let mostReadings = 13
+    static let mostReadings = 13
 
     /// Adds the reports on the members that do not respond. It waits only if a witness is connected to one of them.
     ///

@@ -17,13 +17,26 @@ package struct ClusterObserver: Sendable {
     ///   - quotas: also reads each member's quota, from Status (3.6 and later) or its `/metrics`, and when it was started.
     ///   - peers: also asks the other members whether they hear from a member that does not respond to this host. If
     ///     there is one, that can take some seconds.
-    ///   - votes: also asks each member that is listed as a voter whether it has a vote.
+    ///   - votes: also asks each member that is listed as a voter whether it has a vote, and makes it prove that it can
+    ///     write its log.
     /// - Throws: `unreachable` if no endpoint answers, `configuration` if endpoints belong to two clusters or a proxy
-    ///   hides the members, `denied` if the login is refused.
+    ///   hides the members, `denied` if the login is refused; `cancelled` if the task is.
     package func observe(
         tryingReads: Bool = true, quotas: Bool = false, peers: Bool = false, votes: Bool = false
     ) async throws(StepFailure) -> ClusterView {
+        // Calls that were cancelled look like members that do not respond.
+        do throws(StepFailure) {
+            let view = try await look(tryingReads: tryingReads, quotas: quotas, peers: peers, votes: votes)
+            if !Task.isCancelled { return view }
+        } catch { if !Task.isCancelled { throw error } }
+        throw .stopped
+    }
+
+    private func look(
+        tryingReads: Bool, quotas: Bool, peers: Bool, votes: Bool
+    ) async throws(StepFailure) -> ClusterView {
         let answers = await answers(of: client.endpoints)
+        client.avoid(answers.filter { $0.header == nil || $0.status?.leader == 0 }.map(\.endpoint))
         try Self.expectOneCluster(answers)
         guard let first = answers.lazy.compactMap(\.header).first else { throw Self.nobodyAnswers(answers) }
         let hasLeader = answers.contains { $0.status?.leader ?? 0 != 0 || $0.withheld != nil }
@@ -35,7 +48,12 @@ package struct ClusterObserver: Sendable {
         // These calls are independent of each other, so they run in parallel.
         async let listing = listsAtOnce ? listing(linearizable: hasLeader, through: answering, or: others) : nil
         async let raised = hasLeader ? alarms() : nil
+        // The list of alarms is an entry in the raft log. After it, a member with a stalled disk serves no reads.
+        if votes { _ = await raised }
         let completed = await completed(answers, tryingReads: tryingReads, metrics: quotas || votes)
+        if completed.contains(where: { $0.answersReads == false }) {
+            client.avoid(completed.filter { $0.answersReads != true }.map(\.endpoint))
+        }
         let members: Result<[Member], StepFailure>
         if let listing = await listing {
             members = listing
@@ -53,6 +71,7 @@ package struct ClusterObserver: Sendable {
         var view = ClusterView(
             id: first.clusterID, revision: first.revision, members: found.map(\.member))
         view.alarms = await raised ?? Self.alarms(reportedBy: view.members)
+        Self.addClosedLinks(found.map(\.metrics), to: &view)
         let isHidden = view.members.contains { !$0.isReachable && $0.isStarted }
         if votes || peers && isHidden {
             let known = quotas || votes ? found.map(\.metrics) : await metrics(of: view.members)
@@ -220,7 +239,7 @@ package struct ClusterObserver: Sendable {
     }
 
     /// Nil if the members do not show it.
-    private func alarms() async -> [AlarmView]? {
+    func alarms() async -> [AlarmView]? {
         (try? await client.alarms(options: .timeout(patience)))?.alarms.map { AlarmView($0) }
     }
 

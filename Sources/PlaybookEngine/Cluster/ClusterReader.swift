@@ -23,6 +23,15 @@ package struct ClusterReader: Sendable {
         return view
     }
 
+    /// The cluster as guards see it before a change of its voters or its leader: also with the links between the members,
+    /// and the speed of their disks.
+    package func viewOfVoters() async throws(StepFailure) -> ClusterView {
+        var view = try await view(peers: true, votes: true)
+        guard context.planned == nil else { return view }
+        try await ClusterObserver(context.overview ?? client).addLinks(to: &view, remembering: context.log)
+        return view
+    }
+
     /// Tries the peer URLs of the members in a view.
     package func tryPeerURLs(in view: inout ClusterView) async {
         await ClusterObserver(context.overview ?? client).tryPeerURLs(in: &view)
@@ -82,6 +91,7 @@ package struct ClusterReader: Sendable {
         options.maxResponseBytes = maxBytes
         let answer = try await reading { () async throws(EtcdError) in try await client.get(request, options: options) }
         try context.expectCluster(answer.header.clusterID)
+        see(revision: answer.header.revision)
         return answer
     }
 
@@ -104,8 +114,12 @@ package struct ClusterReader: Sendable {
             try await client.txn(txn, options: context.options(for: ranges))
         }
         try context.expectCluster(answer.header.clusterID)
+        see(revision: answer.header.revision)
         return answer
     }
+
+    /// Notes that the cluster has reached a revision, so that later calls need not be looked for before it.
+    package func see(revision: Int64) { if context.clusterID != nil { context.log.see(revision: revision) } }
 
     /// Whether a lease exists and has not expired.
     package func hasLease(_ id: Int64) async throws(StepFailure) -> Bool {
@@ -239,6 +253,17 @@ package struct ClusterReader: Sendable {
 
     // MARK: An interrupted run
 
+    /// The step's changing calls before the run was interrupted, or in earlier attempts.
+    package var earlierCalls: [EarlierIntent] { context.before.calls }
+
+    /// Whether one of these calls was applied, if the cluster does not show it: what the operator says.
+    ///
+    /// - Throws: `unknown`, with the question, if the operator has not said it.
+    package func assume(_ question: String) throws(StepFailure) -> Assumption {
+        guard let assumption = context.assumption else { throw context.question(question) }
+        return assumption
+    }
+
     /// Whether this effect is known to have been applied before the run was interrupted.
     package func wasMade(_ effect: String) -> Bool { context.before.appliedEffects.contains(effect) }
 
@@ -350,14 +375,22 @@ package struct ClusterReader: Sendable {
     func reading<Answer>(
         _ call: () async throws(EtcdError) -> Answer
     ) async throws(StepFailure) -> Answer {
-        do { return try await call() } catch { throw StepFailure(reading: error) }
+        // A silent member takes the whole time of a call. The client then turns to another endpoint.
+        var others = client.endpoints.count / 2
+        while true {
+            do { return try await call() } catch {
+                let hasTime = context.deadline.map { ContinuousClock.now < $0 } ?? true
+                guard error.code == .deadlineExceeded, others > 0, hasTime else { throw StepFailure(reading: error) }
+                others -= 1
+            }
+        }
     }
 
     func existing<Answer>(
         unless absent: EtcdError.Code, _ call: () async throws(EtcdError) -> Answer
     ) async throws(StepFailure) -> Answer? {
-        do { return try await call() } catch {
-            guard error.code == absent else { throw StepFailure(reading: error) }
+        do throws(StepFailure) { return try await reading(call) } catch {
+            guard error.code == absent else { throw error }
             return nil
         }
     }

@@ -26,6 +26,10 @@ package struct MemberView: Sendable, Equatable {
     /// What the other members know of one that does not respond to this host, which may be on a network that this host
     /// cannot reach. Nil if they cannot tell, or if this was not requested.
     package var peerReport: PeerReport?
+    /// The members that it may not reach, although they work. Empty if this was not requested.
+    package var missingLinks: Set<UInt64> = []
+    /// How fast it syncs its log; nil if unknown, or if this was not requested.
+    package var disk: DiskSpeed?
     /// Whether something responds at one of its peer URLs. Nil if this was not requested, or if this host reaches the peer
     /// URL of no member.
     package var respondsToPeers: Bool?

@@ -8,23 +8,32 @@ package import EtcdClient
 package struct PeerTraffic: Sendable {
     /// One reading. Members are named by their ids in hexadecimal.
     package struct Reading: Sendable {
+        /// The counters were read between these two times.
         var time: ContinuousClock.Instant
+        var arrival: ContinuousClock.Instant
         var isLeader: Bool
         var isConnected: [String: Bool]
         var received: [String: Double]
         var sent: [String: Double]
+        /// How often it has synced its log, how often within 16 ms, and how many seconds that took in all.
+        var syncs: (count: Double, fast: Double, seconds: Double)
 
-        package init(_ metrics: ServerMetrics, at time: ContinuousClock.Instant) {
+        package init(_ metrics: ServerMetrics, at time: ContinuousClock.Instant, taking delay: Duration = .zero) {
             func values(_ name: String, by label: String) -> [String: Double] {
                 let pairs = metrics.samples(name).compactMap { sample in sample.labels[label].map { ($0, sample.value) }
                 }
                 return Dictionary(pairs, uniquingKeysWith: +)
             }
-            self.time = time
+            (self.time, arrival) = (time, time + delay)
             isLeader = metrics.value("etcd_server_is_leader") == 1
             isConnected = values("etcd_network_active_peers", by: "Remote").mapValues { $0 > 0 }
             received = values("etcd_network_peer_received_bytes_total", by: "From")
             sent = values("etcd_network_peer_sent_bytes_total", by: "To")
+            let sync = "etcd_disk_wal_fsync_duration_seconds"
+            syncs = (
+                metrics.value(sync + "_count") ?? 0, values(sync + "_bucket", by: "le")["0.016"] ?? 0,
+                metrics.value(sync + "_sum") ?? 0
+            )
         }
     }
 
@@ -61,17 +70,64 @@ package struct PeerTraffic: Sendable {
         return counts.first { count in counts.count { $0 == count } >= 3 }
     }
 
-    // The size of a heartbeat differs between releases. In one period, a member receives as many bytes from each live
-    // member as it sends to another follower. A heartbeat at the edge of the period can falsify one count.
+    /// Whether this follower gets link heartbeats from so many members; nil if the readings do not show it yet.
+    package func hasLinks(to members: Int) -> Bool? {
+        // In less than a period, no member sends twice. So a full count there is a proof.
+        for (index, start) in readings.enumerated() {
+            let early = readings[(index + 1)...].prefix { $0.arrival < start.time + Self.period - Self.interval / 4 }
+            if early.contains(where: { Self.senders(from: start, to: $0) ?? 0 >= members }) { return true }
+        }
+        // Readings that took long can make a count too high.
+        let isExact = readings.allSatisfy { $0.arrival <= $0.time + Self.interval / 2 }
+        if let liveLinks, liveLinks < members || isExact { return liveLinks >= members }
+        // A member that has just started needs a moment to connect.
+        let last = readings.suffix(4)
+        return last.count == 4 && last.allSatisfy { $0.isConnected.values.count { $0 } < members } ? false : nil
+    }
+
+    /// What its log syncs have taken since the first reading; nil if there was none.
+    package var disk: DiskSpeed? {
+        guard let first = readings.first?.syncs, let last = readings.last?.syncs, last.count > first.count,
+            let count = Int(exactly: last.count - first.count), let fast = Int(exactly: last.fast - first.fast),
+            (0..<3_600).contains(last.seconds - first.seconds)
+        else { return nil }
+        return DiskSpeed(syncs: count, slow: count - fast, mean: .seconds(last.seconds - first.seconds) / count)
+    }
+
+    // A heartbeat at the edge of the period can falsify one count.
     private func liveLinks(after index: Int) -> Int? {
         let start = readings[index]
-        let earliest = start.time + Self.period - Self.interval / 2
-        guard let end = readings[index...].first(where: { $0.time >= earliest }), !end.isLeader else { return nil }
+        let due = start.time + Self.period
+        guard let end = readings[index...].first(where: { $0.time >= due - Self.interval / 2 }),
+            end.time <= due + Self.interval / 2
+        else { return nil }
+        return Self.senders(from: start, to: end)
+    }
+
+    // The size of a heartbeat differs between releases. In one period, a member receives as many bytes from each live
+    // member as it sends to another follower.
+    private static func senders(from start: Reading, to end: Reading) -> Int? {
         func received(_ sender: String) -> Double {
             end.received[sender, default: 0] - start.received[sender, default: 0]
         }
         let toFollowers = end.sent.filter { received($0.key) == 0 }.map { $0.value - start.sent[$0.key, default: 0] }
-        guard let each = toFollowers.max(), each > 0, received(Self.links) > 0 else { return nil }
-        return Int(exactly: (received(Self.links) / each).rounded(.down))
+        guard !end.isLeader, let each = toFollowers.max(), each > 0, received(links) > 0 else { return nil }
+        return Int(exactly: (received(links) / each).rounded(.down))
     }
+}
+
+/// How long a member took to sync its log, while it was observed.
+package struct DiskSpeed: Sendable, Equatable {
+    package var syncs: Int
+    /// How many took more than 16 ms.
+    package var slow: Int
+    package var mean: Duration
+
+    package init(syncs: Int, slow: Int, mean: Duration) { (self.syncs, self.slow, self.mean) = (syncs, slow, mean) }
+
+    /// Whether most syncs are slow; nil if there are too few to tell. A fast disk has single slow ones, too.
+    package var isSlow: Bool? { 4 * slow < 3 * syncs ? false : syncs >= 3 ? true : nil }
+
+    /// Whether writes would take much longer with this disk at the leader than with the other one.
+    package func isMuchSlower(than other: DiskSpeed) -> Bool { isSlow == true && mean > other.mean * 4 }
 }

@@ -21,8 +21,8 @@ package struct Course: Sendable {
     private let intents: [StepPath: [EarlierIntent]]
     /// What the steps that run again measured or counted, by the name of the output.
     private let totals: [StepPath: [String: Value]]
-    /// What was changed by steps that run again.
-    private let repeated: [StepPath: StepRecord]
+    /// The steps that had succeeded after the point of the interruption, such as those of an `always` section.
+    let repeated: [StepPath: JournalStep]
     /// Nil if the run keeps none.
     private(set) var journal: (any Journal)?
 
@@ -44,7 +44,7 @@ package struct Course: Sendable {
         left = held.count
         intents = history.intents
         totals = history.totals
-        repeated = history.changed(after: count)
+        repeated = history.succeeded(after: count)
         self.journal = journal
     }
 
@@ -57,7 +57,7 @@ package struct Course: Sendable {
 
     /// What a step did that runs again, or in which the run was interrupted; empty for a step that has not run.
     func earlierAttempt(at path: StepPath) -> EarlierAttempt {
-        EarlierAttempt(calls: intents[path] ?? [], totals: totals[path] ?? [:], step: repeated[path])
+        EarlierAttempt(calls: intents[path] ?? [], totals: totals[path] ?? [:], step: repeated[path]?.record)
     }
 
     /// The last attempt of a group's block that the run started, counted from 1.
@@ -65,6 +65,18 @@ package struct Course: Sendable {
         let inner = Set(group.steps.flatMap { $0.withInner.map(\.number) })
         return entries.keys.lazy.filter { inner.contains($0.step) && $0.iterations.starts(with: path.iterations) }
             .compactMap { $0.iterations.dropFirst(path.iterations.count).first }.max() ?? 1
+    }
+
+    /// The changes that were or may have been made after the point of the interruption or at it, by their steps.
+    var lastChanges: [(path: StepPath, effects: [EffectRecord])] {
+        repeated.map { ($0.key, $0.value.record.changes) }
+            + intents.map { ($0.key, $0.value.filter { $0.isOpen || $0.isMade }.flatMap(\.intent.effects)) }
+    }
+
+    /// Whether the interrupted run has come to one of these steps.
+    func hasReached(_ steps: [PlaybookStep]) -> Bool {
+        let numbers = Set(steps.map(\.number))
+        return order.contains { numbers.contains($0.step) }
     }
 
     /// The members that were possibly still being defragmented when the run was interrupted.
@@ -78,7 +90,7 @@ package struct Course: Sendable {
     // MARK: Following it
 
     /// Whether the run has not reached the point of the interruption yet.
-    private var isRecalling: Bool { left > 0 }
+    var isRecalling: Bool { left > 0 }
 
     /// A time limit, a signal, or another reason to stop or wait. Nil until the run has reached the point of the
     /// interruption: until then no step runs, so they do not count.
@@ -144,7 +156,9 @@ package struct Course: Sendable {
 /// What a step did before the run was interrupted, as the journal tells. Empty in a new run.
 struct EarlierAttempt: Sendable {
     /// Its changing calls, if the run was interrupted in this step.
-    var calls: [EarlierIntent] = []
+    var calls: [EarlierIntent] = [] {
+        didSet { appliedEffects = Self.applied(by: calls) }
+    }
     /// What it measured or counted, by the name of the output.
     var totals: [String: Value] = [:]
     /// The effects that it applied before it runs again.
@@ -164,7 +178,11 @@ struct EarlierAttempt: Sendable {
         self.totals = totals
         repeated = step?.effects.filter { $0.outcome == .done } ?? []
         filesWritten = step?.filesWritten ?? []
-        appliedEffects = Set(calls.flatMap { $0.outcomes.filter { $0.value == .done }.keys })
+        appliedEffects = Self.applied(by: calls)
+    }
+
+    private static func applied(by calls: [EarlierIntent]) -> Set<String> {
+        Set(calls.flatMap { $0.outcomes.filter { $0.value == .done }.keys })
     }
 }
 

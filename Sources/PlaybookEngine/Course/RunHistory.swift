@@ -17,8 +17,8 @@ package struct RunHistory: Sendable {
     /// The lowest quorum margin of the changes so far, or that of the start; in journals of earlier releases that of the
     /// plan.
     private(set) var quorum: QuorumMargin?
-    /// What was changed or written by steps that a resumption runs again.
-    private(set) var repeated: [StepPath: StepRecord] = [:]
+    /// The steps that had succeeded, and that a resumption comes to again.
+    private(set) var repeated: [StepPath: JournalStep] = [:]
     /// The index in `course` of each step's record.
     private var places: [StepPath: Int] = [:]
 
@@ -91,7 +91,7 @@ package struct RunHistory: Sendable {
             resumptions.append(resumption)
             end = nil
             let kept = max(resumption.kept, 0)
-            repeated = changed(after: kept)
+            repeated = succeeded(after: kept)
             entries = Array(entries.prefix(kept))
             places = places.filter { $0.value < entries.count }
         case .ended(let end): self.end = end
@@ -127,13 +127,14 @@ package struct RunHistory: Sendable {
         return failure ?? entries.count
     }
 
-    /// What was changed or written by steps that run again if only `kept` entries remain valid.
-    func changed(after kept: Int) -> [StepPath: StepRecord] {
-        var changed = repeated
-        for case .step(let step) in entries.dropFirst(kept) where step.record.status == .succeeded {
-            if step.record.changed || !step.record.filesWritten.isEmpty { changed[step.path] = step.record }
+    /// The steps that had succeeded, and that the run comes to again if only `kept` entries remain valid.
+    func succeeded(after kept: Int) -> [StepPath: JournalStep] {
+        var steps = repeated
+        for case .step(let step) in entries.dropFirst(kept)
+        where step.record.status == .succeeded && step.record.action != StepRecord.groupAction {
+            steps[step.path] = step
         }
-        return changed
+        return steps
     }
 
     /// If the run continued after a step with an unknown outcome, a resumption may have determined the outcome and
@@ -219,6 +220,10 @@ package struct RunHistory: Sendable {
 }
 
 extension StepRecord {
+    /// The effects that changed the cluster, or may have.
+    var changes: [EffectRecord] { effects.filter { $0.kind != .file && [.done, .unknown].contains($0.outcome) } }
+    /// Whether the outcome of one of its effects is unknown.
+    var isOpen: Bool { effects.contains { $0.outcome == .unknown } }
     /// The effects that wrote files, by their ids.
     var filesWritten: Set<String> { Set(effects.filter { $0.kind == .file && $0.outcome == .done }.map(\.id)) }
 }

@@ -14,6 +14,7 @@ extension Runner {
         let left = await Planner.plan(setting)
         (plan.view, plan.quorum) = (left.view, left.quorum)
         plan.failure = otherCluster(left.view, setting) ?? left.failure ?? left.refusal
+        if plan.failure?.kind == .denied, let help = await runner.ownPasswordHelp() { plan.failure?.help = help }
         runner = Runner(plan, setting)
         return await runner.run()
     }
@@ -122,7 +123,7 @@ extension Runner {
         return record
     }
 
-    private func line(
+    func line(
         of step: PlaybookStep, at path: StepPath, _ record: StepRecord, _ outputs: [String: Value]
     ) -> JournalStep {
         let showsValues = showingValues.contains(path.step)
@@ -143,10 +144,8 @@ extension Runner {
 
     /// Uses the result that a step had before the run was interrupted.
     mutating func recall(_ done: JournalStep, of step: PlaybookStep, _ place: Placement) async -> StepFailure? {
-        let calls = course.earlierAttempt(at: done.path).calls
-        if step.onFailure == .continue, done.record.status == .unknown, !calls.isEmpty {
-            return await settle(done, of: step, place)
-        }
+        if isToSettle(done, place) { return await settle(done, of: step, place) }
+        noteIfLeftBehind(done.record)
         var record = done.whole
         setting.log.recall(record)
         var outputs = done.outputs.compactMapValues(\.value)
@@ -166,31 +165,8 @@ extension Runner {
                 name, of: step, because: "the journal does not store values, and step \"\(step.title)\" has already run"
             )
         }
-        if record.effects.contains(where: \.turnsAuthOn) { await logIn(after: step, context(of: step)) }
+        await logIn(after: step, record.effects)
         records.put(record, at: done.path)
-        return judge(step, record)
-    }
-
-    /// Determines the outcome of a step after which the run continued without knowing it; changes nothing.
-    private mutating func settle(_ done: JournalStep, of step: PlaybookStep, _ place: Placement) async -> StepFailure? {
-        var record = start(step, place)
-        record.seconds = done.record.seconds
-        if case .bound(let action)? = setting.catalog.bind(step.action, step.arguments, in: scope.current),
-            var context = try? await context(of: step, place)
-        {
-            context.isPassedOver = true
-            recordResult(await action.carryOut(in: context), of: step, in: &record)
-        }
-        let isKnown = record.effects.allSatisfy { $0.outcome != .unknown }
-        guard isKnown || record.status == .unknown, !record.effects.isEmpty else {
-            // The cluster could not be checked, so the earlier record remains.
-            setting.log.recall(done.whole)
-            scope.record(step, status: done.whole.status, outputs: [:])
-            records.put(done.whole, at: done.path)
-            return judge(step, done.whole)
-        }
-        records.put(record, at: done.path)
-        course.correct(line(of: step, at: done.path, record, outputs))
         return judge(step, record)
     }
 
@@ -207,33 +183,36 @@ extension Runner {
         return !action.changesCluster && !action.waitsForOthers && !action.isUnconditional
     }
 
-    /// After a step has enabled authentication, logs in as the user that the step defines for the rest of the run.
-    func logIn(after step: PlaybookStep, _ context: StepContext?) async {
-        guard let context,
-            case .bound(let action)? = setting.catalog.bind(step.action, step.arguments, in: context.scope),
-            let login = action.loginAfterwards, let client = setting.client
+    /// Logs in as the run did after these effects of a step.
+    private func logIn(after step: PlaybookStep, _ effects: [EffectRecord]) async {
+        guard effects.contains(where: \.isOfAuth), let context = context(of: step),
+            case .bound(let action)? = setting.catalog.bind(step.action, step.arguments, in: context.scope)
         else { return }
-        let reader = ClusterReader(context)
-        guard (try? await reader.authIsOn()) == true, let secret = try? await reader.secret(login.password),
-            let password = secret.revealText()
-        else { return }
-        client.setCredentials { .user(name: login.user, password: password) }
+        await action.logIn(after: effects, context)
     }
 
-    /// Logs in as the user that the steps before the interruption had defined.
-    func logInAsBefore() async {
-        for point in setting.history?.entries ?? [] {
-            guard case .step(let done) = point, done.record.effects.contains(where: \.turnsAuthOn),
-                let step = setting.playbook.allSteps.first(where: { $0.number == done.path.step })
-            else { continue }
-            await logIn(after: step, context(of: step))
+    /// The changes of users and roles that the interrupted run has made or begun, by the numbers of their steps.
+    private var authChanges: [(step: Int, effects: [EffectRecord])] {
+        guard let history = setting.history else { return [] }
+        let ended = history.entries.compactMap(\.step).map { ($0.path.step, $0.record.changes) }
+        let begun = history.intents.map { ($0.key.step, $0.value.flatMap(\.intent.effects)) }
+        return (ended + begun).filter { $0.1.contains(where: \.isOfAuth) }
+    }
+
+    /// Logs in as the run did when it was interrupted.
+    private func logInAsBefore() async {
+        for (number, effects) in authChanges {
+            guard let step = setting.playbook.allSteps.first(where: { $0.number == number }) else { continue }
+            await logIn(after: step, effects)
         }
-        for (path, intents) in setting.history?.intents ?? [:] {
-            guard intents.contains(where: { $0.intent.effects.contains(where: \.turnsAuthOn) }),
-                let step = setting.playbook.allSteps.first(where: { $0.number == path.step })
-            else { continue }
-            await logIn(after: step, context(of: step))
-        }
+    }
+
+    /// What to do about a rejected login if the run has set the password of its own user; nil if it has not.
+    private func ownPasswordHelp() async -> String? {
+        guard let user = await setting.client?.username(),
+            authChanges.contains(where: { $0.effects.contains { $0.setsPassword(of: user) } })
+        else { return nil }
+        return "this run has changed the password of user \(user): resume it with the new password"
     }
 
     /// The context for reading the cluster outside of a step.
@@ -244,8 +223,4 @@ extension Runner {
                 secrets: setting.secrets, operatorPrompt: nil, showsValues: false)
         }
     }
-}
-
-extension EffectRecord {
-    fileprivate var turnsAuthOn: Bool { change == .auth(.enabled) && after != nil }
 }

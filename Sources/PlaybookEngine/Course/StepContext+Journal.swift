@@ -9,9 +9,9 @@ extension StepContext {
     ///
     /// - Throws: `journal` if it cannot be written; the call must not be made then.
     func intend(
-        _ effects: [Effect], _ verdicts: [GuardVerdict], _ margin: QuorumMargin?, seen: Int64?
+        _ effects: [Effect], _ verdicts: [GuardVerdict], _ margin: QuorumMargin?, seen: Int64?, keys: [KeyText]?
     ) async throws(StepFailure) {
-        guard let journal else { return }
+        guard journal != nil || calls != nil else { return }
         // A step can make thousands of changes, and list them all in its outputs.
         let repeatsOutputs = predictedOutputs.areWritten
         var intent = JournalIntent(
@@ -21,10 +21,11 @@ extension StepContext {
             outputs: repeatsOutputs
                 ? [:] : predictedOutputs.values.mapValues { JournalValue($0, showingValues: showsValues) })
         intent.repeatsOutputs = repeatsOutputs ? true : nil
-        intent.quorum = margin
+        (intent.quorum, intent.after, intent.keys) = (margin, log.newestRevision, keys)
         do throws(FileProblem) {
             let durably = !isIdempotent || effects.outliveTheMachine
-            try await journal.write(.intent(intent), durably: durably)
+            try await journal?.write(.intent(intent), durably: durably)
+            calls?.add(intent)
             predictedOutputs.areWritten = true
         } catch { throw .noJournal(error) }
     }
@@ -33,11 +34,12 @@ extension StepContext {
     func conclude(
         _ effects: [Effect], since start: ContinuousClock.Instant, _ outcome: (Effect) -> EffectRecord.Outcome
     ) async {
-        guard let journal else { return }
         let outcomes = effects.map { ($0.id, outcome($0)) }
+        calls?.conclude(outcomes)
+        guard let journal else { return }
         // The line of the step follows immediately and contains the same outcome. If the run is interrupted between
         // them, `resume` checks the key, as it does after an intent.
-        if isIdempotent, effects.isOneKey, outcomes.allSatisfy({ $0.1 == .done }) { return }
+        if isIdempotent, effects.isOnePut, outcomes.allSatisfy({ $0.1 == .done }) { return }
         let record = JournalRecord.outcome(
             JournalOutcome(
                 path, Dictionary(outcomes, uniquingKeysWith: { first, _ in first }),
@@ -61,10 +63,11 @@ extension StepContext {
         return totals
     }
 
-    /// The context for a further attempt, which does not depend on the calls of the interrupted run.
-    var settled: StepContext {
+    /// The context for a further attempt, which first finds out what became of the calls so far.
+    var retrying: StepContext {
         var context = self
-        context.before.calls = []
+        context.before.calls = calls?.all ?? []
+        (context.isRetry, context.assumption) = (true, nil)
         return context
     }
 
@@ -84,8 +87,33 @@ extension StepContext {
             guard !open.isEmpty else { continue }
             let others = index == before.calls.count - 1 ? unpredicted.map { ($0.id, EffectRecord.Outcome.done) } : []
             let settled = open.keys.map { ($0, outcome($0)) } + others
+            calls?.conclude(settled, at: index)
             let outcomes = Dictionary(settled, uniquingKeysWith: { first, _ in first })
             journal?.append(.outcome(JournalOutcome(path, outcomes, seconds: 0)))
+        }
+    }
+}
+
+/// The changing calls of a step that may be retried, as the journal has them.
+final class StepCalls: Sendable {
+    private let calls: Mutex<[EarlierIntent]>
+
+    init(_ earlier: [EarlierIntent]) { calls = Mutex(earlier) }
+
+    var all: [EarlierIntent] { calls.withLock { $0 } }
+
+    fileprivate func add(_ intent: JournalIntent) {
+        calls.withLock { calls in
+            var intent = intent
+            if intent.repeatsOutputs == true { intent.outputs = calls.last?.intent.outputs ?? [:] }
+            calls.append(EarlierIntent(intent))
+        }
+    }
+
+    /// - Parameter index: the call; nil for the last one.
+    fileprivate func conclude(_ outcomes: [(String, EffectRecord.Outcome)], at index: Int? = nil) {
+        calls.withLock { calls in
+            for (id, outcome) in outcomes { calls[index ?? calls.count - 1].outcomes[id] = outcome }
         }
     }
 }
@@ -104,9 +132,9 @@ final class PredictedOutputs: Sendable {
 }
 
 extension [Effect] {
-    fileprivate var isOneKey: Bool {
+    fileprivate var isOnePut: Bool {
         guard count == 1, case .key? = first?.change else { return false }
-        return true
+        return first?.after != nil
     }
 
     /// Whether the journal must be synced to disk before and after these effects. Key writes do not need it: they

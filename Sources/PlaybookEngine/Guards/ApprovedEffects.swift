@@ -7,6 +7,8 @@ package struct ApprovedEffects: Sendable {
     private var values: [Int: [Change: Set<String>]] = [:]
     /// Steps whose effects the plan could not predict.
     private var open: Set<Int> = []
+    /// The members when the plan was made, by their ids; nil unless it adds one.
+    private var oldMembers: Set<String>?
     /// Effects of this kind and above need approval.
     private let limit: EffectKind
     private let refusal: StepFailure
@@ -21,6 +23,7 @@ package struct ApprovedEffects: Sendable {
             }
             if step.status == .undetermined { open.insert(step.number) }
         }
+        for case .memberAdd in changes.values.joined() { oldMembers = Set(plan.cluster?.members.map(\.id) ?? []) }
         limit = .blocking
         refusal = .notInSavedPlan
     }
@@ -48,19 +51,27 @@ package struct ApprovedEffects: Sendable {
         {
             return .otherValue
         }
-        let isFree = kind < limit || open.contains(step)
+        let isFree = kind < limit || open.contains(step) || isOfAddedMember(effect, step: step)
         return isFree || changes[step]?.contains(effect.change.settled) == true ? nil : refusal
+    }
+
+    /// Whether a step that was to defragment members does that to one that the plan has added, and could not name.
+    private func isOfAddedMember(_ effect: Effect, step: Int) -> Bool {
+        guard case .defragment(let member, _, _) = effect.change, oldMembers?.contains(member.id) == false else {
+            return false
+        }
+        return changes[step]?.contains { if case .defragment = $0 { true } else { false } } == true
     }
 }
 
 extension StepFailure {
     fileprivate static let notInSavedPlan = StepFailure(
         .refused, "this change is not in the saved plan: the cluster has changed since the plan was made",
-        help: "make a new plan and review the differences")
+        help: "make a new plan, review the differences, and \(FailureRecord.newRun)")
 
     fileprivate static let otherValue = StepFailure(
         .refused, "this is not the value of the saved plan: a file or the cluster has changed since the plan was made",
-        help: "make a new plan and review the differences")
+        help: "make a new plan, review the differences, and \(FailureRecord.newRun)")
 
     fileprivate static func notConfirmed(_ name: String) -> StepFailure {
         StepFailure(

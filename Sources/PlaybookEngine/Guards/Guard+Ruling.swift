@@ -1,13 +1,16 @@
+package import PlaybookLanguage
 package import PlaybookRecord
 
 extension Guard {
     /// Checks `effect` against the current state of the cluster.
-    package func rule(on effect: Effect, seeing view: ClusterView) -> GuardVerdict {
-        let (ruling, detail) = ruling(effect, view)
+    package func rule(on effect: Effect, seeing view: ClusterView, in version: LanguageVersion = .two) -> GuardVerdict {
+        let (ruling, detail) = ruling(effect, view, version)
         return GuardVerdict(name, ruling, detail)
     }
 
-    private func ruling(_ effect: Effect, _ view: ClusterView) -> (GuardVerdict.Ruling, String) {
+    private func ruling(_ effect: Effect, _ view: ClusterView, _ version: LanguageVersion) -> (
+        GuardVerdict.Ruling, String
+    ) {
         let overrides = effect.overrides
         return switch self {
         case .sourceAnswers(let member): Self.sourceAnswers(member, view)
@@ -23,7 +26,7 @@ extension Guard {
         case .removable(let member): Self.removable(member, overrides, view)
         case .onlyLearner: Self.onlyLearner(view)
         case .notSecondVoter: Self.notSecondVoter(view)
-        case .canLead(let member): Self.canLead(member, view)
+        case .canLead(let member): Self.canLead(member, overrides, view, version)
         }
     }
 
@@ -97,7 +100,9 @@ extension Guard {
     // The learner does not count as available here, because it may stop just after its promotion.
     private static func mayPromote(_ view: ClusterView) -> (GuardVerdict.Ruling, String) {
         let all = votersHealthy(view)
-        return all.0 == .refuses ? leavesQuorum(view, all.1, to: "to promote one") : all
+        guard all.0 == .holds else { return leavesQuorum(view, all.1, to: "to promote one") }
+        guard view.voters.count == 1 else { return all }
+        return (.warns, "a cluster of two voters stops if either of them fails: add a third one soon")
     }
 
     /// Whether the voters that work would still be a majority with one more voter.
@@ -106,7 +111,8 @@ extension Guard {
     ) -> (GuardVerdict.Ruling, String) {
         let (working, quorum) = (view.voters.count(where: \.isWorking), (view.voters.count + 1) / 2 + 1)
         let detail = "\(unhealthy); \(working) voters available, \(quorum) required \(purpose)"
-        return working >= quorum ? (.warns, detail) : (.refuses, detail + ": remove a voter that is down first")
+        return working >= quorum
+            ? (.warns, detail) : (.refuses, detail + ": wait until it is back, or remove it if it is gone for good")
     }
 
     private static func votersCaughtUp(_ view: ClusterView) -> (GuardVerdict.Ruling, String) {
@@ -132,8 +138,10 @@ extension Guard {
     private static func othersHaveQuorum(
         _ member: MemberReference, _ overrides: Set<RiskOverride>, _ view: ClusterView
     ) -> (GuardVerdict.Ruling, String) {
-        let others = view.voters.count { $0.isWorking && $0.hexID != member.id }
-        let detail = "\(others) of \(view.voters.count) voters available without \(member), \(view.quorum) required"
+        let others = view.availableVoters(without: member.id, required: view.quorum)
+        let detail =
+            "\(others) of \(view.voters.count) voters available without \(member), \(view.quorum) required"
+            + view.linkRemarks
         guard others < view.quorum, view.find(member)?.isLearner != true else { return (.holds, detail) }
         guard !overrides.contains(.downtime) else { return (.warns, detail + "; allow-downtime accepts that") }
         return (.refuses, detail + "; set allow-downtime: true to accept the outage")
@@ -155,9 +163,10 @@ extension Guard {
         guard let target = view.find(member) else { return (.holds, "\(member) is not in the cluster any more") }
         guard !target.isLearner else { return (.holds, "\(member) is a learner and has no vote") }
         let remaining = view.voters.filter { $0.id != target.id }
-        let healthy = remaining.count(where: \.isWorking)
         let quorum = remaining.count / 2 + 1
-        let detail = "\(healthy) of the \(remaining.count) remaining voters healthy, \(quorum) required"
+        let healthy = view.availableVoters(without: target.hexID, required: quorum)
+        let detail =
+            "\(healthy) of the \(remaining.count) remaining voters healthy, \(quorum) required" + view.linkRemarks
         guard !remaining.isEmpty, healthy >= quorum else { return (.refuses, detail) }
         guard !view.hasAlarm(.corrupt, target.id) else { return (.holds, detail) }
         guard target.isWorking else { return (Self.isKnownToBeDown(target, overrides), detail + Self.proof(target)) }
@@ -213,16 +222,24 @@ extension Guard {
         )
     }
 
-    private static func canLead(_ member: MemberReference, _ view: ClusterView) -> (GuardVerdict.Ruling, String) {
+    private static func canLead(
+        _ member: MemberReference, _ overrides: Set<RiskOverride>, _ view: ClusterView, _ version: LanguageVersion
+    ) -> (GuardVerdict.Ruling, String) {
         guard let target = view.find(member) else { return (.refuses, "\(member) is not in the cluster") }
         guard !target.isLearner else { return (.refuses, "\(member) is a learner and cannot lead") }
         guard target.isHealthy else { return (.refuses, "\(member) is not healthy: \(target.healthProblem)") }
-        return (.holds, "\(member) is a healthy voter")
+        let unlinked = view.unlinked(from: target).map { "\($0.reference)" }.joined(separator: ", ")
+        let cutOff = unlinked.isEmpty ? nil : "\(member) cannot reach \(unlinked), which would have no leader"
+        guard let harm = cutOff ?? view.slowerDisk(of: target) else { return (.holds, "\(member) is a healthy voter") }
+        if overrides.contains(.worseLeader) { return (.warns, harm + "; even-if-worse accepts that") }
+        if cutOff == nil, version == .one { return (.warns, harm + "; with version: 2, this is refused") }
+        return (.refuses, harm + "; fix that, choose another member, or use move-leader with even-if-worse: true")
     }
 }
 
 extension ClusterView {
     package func find(_ reference: MemberReference) -> MemberView? { members.first { $0.hexID == reference.id } }
+    fileprivate var linkRemarks: String { missingLinks.map { "; " + $0 }.joined() }
     fileprivate var voterCount: String { "\(servingVoters.count) of \(voters.count) voters available" }
 
     /// The lag of these members, in words.

@@ -21,7 +21,7 @@ package struct Plan: Sendable {
     var badEnd: StepFailure? { refusal ?? steps.lazy.compactMap(\.certainFailure).first }
 
     /// Whether the run writes files, such as a backup, before it changes the cluster or fails.
-    var beginsWithFiles: Bool { !firstFiles.isEmpty }
+    package var beginsWithFiles: Bool { !firstFiles.isEmpty }
 
     /// The steps that write files before the run changes the cluster or fails.
     var firstFiles: [PlannedStep] {
@@ -44,7 +44,12 @@ package struct Plan: Sendable {
     }
 
     /// Whether an effect of the plan is or may be irreversible; effects that are known only at run time count.
-    package var mayDestroy: Bool { strongestEffect == .destructive || steps.contains(where: \.mayDestroyAnything) }
+    package var mayDestroy: Bool {
+        steps.contains { step in
+            step.mayDestroyAnything
+                || step.record.effects.contains { $0.kind == .destructive && !step.confirmedLater.contains($0.id) }
+        }
+    }
 
     /// Whether the run would or may change the cluster.
     package var hasChanges: Bool { steps.contains { $0.changesCluster } }
@@ -62,6 +67,8 @@ package struct PlannedStep: Sendable {
     package var mayChangeAnything = false
     /// Whether the step may make an irreversible change that is not known yet.
     package var mayDestroyAnything = false
+    /// The effects, by their ids, that need no confirmation before the run.
+    var confirmedLater: Set<String> = []
     /// Whether version 2 of the language would ask for a confirmation that this playbook does not need.
     var needsMoreInVersion2 = false
     /// Why version 2 of the language would reject the arguments that this playbook may have; nil if it would not.

@@ -79,7 +79,7 @@ package struct PlanSimulation: Sendable {
     // The member is unavailable only while it is defragmented, so its state does not change.
     private mutating func defragment(_ member: MemberReference, _ overrides: Set<RiskOverride>) -> String? {
         guard let target = view.find(member), !target.isLearner else { return nil }
-        let available = view.voters.count { $0.isWorking && $0.id != target.id }
+        let available = view.availableVoters(without: target.hexID, required: view.quorum)
         let moment = QuorumMargin(voters: view.voters.count, available: available, what: "\(member) is defragmented")
         let refusal = remember(moment)
         return overrides.contains(.downtime) ? nil : refusal
@@ -110,7 +110,7 @@ package struct PlanSimulation: Sendable {
     }
 
     private static func moment(_ view: ClusterView, _ what: String) -> QuorumMargin {
-        QuorumMargin(voters: view.voters.count, available: view.voters.count(where: \.isWorking), what: what)
+        QuorumMargin(voters: view.voters.count, available: view.availableVoters(required: view.quorum), what: what)
     }
 
     private static let secondVoter =

@@ -51,8 +51,8 @@ extension Planner {
         guard let settlement = try? await action.settle(before.calls, ClusterReader(context)) else { return true }
         switch settlement {
         case .made: return true
-        case .open: return setting.assumption != .undone
-        case .lookAgain: return false
+        case .open(_, let hasRest): return setting.assumption == nil || setting.assumption == .done && !hasRest
+        case .lookAgain, .notMade: return false
         }
     }
 }

@@ -13,6 +13,25 @@ extension Planner {
         return writer(of: step).map { "step \"\($0)\" writes a file that it uses" }
     }
 
+    /// The changes for which earlier steps may leave work, although there is none now. The plan announces them, so that a
+    /// saved plan allows them. They never make a guard refuse the plan, because they may not be needed.
+    func possibleEffects(of ready: any PlannedAction, _ step: PlaybookStep) -> [Effect] {
+        guard earlierRun == nil, !touched.isEmpty else { return [] }
+        let possible = ready.possibleEffects { touched.step(touching: [$0]) != nil }
+        guard !possible.isEmpty, planned.contains(where: \.changesCluster) else { return [] }
+        return possible.filter { effect in
+            // Earlier releases saved their plans without them.
+            setting.approved.map { $0.includes(effect, step: step.number) == true } ?? true
+                && !verdicts(on: effect).contains { $0.ruling == .refuses }
+        }
+    }
+
+    /// In version 1 of the language, a change that is only possible needs its confirmation when the run comes to it.
+    func postponeConfirmation(of possible: [Effect], in planned: inout PlannedStep) {
+        guard setting.scope.version == .one, setting.approved == nil else { return }
+        planned.confirmedLater = Set(possible.map(\.id))
+    }
+
     /// Why a value that the step writes is known only at run time; nil if the run will write the planned one.
     func valueMayDiffer(_ step: PlaybookStep) -> String? {
         if let reason = argumentsMayDiffer(step) { return "the value is known only at run time: \(reason)" }

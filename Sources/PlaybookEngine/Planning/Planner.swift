@@ -121,6 +121,7 @@ package struct Planner: PlaybookWalk {
         let votes = setting.playbook.allSteps.contains { setting.catalog.action(named: $0.action)?.countsVotes == true }
         var view = try await ClusterObserver(client).observe(
             quotas: setting.playbook.mentionsQuota, peers: true, votes: votes)
+        if votes { try await ClusterObserver(client).addLinks(to: &view, remembering: setting.log) }
         if let earlierRun { view.expectAnswers(of: earlierRun.occupied) }
         if setting.rejectsOldServers { try view.expectNoOldServer() }
         scope.update(view)
@@ -307,11 +308,13 @@ package struct Planner: PlaybookWalk {
         of ready: any PlannedAction, in planned: inout PlannedStep, _ uncertainties: [String], _ place: Placement,
         unknown: [String]
     ) {
-        let outputs = ready.outputs.filter { !unknown.contains($0.key) }
+        let possible = uncertainties.isEmpty ? [] : possibleEffects(of: ready, planned.step)
+        let outputs = ready.outputs.filter { possible.isEmpty && !unknown.contains($0.key) }
         planned.record.status = uncertainties.isEmpty ? .planned : .may
         planned.record.notes = notes(around: planned.step) + ready.notes + uncertainties.map { "may differ: \($0)" }
-        planned.record.changed = ready.effects.contains { $0.change.facts.kind != .file }
-        for effect in ready.effects { recordEffect(effect, in: &planned, uncertainties, place) }
+        planned.record.changed = (ready.effects + possible).contains { $0.change.facts.kind != .file }
+        for effect in ready.effects + possible { recordEffect(effect, in: &planned, uncertainties, place) }
+        postponeConfirmation(of: possible, in: &planned)
         if setting.catalog.action(named: planned.step.action)?.findsKeysToDelete == true {
             // Several keys that the playbook does not name are as hard to bring back as a range.
             let deletions = ready.effects.indices.filter { ready.effects[$0].deletesKey }
@@ -345,6 +348,12 @@ package struct Planner: PlaybookWalk {
         planned.record.error = FailureRecord(refusal)
     }
 
+    /// What the guards say about an effect in the simulated cluster.
+    func verdicts(on effect: Effect) -> [GuardVerdict] {
+        guard let view = simulation?.view else { return [] }
+        return effect.change.facts.guards.map { $0.rule(on: effect, seeing: view, in: setting.scope.version) }
+    }
+
     /// Checks the guards of an effect in the simulated cluster. Returns the refusal, or nil.
     private mutating func judge(
         _ effect: Effect, in planned: inout PlannedStep, _ place: Placement
@@ -352,7 +361,7 @@ package struct Planner: PlaybookWalk {
         if let lock = effect.change.ownLock(setting.playbook.lock.key) { return lock }
         guard var simulation else { return nil }
         var refusal: StepFailure?
-        for verdict in effect.change.facts.guards.map({ $0.rule(on: effect, seeing: simulation.view) }) {
+        for verdict in verdicts(on: effect) {
             planned.record.guards.append(verdict)
             guard verdict.ruling == .refuses, refusal == nil else { continue }
             let again =

@@ -8,6 +8,8 @@ struct StepAttempts: Sendable {
     let context: StepContext
     /// The time limit of the group around the step; nil if there is none.
     var blockTime: BlockTime?
+    /// The retry of a group around the step that follows an unknown outcome; nil if there is none.
+    var blockRetry: StepRetry?
 
     /// - Parameter plan: the plan of the step, if it is still valid. Later attempts plan again.
     func run(from plan: (any PlannedAction)?) async -> StepResult {
@@ -15,11 +17,33 @@ struct StepAttempts: Sendable {
         do throws(StepFailure) { limit = try step.timeout?.length(in: context.scope) } catch {
             return StepResult(failure: error)
         }
+        return await settledForBlock(await attempts(from: plan, limit), limit)
+    }
+
+    /// Determines an unknown outcome before the group repeats its block. If the change was applied, the block continues.
+    private func settledForBlock(_ lost: StepResult, _ limit: PlaybookDuration?) async -> StepResult {
+        guard let blockRetry, lost.failure?.kind == .unknown, isIdempotent else { return lost }
+        for attempt in 1..<blockRetry.attempts.value where isOpen {
+            let pause = blockRetry.pause(after: attempt)
+            guard !isTooLate(for: pause), (try? await Task.sleep(for: pause.duration, clock: .continuous)) != nil
+            else { break }
+            var context = context.retrying
+            context.unlessComplete = StepFailure(.unknown, "the response was lost, and the change was not completed")
+            let result = await once(from: nil, limit, context)
+            if !isOpen { return result }
+        }
+        return lost
+    }
+
+    private var isOpen: Bool { context.calls?.all.contains(where: \.isOpen) == true }
+    private var isIdempotent: Bool { catalog.action(named: step.action)?.isIdempotent == true }
+
+    private func attempts(from plan: (any PlannedAction)?, _ limit: PlaybookDuration?) async -> StepResult {
         let most = step.retry?.attempts.value ?? 1
         var attempt: Int64 = 1
         var notes: [String] = []
         while true {
-            var result = await once(from: attempt == 1 ? plan : nil, limit, attempt == 1 ? context : context.settled)
+            var result = await once(from: attempt == 1 ? plan : nil, limit, attempt == 1 ? context : context.retrying)
             guard let failure = result.failure, attempt < most, mayTryAgain(after: failure),
                 let pause = step.retry?.pause(after: attempt), !isTooLate(for: pause)
             else {
@@ -103,8 +127,10 @@ extension Runner {
         while true {
             let worst = worst
             let failure = await attemptBlock(of: step, group, place, attempt)
-            guard let failure, attempt < most, mayTryAgain(step, after: failure, records.all[start...]),
-                let pause = step.retry?.pause(after: attempt)
+            guard let failure, attempt < most, let pause = step.retry?.pause(after: attempt),
+                course.isRecalling
+                    ? course.attempt(of: group, at: path) > attempt
+                    : mayTryAgain(step, after: failure, records.all[start...])
             else { return failure }
             if isToldToStop { return .stopped }
             let note = "attempt \(attempt) of \(most): \(failure.message); retried after \(pause)"
@@ -125,7 +151,10 @@ extension Runner {
     ) async -> StepFailure? {
         var inside = place.inside(step, .block)
         inside.isAnotherAttempt = place.isAnotherAttempt || attempt > 1
-        if step.retry != nil { inside.iterations.append(Int(attempt)) }
+        if let retry = step.retry {
+            inside.iterations.append(Int(attempt))
+            if retry.classes.contains(.unknown), attempt < retry.attempts.value { inside.retryOfUnknown = retry }
+        }
         do throws(StepFailure) {
             if let length = try step.timeout?.length(in: scope.current) {
                 inside.time = BlockTime(length, of: step.title).sooner(place.time)
@@ -151,17 +180,18 @@ extension StepAttempts {
     /// A change that was or may have been applied is retried only if repeating it is safe.
     fileprivate func mayTryAgain(after failure: StepFailure) -> Bool {
         guard let retry = step.retry, let kind = failure.errorClass, retry.classes.contains(kind) else { return false }
-        if catalog.action(named: step.action)?.isIdempotent == true { return true }
-        return kind != .unknown && !context.log.log(of: context.step).changed
+        return isIdempotent || kind != .unknown && !context.log.log(of: context.step).changed
     }
 }
 
 extension Runner {
-    /// A block with a change that may have been applied is retried only if repeating it is safe.
+    /// A block is retried only if the outcome of each call is known. After a lost response, its action must also be safe to
+    /// repeat.
     fileprivate func mayTryAgain(
         _ step: PlaybookStep, after failure: StepFailure, _ attempted: ArraySlice<StepRecord>
     ) -> Bool {
         guard let retry = step.retry, let kind = failure.errorClass, retry.classes.contains(kind) else { return false }
+        guard !failure.isLeftBehind, !attempted.contains(where: \.isOpen) else { return false }
         return attempted.allSatisfy { record in
             record.status != .unknown || record.action == StepRecord.groupAction
                 || setting.catalog.action(named: record.action)?.isIdempotent == true

@@ -48,6 +48,9 @@ final class LeaseKeeper: Sendable {
             ? "lease \(lease.text), which \(what) needs, has expired"
             : "lease \(lease.text), which \(what) needs, cannot be kept alive: \(failure.message)"
         if error.code == .leaseExpired { failure.kind = .failed }
+        if error.code == .leaseNotFound || error.code == .leaseExpired {
+            failure = failure.needingNewRun(because: "the keys of the lease are deleted")
+        }
         lost.withLock { $0 = failure }
     }
 }

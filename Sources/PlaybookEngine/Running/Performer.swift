@@ -25,10 +25,13 @@ package struct Performer: Sendable {
 
     /// Makes several changes with one call, which applies either all of them or none.
     ///
-    /// - Parameter made: returns the effects that were applied, according to the response. Predicted effects that are
-    ///   not among them count as not reached.
+    /// - Parameters:
+    ///   - keys: the first and the last key, if the call writes a part of a list.
+    ///   - made: returns the effects that were applied, according to the response. Predicted effects that are not among
+    ///     them count as not reached.
     package func perform<Answer: Sendable>(
-        _ effects: [Effect], seen: Int64? = nil, made: (Answer) -> [Effect], _ call: (EtcdClient) async throws -> Answer
+        _ effects: [Effect], seen: Int64? = nil, keys: [KeyText]? = nil, made: (Answer) -> [Effect],
+        _ call: (EtcdClient) async throws -> Answer
     ) async throws(StepFailure) -> Answer {
         if let overdue = context.end?.overdue { throw overdue }
         if let loss = context.leases.lazy.compactMap(\.loss).first { throw loss }
@@ -39,7 +42,7 @@ package struct Performer: Sendable {
         }
         try await context.takeLockLate(for: effects)
         let (verdicts, margin) = try await passGuards(effects)
-        try await context.intend(effects, verdicts, margin, seen: seen)
+        try await context.intend(effects, verdicts, margin, seen: seen, keys: keys)
         if let margin { context.log.add(margin) }
         for effect in effects { context.log.intend(effect, step: context.step) }
         let start = ContinuousClock.now
@@ -112,12 +115,13 @@ package struct Performer: Sendable {
         }
         let guarded = effects.map { ($0, $0.change.facts.guards) }.filter { !$0.1.isEmpty }
         guard !guarded.isEmpty else { return ([], nil) }
-        let view = try await reader.view(peers: true, votes: effects.contains(where: \.change.facts.countsVotes))
+        let countsVotes = effects.contains(where: \.change.facts.countsVotes)
+        let view = if countsVotes { try await reader.viewOfVoters() } else { try await reader.view(peers: true) }
         try context.expectSameCluster(view)
         context.lock?.updateEndpoints(from: view)
         var all: [GuardVerdict] = []
         for (effect, guards) in guarded {
-            let verdicts = guards.map { $0.rule(on: effect, seeing: view) }
+            let verdicts = guards.map { $0.rule(on: effect, seeing: view, in: context.scope.version) }
             all += verdicts
             context.log.judged(effect, verdicts, step: context.step)
             guard let refusal = verdicts.first(where: { $0.ruling == .refuses }) else { continue }

@@ -103,7 +103,10 @@ extension HealthRecord {
         self.init(
             verdict: isGood ? .done : .failed, cluster: record.id, healthy: isGood,
             members: record.members, alarms: record.alarms)
-        let hidden = view.members.count { !$0.isReachable }
+        let hidden = view.members.count { !$0.isReachable && $0.peerReport != .silent }
+        for member in view.members where member.peerReport == .silent {
+            warnings.append("\(member.reference) hangs, or its host does: \(ClusterView.lostMember)")
+        }
         if hidden > 0, view.hasQuorum {
             let count = "\(hidden) of \(view.members.count) members"
             warnings.append("\(count) cannot be reached from here; the cluster serves reads and writes")

@@ -14,6 +14,8 @@ package final class RunLog: Sendable {
         var warnings: [(step: Int, text: String)] = []
         var stoppedMembers: Set<UInt64> = []
         var lowestMargin: QuorumMargin?
+        var newestRevision: Int64?
+        var links: MeasuredLinks?
     }
     private let state = Mutex(State())
     private let sink: @Sendable (RunEvent) -> Void
@@ -89,13 +91,15 @@ package final class RunLog: Sendable {
         }
     }
 
-    /// Resolves unknown outcomes when a step is planned again: an effect that is no longer needed has been applied.
-    package func settle(step: Int, left: [Effect]) {
-        let log = log(of: step)
-        let unknown = log.begun.filter { log.outcomes[$0.id] == .unknown }
-        guard !unknown.isEmpty else { return }
-        let left = Set(left.map(\.id))
-        for effect in unknown where !left.contains(effect.id) { recall(effect, as: .done, step: step) }
+    /// The newest revision of the cluster that the run knows; nil before its first read.
+    var newestRevision: Int64? { state.withLock { $0.newestRevision } }
+
+    func see(revision: Int64) { state.withLock { $0.newestRevision = max($0.newestRevision ?? 0, revision) } }
+
+    /// The links between the members when they were last measured; nil if they were not.
+    var links: MeasuredLinks? {
+        get { state.withLock { $0.links } }
+        set { state.withLock { $0.links = newValue } }
     }
 
     /// The lowest quorum margin of the changes so far; nil before the first change of a member.

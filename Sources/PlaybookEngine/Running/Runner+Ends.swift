@@ -6,7 +6,8 @@ import PlaybookRecord
 extension Runner {
     mutating func stopReason(before path: StepPath, _ place: Placement) -> StepFailure? {
         end(at: place)?.overdue ?? loss(at: place) ?? (isToldToStop ? .stopped : nil)
-            ?? obstacle(at: path, place.time?.overdue ?? lostLease(at: place)) ?? badEnd(before: path, place)
+            ?? cleanedUp(before: path, place) ?? obstacle(at: path, place.time?.overdue ?? lostLease(at: place))
+            ?? badEnd(before: path)
     }
 
     // A run ends a list at its first failure.
@@ -14,8 +15,8 @@ extension Runner {
 
     /// Why a run that started only for its backups stops before its first change: the plan knows that the run would
     /// fail.
-    private func badEnd(before path: StepPath, _ place: Placement) -> StepFailure? {
-        guard setting.history == nil, !place.comesAlways, !setting.log.hasChanged, let failure = plannedEnd,
+    private func badEnd(before path: StepPath) -> StepFailure? {
+        guard setting.history == nil, !setting.log.hasChanged, let failure = plannedEnd,
             let planned = plan.steps.first(where: { $0.path == path }),
             planned.changesCluster || planned.certainFailure?.kind == .unreachable
         else { return nil }
@@ -55,7 +56,10 @@ extension Runner {
     }
 
     /// Why no step may start without its lease.
-    private func lostLease(at place: Placement) -> StepFailure? { place.leases.lazy.compactMap(\.loss).first }
+    private func lostLease(at place: Placement) -> StepFailure? {
+        // The step that was interrupted there only finds out what became of its calls.
+        place.isCleanedUp ? nil : place.leases.lazy.compactMap(\.loss).first
+    }
 }
 
 /// The deadline of a run. No change starts after it; the run stops at a safe point and can be resumed. `always`

@@ -23,7 +23,13 @@ extension Runner {
         }
         record.seconds = start.duration(to: .now) / .seconds(1)
         // The record of the interrupted run has the group's real duration.
-        let ended = keep(record, of: step, at: path)
+        var ended = keep(record, of: step, at: path)
+        if ended.error?.kind == StepFailure.Kind.unknown.rawValue, ended.error?.kind != record.error?.kind {
+            // The outcome of its step is known now.
+            record.seconds = ended.seconds
+            ended = record
+            course.correct(line(of: step, at: path, record, [:]))
+        }
         records.put(ended, at: path)
         return judge(step, ended)
     }
@@ -72,16 +78,26 @@ extension Runner {
         of step: PlaybookStep, _ group: StepGroup, _ place: Placement, _ keeper: LeaseKeeper?,
         _ record: inout StepRecord
     ) async -> StepFailure? {
+        var place = place
+        let cleanUp = earlierCleanUp(of: group, place)
+        if endsBlock(cleanUp, of: group) {
+            place.isCleanedUp = true
+        } else if !cleanUp.isEmpty {
+            record.notes.append(
+                "warning: its always section has run before, and runs again; with version: 2, the block is not continued"
+            )
+        }
         var inBlock = place
         if let keeper { inBlock.leases.append(keeper) }
         var failure = await runBlock(of: step, group, inBlock, &record)
         // If the lease expired during the last step, the block did not complete under it.
         if failure == nil, let last = group.steps.last {
-            failure = obstacle(at: place.path(of: last), keeper?.loss)
+            failure = obstacle(at: place.path(of: last), place.isCleanedUp ? nil : keeper?.loss)
         }
         // The operator stopped the run, so skip the rescue; `resume` continues the block.
         if failure?.kind.isLast == false, !group.rescue.isEmpty, isToldToStop { failure = .stopped }
-        if let blockFailure = failure, !blockFailure.kind.isLast, !group.rescue.isEmpty {
+        let isTooLate = course.afterInterruption(place.isCleanedUp) == true
+        if let blockFailure = failure, !blockFailure.kind.isLast, !group.rescue.isEmpty, !isTooLate {
             course.record(.recovery(JournalRecovery(place.path(of: step), .rescue)))
             let second = await walkSteps(group.rescue, place.inside(step, .rescue))
             if let second {
@@ -96,8 +112,13 @@ extension Runner {
                 failure == nil ? "the block did not fail" : "the rescue does not run after a refusal by a guard"
             skipAll(group.rescue, place.inside(step, .rescue), because: reason)
         }
-        let last = await runAlways(group.always, place.inside(step, .always))
-        guard let last else { return failure }
+        let start = records.all.count
+        guard let last = await runAlways(group.always, place.inside(step, .always)) else {
+            guard let failure else { return nil }
+            if record.status == .rescued { return failure.needingNewRun(because: "the rescue has run") }
+            let isOver = endsBlock(records.all.dropFirst(start).flatMap(\.changes), of: group)
+            return isOver ? failure.needingNewRun(because: "the always section has cleaned up") : failure
+        }
         // A failure in `always` makes the group fail even if it was rescued.
         record.status = .failed
         return failure?.followed(by: last, in: "always") ?? last
@@ -152,6 +173,8 @@ extension StepFailure {
     fileprivate func followed(by second: StepFailure, in section: String) -> StepFailure {
         // If the second failure ends the run, the groups around this one must see that kind.
         let kind = second.kind.isLast ? second.kind : self.kind
-        return StepFailure(kind, "\(message); then, in \(section), \(second.message)", help: help ?? second.help)
+        // Even if the block cannot be continued, resume finishes this section.
+        let help = advisesNewRun ? second.help : help ?? second.help
+        return StepFailure(kind, "\(message); then, in \(section), \(second.message)", help: help)
     }
 }

@@ -29,8 +29,17 @@ extension Runner {
         }
     }
 
-    /// Why the run must not start: a step has a prompt, and there is no terminal.
-    func unanswered() -> StepFailure? {
+    /// Why the run must not start: a step has a prompt, and there is no terminal. If backups come before that step, the
+    /// run takes them first.
+    mutating func unansweredOrPostponed() -> StepFailure? {
+        guard let failure = unanswered() else { return nil }
+        let first = plan.steps.prefix { $0.step.question == nil || $0.record.status == .skipped }
+        guard plan.beginsWithFiles, first.contains(where: \.writesFile) else { return failure }
+        plannedEnd = plannedEnd ?? failure
+        return nil
+    }
+
+    private func unanswered() -> StepFailure? {
         guard setting.operatorPrompt == nil, !setting.isConfirmed else { return nil }
         let asking = plan.steps.first { $0.step.question != nil && $0.record.status != .skipped }
         return asking.map { planned in

@@ -17,6 +17,8 @@ package struct Runner: PlaybookWalk {
     var statuses: [String: StepRecord.Status] = [:]
     private var failure: StepFailure?
     var worst: Verdict = .done
+    /// Why the run fails although it continues to its end: it has left out work because a response was lost.
+    var leftBehind: StepFailure?
     private let planned: [Int: [PlannedStep]]
     private let count: Int
     /// The steps whose values may be shown, by number.
@@ -88,12 +90,13 @@ package struct Runner: PlaybookWalk {
         await leaveWorkIfLocked()
         failure = leavesWork ? plan.failure : plan.blocker
         if failure == nil { failure = findEnd() }
-        if failure == nil { failure = unanswered() }
+        if failure == nil { failure = unansweredOrPostponed() }
         if failure == nil { failure = await missingSecret() }
         if failure == nil { failure = await begin() }
         if failure == nil {
             hasBegun = true
             failure = await walkSteps(setting.playbook.steps, .top)
+            failure = failure ?? leftBehind
         } else {
             // The run was rejected, so it has neither started nor resumed.
             await course.withdraw()
@@ -121,7 +124,7 @@ package struct Runner: PlaybookWalk {
         } catch {
             return lose(step, place, error)
         }
-        let record = await carryOut(step, place)
+        let record = if let done = finished(step, place) { done } else { await carryOut(step, place) }
         rememberCheck(step, record, place, isRecalled: false)
         records.put(record, at: path)
         return conclude(step, record, place)
@@ -129,7 +132,9 @@ package struct Runner: PlaybookWalk {
 
     private func record(seconds: Double?) -> RunRecord {
         let changed = setting.log.hasChanged
-        let ended = failure.map { Verdict($0, afterChange: changed) } ?? worst
+        // A run that has stopped at a safe point can be resumed, and this one cannot.
+        let isOver = failure?.help == StepFailure.cleanedUp.help
+        let ended = isOver ? .failed : failure.map { Verdict($0, afterChange: changed) } ?? worst
         let verdict = worst == .unknown ? .unknown : ended
         var record = RunRecord(
             kind: .run, verdict: verdict, playbook: setting.identity, cluster: plan.view.map { setting.record(of: $0) },
@@ -222,7 +227,7 @@ package struct Runner: PlaybookWalk {
         setting.log.report(.stepEnded(record))
         guard record.status != .skipped, let error = record.error else { return nil }
         let kind = StepFailure.Kind(rawValue: error.kind) ?? .failed
-        if kind == .unknown { worst = .unknown }
+        if kind == .unknown || record.isOpen { worst = .unknown }
         guard !step.goesOn(after: record) else {
             worst = worst == .unknown ? .unknown : .failed
             return nil
@@ -249,7 +254,13 @@ package struct Runner: PlaybookWalk {
         context.leases = place.leases + (keeper.map { [$0] } ?? [])
         let planned = planned(step, place)
         let plan = planIsOld || planned?.isCertain != true ? nil : planned?.action
-        let attempts = StepAttempts(step: step, catalog: setting.catalog, context: context, blockTime: place.time)
+        if step.retry != nil || place.retryOfUnknown != nil { context.calls = StepCalls(context.before.calls) }
+        if place.isCleanedUp, earlierReadRevision == nil, !context.before.calls.isEmpty {
+            context.unlessComplete = .cleanedUp
+        }
+        let attempts = StepAttempts(
+            step: step, catalog: setting.catalog, context: context, blockTime: place.time,
+            blockRetry: place.retryOfUnknown)
         guard let keeper, let client = setting.client else { return await attempts.run(from: plan) }
         return await keeper.whileRenewing(client) { () async -> StepResult in
             if let loss = keeper.loss { return StepResult(failure: loss) }
@@ -291,7 +302,6 @@ package struct Runner: PlaybookWalk {
         if !context.before.calls.isEmpty {
             let effects = context.before.calls.flatMap { $0.intent.effects.map { Effect($0) } }
             context.pinned.merge(effects.pinnedMembers) { $1 }
-            await logIn(after: step, context)
         }
         return context
     }

@@ -80,14 +80,17 @@ package struct StepContext: Sendable {
 
     /// What the step did before the run was interrupted; empty in a new run.
     var before = EarlierAttempt()
+    /// The calls of all attempts; nil if there is no retry.
+    var calls: StepCalls?
+    /// Whether the earlier calls are those of this process.
+    var isRetry = false
     /// The checks that the interrupted run made since its last change. They are made again before an instruction to the
     /// operator.
     var checks: [StepAttempts] = []
     /// How to treat calls whose outcome is unknown, as the operator said.
     package var assumption: Assumption?
-    /// Whether the run has already continued after this step. Only the outcome of its earlier calls is determined then;
-    /// the step does not run.
-    var isPassedOver = false
+    /// If the step must not run any more: how it fails unless its earlier calls have done everything.
+    var unlessComplete: StepFailure?
 
     // MARK: Checks
 

@@ -69,9 +69,10 @@ package protocol Action: ArgumentSet {
 
     /// The user and password for the rest of the run, if the step enables authentication.
     var loginAfterwards: (user: String, password: SecretReference)? { get }
+    /// The password that the step may set for an existing user; nil if it sets none.
+    func newPassword(of user: String) -> SecretReference?
 
-    /// Determines the outcome of changing calls that an earlier process made before it was interrupted; changes
-    /// nothing.
+    /// Determines the outcome of changing calls that an interrupted process or an earlier attempt made; changes nothing.
     func settle(_ earlier: [EarlierIntent], _ cluster: ClusterReader) async throws(StepFailure) -> Settlement
     /// Reads what is needed to plan the step; changes nothing.
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation
@@ -83,6 +84,10 @@ package protocol Action: ArgumentSet {
     /// Like `predict`, for a step that expects an error: predicts a change even if there is nothing to do, so that the
     /// server is asked.
     func predictAttempt(_ seen: Observation) throws(StepFailure) -> Prediction<Outputs>
+    /// The changes that are not predicted, but needed if earlier steps of the plan leave work for them.
+    ///
+    /// - Parameter isTouched: whether an earlier step changes, or may change, a part of the cluster.
+    func possibleEffects(_ seen: Observation, isTouched: (Subject) -> Bool) -> [Effect]
     /// Makes the changes, each through `performer`.
     func act(
         _ seen: Observation, _ prediction: Prediction<Outputs>, through performer: Performer
@@ -116,8 +121,11 @@ extension Action {
     package var secretReferences: [SecretReference] { [] }
     package var observationIfDenied: Observation? { nil }
     package var loginAfterwards: (user: String, password: SecretReference)? { nil }
+    package func newPassword(of user: String) -> SecretReference? { nil }
 
     package func predictAttempt(_ seen: Observation) throws(StepFailure) -> Prediction<Outputs> { try predict(seen) }
+
+    package func possibleEffects(_ seen: Observation, isTouched: (Subject) -> Bool) -> [Effect] { [] }
 
     package func settle(
         _ earlier: [EarlierIntent], _ cluster: ClusterReader
@@ -170,11 +178,15 @@ package struct Prediction<Outputs: OutputSet>: Sendable {
 package enum Settlement: Sendable {
     /// The step runs again: it observes the cluster and does what is left.
     case lookAgain
+    /// The calls with an unknown outcome were not applied, so the step runs again.
+    case notMade
     /// The step is finished. These outputs override the predicted ones; if the effects are nil, all predicted effects
     /// were applied.
     case made([String: Value], effects: [Effect]? = nil)
     /// The outcome is unknown; the text says what to check.
-    case open(String)
+    ///
+    /// - Parameter hasRest: whether the step may have more to do even if the call was applied.
+    case open(String, hasRest: Bool = false)
 }
 
 /// How the operator wants a change with an unknown outcome to be treated.

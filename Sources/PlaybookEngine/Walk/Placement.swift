@@ -33,6 +33,12 @@ struct Placement: Sendable {
 
     /// The kinds of failure after which a group around the steps is retried.
     var retried: Set<ErrorClass> = []
+    /// The retry of a group around the steps that follows an unknown outcome; nil if there is none.
+    var retryOfUnknown: StepRetry?
+    /// Whether the `always` section of a group around the steps has cleaned up before the run was resumed.
+    var isCleanedUp = false
+    /// Whether the steps are in such a section, so that those that have succeeded do not run again.
+    var keepsFinished = false
     /// Whether this is a retry of a group around the steps, so that their plan is outdated.
     var isAnotherAttempt = false
     /// Whether the steps are in an `always` section, which runs however the run ends.
@@ -54,6 +60,7 @@ struct Placement: Sendable {
             inner.time = nil
             inner.leases = []
             inner.comesAlways = true
+            (inner.keepsFinished, inner.isCleanedUp) = (keepsFinished || isCleanedUp, false)
         }
         return inner
     }

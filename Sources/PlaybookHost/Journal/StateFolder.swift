@@ -85,6 +85,11 @@ package struct StateFolder: Sendable {
     ///
     /// - Throws: if the folder exists but cannot be read.
     package func list() throws(SessionFailure) -> [String] {
+        try names().filter { !$0.hasPrefix(".") && $0.hasSuffix(Self.ending) }.map { String($0.dropLast(6)) }
+            .sorted(by: >)
+    }
+
+    private func names() throws(SessionFailure) -> [String] {
         guard let folder = opendir(runs) else {
             guard errno == ENOENT else { throw .unreadable(FileProblem(runs, "cannot be read", errno)) }
             return []
@@ -95,9 +100,9 @@ package struct StateFolder: Sendable {
             let name = withUnsafePointer(to: &entry.pointee.d_name) {
                 $0.withMemoryRebound(to: CChar.self, capacity: 256) { String(cString: $0) }
             }
-            if !name.hasPrefix("."), name.hasSuffix(Self.ending) { names.append(String(name.dropLast(6))) }
+            names.append(name)
         }
-        return names.sorted(by: >)
+        return names
     }
 
     /// The run that matches `name`, which is an id or its beginning; the latest run if `name` is nil.
@@ -178,13 +183,37 @@ extension StateFolder {
     ///
     /// A run that was interrupted does not count if the same playbook has finished on the same cluster since then.
     /// Continuing it could undo what the later run has done.
+    ///
+    /// If the latest run never began, no earlier one stands for its work. An earlier one that is unfinished is continued
+    /// only if the latest was rejected, for example because of that run's lock.
     package func toResume(now: Timestamp = .now()) throws(SessionFailure) -> String? {
         let runs = try list()
         let (ahead, past) = (runs.filter { isAhead($0, of: now) }, runs.filter { !isAhead($0, of: now) })
         let (found, other) = (resumable(past), resumable(ahead))
         // The clock was wrong, or is wrong now, so the ids do not tell which run is the latest.
         if let run = found.run, let second = other.run { throw .wrongClock(run, second) }
-        return found.run ?? other.run ?? found.finished ?? other.finished
+        if let killed = try killedEarly(after: past.first), !isAhead(killed, of: now) { throw .neverBegan(killed) }
+        let unfinished = found.run ?? other.run
+        if let latest = past.first, let end = ends(of: latest)?.end, end.hasBegun == false,
+            unfinished == nil || [.interrupted, .terminated].contains(end.verdict)
+        {
+            return latest
+        }
+        return unfinished ?? found.finished ?? other.finished
+    }
+
+    /// A run after this one that was killed before it wrote the first line of its journal; nil if there is none.
+    private func killedEarly(after latest: String?) throws(SessionFailure) -> String? {
+        try names().lazy.compactMap { name in
+            guard name.hasPrefix("."), let end = name.firstRange(of: Self.ending + ".") else { return nil }
+            let run = String(name[..<end.lowerBound].dropFirst())
+            return run > latest ?? "" && !JournalFile.isInUse("\(runs)/\(name)") ? run : nil
+        }.max()
+    }
+
+    /// The latest run if it was rejected before its first step; nil otherwise.
+    package func lastRejected() -> String? {
+        (try? find(nil)).flatMap { ends(of: $0)?.end?.hasBegun == false ? $0 : nil }
     }
 
     /// - Parameter runs: the latest first.
@@ -255,6 +284,12 @@ extension RunHistory {
 }
 
 extension SessionFailure {
+    fileprivate static func neverBegan(_ run: String) -> SessionFailure {
+        SessionFailure(
+            .refused, "run \(run) was killed before its first step, so there is nothing to resume",
+            help: "start a new run; to continue an earlier one, name its id")
+    }
+
     fileprivate static func wrongClock(_ first: String, _ second: String) -> SessionFailure {
         SessionFailure(
             .usage, "two runs can be resumed, and the clock was wrong for one of them: \(first) and \(second)",

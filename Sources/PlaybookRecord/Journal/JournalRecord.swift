@@ -19,8 +19,9 @@ package enum JournalRecord: Sendable {
     case ended(JournalEnd)
 
     /// The version of the format, raised when a line changes its meaning. Version 1 does not record after which
-    /// failures the run continued. Up to version 2, every element of a list has a name.
-    package static let version = 3
+    /// failures the run continued. Up to version 2, every element of a list has a name. Up to version 3, an intent does
+    /// not say where to look for its call in the cluster's history.
+    package static let version = 4
 }
 
 /// A step with the iterations and attempts around it, the outer one first.
@@ -78,6 +79,8 @@ package struct RunOrigin: Sendable, Codable {
     package var saved: SavedPlan?
     /// Whether inputs were removed because they contained a secret.
     package var lacksInputs = false
+    /// True if the run was not confirmed, and began only for its backups.
+    package var lacksConfirmation: Bool?
 
     package init() {}
 
@@ -223,6 +226,10 @@ package struct JournalIntent: Sendable, Codable {
     package var guards: [GuardVerdict]
     /// The revision at which the step observed the cluster, if the step compares it.
     package var seen: Int64?
+    /// The newest revision that the run knew. If the call was applied, it has a later one.
+    package var after: Int64?
+    /// The first and the last key that the call writes, if it writes a part of a file or a snapshot.
+    package var keys: [KeyText]?
     /// The predicted outputs of the step.
     package var outputs: [String: JournalValue]
     /// Whether the outputs are those of the step's previous intent, and not written again; nil if not.

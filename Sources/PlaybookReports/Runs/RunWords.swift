@@ -57,9 +57,13 @@ struct QuorumText {
     private let moment: QuorumMargin
     private let kind: RunRecord.Kind
 
-    /// Nil if no cluster was reached.
+    /// Nil if no cluster was reached. Also nil for a margin that is not proven: the links between the members are measured
+    /// only for changes of the voters or the leader.
     init?(_ record: RunRecord) {
-        guard let moment = record.quorum else { return nil }
+        guard let moment = record.quorum,
+            moment.margin <= 0
+                || record.steps.contains(where: { $0.effects.contains(where: \.change.facts.countsVotes) })
+        else { return nil }
         self.moment = moment
         kind = record.kind
     }

@@ -44,7 +44,7 @@ extension HTMLReport {
     }
 
     private var quorumTile: Tile {
-        guard let quorum = record.quorum else { return ("lowest quorum margin", nil, "") }
+        guard let quorum = record.quorum, QuorumText(record) != nil else { return ("lowest quorum margin", nil, "") }
         let voters = "\(quorum.available) of \(quorum.voters) voters available"
         return ("lowest quorum margin", quorum.margin < 0 ? "no quorum" : "\(quorum.margin)", voters)
     }

@@ -1,0 +1,129 @@
+import PlaybookLanguage
+import PlaybookRecord
+
+/// The places to which a resumed run cannot go back: a step after which the run has continued, and a block whose `always`
+/// section has cleaned up. It finds out what became of lost calls there, makes no new ones, and advises a new run.
+extension Runner {
+    // MARK: After a lost response
+
+    /// Whether the run has continued after this step without knowing its outcome.
+    func isToSettle(_ done: JournalStep, _ place: Placement) -> Bool {
+        // Up to version 3 of the journal, a group was retried before the outcome was known.
+        let wasRetried = place.retryOfUnknown != nil && (setting.history?.header.version ?? .max) < 4
+        return done.record.isOpen && !wasRetried && !course.earlierAttempt(at: done.path).calls.isEmpty
+    }
+
+    /// Determines the outcome of such a step; changes nothing.
+    mutating func settle(_ done: JournalStep, of step: PlaybookStep, _ place: Placement) async -> StepFailure? {
+        var record = start(step, place)
+        record.seconds = done.record.seconds
+        if case .bound(let action)? = setting.catalog.bind(step.action, step.arguments, in: scope.current),
+            var context = try? await context(of: step, place)
+        {
+            context.unlessComplete = step.onFailure == .continue ? .late : .leftBehind("was not completed")
+            var result = await action.carryOut(in: context)
+            if result.failure == nil, hasActedOnFailure(of: step) { result.failure = .leftBehind("was applied") }
+            recordResult(result, of: step, in: &record)
+        }
+        guard !record.isOpen || record.status == .unknown, !record.effects.isEmpty else {
+            // The cluster could not be checked, so the earlier record remains.
+            setting.log.recall(done.whole)
+            scope.record(step, status: done.whole.status, outputs: [:])
+            records.put(done.whole, at: done.path)
+            return judge(step, done.whole)
+        }
+        records.put(record, at: done.path)
+        course.correct(line(of: step, at: done.path, record, outputs))
+        noteIfLeftBehind(record)
+        return judge(step, record)
+    }
+
+    /// Whether the run has taken another course than it would have if the step had succeeded.
+    private func hasActedOnFailure(of step: PlaybookStep) -> Bool {
+        guard step.onFailure == .continue else { return true }
+        guard let id = step.id else { return false }
+        let dependent = setting.playbook.allSteps.filter {
+            $0.needs.contains(id) || $0.when?.source.contains("steps.\(id).") == true
+        }
+        return course.hasReached(dependent)
+    }
+
+    /// Makes the run fail at its end if it has left out work because a response was lost.
+    mutating func noteIfLeftBehind(_ record: StepRecord) {
+        guard let error = record.error, StepFailure(error).isLeftBehind, leftBehind == nil else { return }
+        leftBehind = StepFailure(
+            .failed, "step \(record.number), \"\(record.title)\": \(error.message)", help: error.help)
+    }
+
+    // MARK: After always
+
+    /// What the `always` section of a group had changed when the run was interrupted.
+    func earlierCleanUp(of group: StepGroup, _ place: Placement) -> [EffectRecord] {
+        guard setting.history != nil, !group.always.isEmpty else { return [] }
+        let numbers = Set(group.always.flatMap(\.withInner).map(\.number))
+        return course.lastChanges
+            .filter { numbers.contains($0.path.step) && $0.path.iterations.starts(with: place.iterations) }
+            .flatMap(\.effects).filter { $0.kind != .file }
+    }
+
+    /// Whether a block must not continue after these changes of its `always` section.
+    ///
+    /// In version 1 of the language, that is only so if they concern what earlier steps have changed.
+    func endsBlock(_ cleanUp: [EffectRecord], of group: StepGroup) -> Bool {
+        guard !cleanUp.isEmpty, setting.scope.version == .one else { return !cleanUp.isEmpty }
+        let own = Set(group.always.flatMap(\.withInner).map(\.number))
+        var earlier = TouchedSubjects()
+        for record in records.all + (setting.history?.steps ?? []) where !own.contains(record.number) {
+            for effect in record.changes { earlier.add(effect.change, by: record.title) }
+        }
+        let subjects = cleanUp.flatMap(\.change.facts.touches).filter { $0 != .revision && $0 != .storage }
+        return earlier.step(touching: subjects) != nil
+    }
+
+    /// Why a step does not start in a block whose `always` section has cleaned up; nil if it may, or if it had started.
+    func cleanedUp(before path: StepPath, _ place: Placement) -> StepFailure? {
+        guard place.isCleanedUp, course.earlierAttempt(at: path).calls.isEmpty else { return nil }
+        return course.afterInterruption(.cleanedUp)
+    }
+
+    /// The record of a step of such an `always` section if it has succeeded already; nil if it must run.
+    mutating func finished(_ step: PlaybookStep, _ place: Placement) -> StepRecord? {
+        guard place.keepsFinished, let done = course.repeated[place.path(of: step)] else { return nil }
+        setting.log.recall(done.record)
+        outputs = done.outputs.compactMapValues(\.value)
+        scope.record(step, status: .succeeded, outputs: outputs)
+        return done.whole
+    }
+}
+
+extension StepFailure {
+    static let cleanedUp = StepFailure(
+        .refused, "the block cannot be continued, because its always section has already cleaned up",
+        help: "see what was done with etcd-playbook history last, then \(FailureRecord.newRun)")
+
+    fileprivate static let late = StepFailure(
+        .failed, "the response was lost and the change was not completed; later steps have already run",
+        help: "if you still need this change, make it with a separate playbook")
+
+    fileprivate static func leftBehind(_ outcome: String) -> StepFailure {
+        StepFailure(
+            .failed, "the response was lost and the change \(outcome); the run has continued as after a failure",
+            help: leftBehindHelp)
+    }
+
+    private static let leftBehindHelp = "to do the steps that were left out, \(FailureRecord.newRun)"
+
+    /// Whether the run has continued as after a failure, because a response was lost.
+    var isLeftBehind: Bool { help == Self.leftBehindHelp }
+
+    var advisesNewRun: Bool { FailureRecord(self).advisesNewRun }
+
+    /// The same failure, with the advice not to resume the run. An unknown outcome is to be determined first.
+    package func needingNewRun(because reason: String) -> StepFailure {
+        guard !advisesNewRun, kind != .unknown else { return self }
+        var failure = self
+        let own = help.flatMap { $0.contains("resume") ? nil : $0 + "; " } ?? ""
+        failure.help = "\(own)\(reason), so resume cannot continue: \(FailureRecord.newRun)"
+        return failure
+    }
+}

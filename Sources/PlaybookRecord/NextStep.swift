@@ -1,0 +1,31 @@
+/// What the operator can do about a run that has not finished: the last lines of its output.
+///
+/// Doing what they say must not lead to the same lines again.
+package struct NextStep: Sendable {
+    /// The command that resumes the run; nil if that would only end in the same way.
+    package private(set) var resume: String?
+    package private(set) var lines: [String]
+
+    /// - Parameters:
+    ///   - record: a run that has begun.
+    ///   - command: the command that resumes the run, without further flags.
+    ///   - before: how the run had ended before this process resumed it; nil if it had not.
+    /// - Returns: nil if the run has come to its end, also if its playbook continued after failures.
+    package init?(after record: RunRecord, _ command: String, _ before: JournalEnd?) {
+        guard record.verdict.mayBeResumed, record.verdict != .failed || record.error != nil else { return nil }
+        guard record.verdict == .unknown || record.error?.advisesNewRun != true else {
+            lines = ["This run cannot be resumed. To do the work, \(FailureRecord.newRun)."]
+            return
+        }
+        func mentions(_ flag: String, _ failure: FailureRecord?) -> Bool { failure?.help?.contains(flag) == true }
+        let confirmation =
+            mentions("--confirm", record.error) ? " --confirm \(CommandWords.quoted(record.playbook.name))" : ""
+        resume = command + confirmation
+        lines = ["To resume: \(command)\(confirmation)"]
+        if record.steps.contains(where: { mentions("--assume", $0.error) }) {
+            lines.append("Check the cluster first. Add --assume done if the change was applied, or --assume undone.")
+        } else if record.error?.kind == Verdict.failed.rawValue, record.error == before?.error {
+            lines.append("It has failed in the same way before. If you cannot fix the cause, \(FailureRecord.newRun).")
+        }
+    }
+}

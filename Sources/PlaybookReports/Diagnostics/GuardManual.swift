@@ -1,0 +1,96 @@
+import PlaybookRecord
+
+/// The manual of guards: what each one checks, before which changes, and how to override it.
+package enum GuardManual {
+    private struct Entry {
+        var name: String
+        var checks: String
+        /// Nil if nothing overrides it.
+        var override: String?
+
+        init(_ rule: Guard, _ checks: String, override: String? = nil) {
+            (name, self.checks, self.override) = (rule.name, checks, override)
+        }
+
+        /// The changes before which it is checked.
+        var changes: String {
+            GuardManual.changes.filter { $0.change.facts.guards.contains { $0.name == name } }.map(\.words)
+                .joined(separator: ", ")
+        }
+    }
+
+    /// The names of all guards.
+    package static var names: [String] { entries.map(\.name) }
+
+    /// The names of the guards that changes have.
+    package static var namesInUse: Set<String> { Set(changes.flatMap(\.change.facts.guards).map(\.name)) }
+
+    /// The entries of some guards, for a terminal.
+    package static func text(of names: [String], style: ReportStyle = .plain) -> String {
+        var page = TextPage(style)
+        for (index, entry) in entries.filter({ names.contains($0.name) }).enumerated() {
+            if index > 0 { page.line() }
+            page.line(style.paint("guard \(entry.name)", .strong))
+            page.prose(entry.checks.filter { $0 != "`" })
+            page.prose("Checked before: \(entry.changes.filter { $0 != "`" }).")
+            page.prose("Override: \(entry.override?.filter { $0 != "`" } ?? "none").")
+        }
+        return page.text
+    }
+
+    /// The table in `docs/guards.md`.
+    package static var markdown: String {
+        "| guard | checks | before | override |\n| --- | --- | --- | --- |\n"
+            + entries.map { "| `\($0.name)` | \($0.checks) | \($0.changes) | \($0.override ?? "none") |\n" }.joined()
+    }
+
+    private static let member = MemberReference(id: "", name: "")
+
+    /// One change of each kind that has guards.
+    private static let changes: [(change: Change, words: String)] = [
+        (.file(path: "", source: member), "`snapshot`"), (.revision(0), "`compact`"),
+        (.defragment(member, estimate: nil), "`defragment`"),
+        (.alarm(name: "NOSPACE", member: member), "`alarm-disarm`"),
+        (.leader(to: member), "a transfer of leadership"),
+        (.memberAdd(peerURLs: [], learner: true), "adding a learner"),
+        (.memberAdd(peerURLs: [], learner: false), "adding a voter"), (.memberPromote(member), "`member-promote`"),
+        (.memberRemove(member), "`member-remove`"), (.memberUpdate(member, peerURLs: []), "`member-update`"),
+        (.auth(.enabled), "changes of users and roles"), (.downgrade(to: nil), "a downgrade"),
+    ]
+
+    private static let entries = [
+        Entry(.leaderAndQuorum, "There is a leader, and a majority of the voters serves."),
+        Entry(
+            .noCorruption(except: nil),
+            "No CORRUPT alarm is raised. That alarm can still be disarmed, and its member removed."),
+        Entry(
+            .votersHealthy,
+            "Every voter works. A member can be added or promoted if those that work remain a majority; older releases "
+                + "add one only if all work.",
+            override: "for `defragment`, `allow-downtime: true`; it only warns under a NOSPACE alarm"),
+        Entry(
+            .votersCaughtUp, "No voter is more than 5,000 raft entries behind the leader.",
+            override: "`allow-downtime: true`; it only warns under a NOSPACE alarm"),
+        Entry(
+            .othersHaveQuorum(member), "Without this member, a majority of the voters works and can reach each other.",
+            override: "`allow-downtime: true`"),
+        Entry(
+            .safeToDefragment(member), "The member does not run etcd 3.5.0 to 3.5.5, which can lose data then.",
+            override: "`allow-risky-release: true`"),
+        Entry(
+            .canLead(member),
+            "The new leader is a healthy voter, and reaches every voter that works. Its disk is not much slower than "
+                + "the leader's; in `version: 1`, that only warns.",
+            override: "`move-leader` with `even-if-worse: true`, for links and disks"),
+        Entry(
+            .removable(member),
+            "The member is known to be down. A majority of the remaining voters works and can reach each other.",
+            override:
+                "`even-if-healthy: true` if it works; `even-if-unproven: true` if no member can tell; none for the majority"
+        ),
+        Entry(.onlyLearner, "There is no other learner. From etcd 3.6, it only warns."),
+        Entry(.notSecondVoter, "A cluster of one member gets its second voter as a learner first."),
+        Entry(.learnerCaughtUp(member), "The learner responds, and has caught up. It only warns."),
+        Entry(.sourceAnswers(nil), "The member to read from responds. A lost quorum or an alarm only warns."),
+    ]
+}
