@@ -188,7 +188,7 @@ extension EtcdClient {
 
 extension CallOptions {
     /// For the calls of those who leave.
-    static let leaving = CallOptions.timeout(.seconds(5))
+    @TaskLocal package static var leaving = CallOptions.timeout(.seconds(5))
 }
 
 extension ConcurrencyError {

@@ -82,7 +82,7 @@ struct ResumeCommand: AsyncParsableCommand {
             throw SessionFailure(
                 .refused, "run \(run) did not start, so there is nothing to resume",
                 help:
-                    "see why with etcd-playbook history \(run), then start a new run; to continue an earlier one, name its id"
+                    "see why with etcd-playbook history \(run), then run the playbook again; to continue an earlier one, name its id"
             )
         }
         if history.end?.verdict == .done {

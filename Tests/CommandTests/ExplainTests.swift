@@ -1,5 +1,6 @@
 import Foundation
 import PlaybookLanguage
+import PlaybookReports
 import TestSupport
 import Testing
 
@@ -27,6 +28,17 @@ extension Command {
             let isPlan = code.page.wrong.arguments.first == "plan"
             #expect((isPlan ? Array(Set(codes)) : codes) == [code.id], "\(ended)")
             #expect((ended.code == 0) == (code.severity == .warning), "\(ended)")
+        }
+
+        @Test("Every guard is explained, and has its row in the docs")
+        func guards() async throws {
+            #expect(Set(GuardManual.names) == GuardManual.namesInUse)
+            for name in GuardManual.names {
+                (try await folder.run("explain", name)).expect(0, "guard \(name)", "Checked before:", "Override:")
+            }
+            let page = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../docs/guards.md")
+            let table = try await folder.run("explain", "guards", "--format", "markdown")
+            #expect(try String(contentsOf: page, encoding: .utf8).contains(table.output), "\(table)")
         }
 
         @Test("The right example of a page has none", arguments: DiagnosticCode.all)

@@ -82,15 +82,37 @@ extension Command {
         @Test("Version 2 stops before a deletion in a loop that its plan could not see")
         func unforeseen() async throws {
             let steps = """
-                  - {action: put, with: {key: late/a, value: x}}
+                  - {action: watch, with: {key: late/a}, timeout: 1h}
                   - {for-each: [a], action: delete, with: {key: "late/${{ item }}"}}
                 """
             try folder.playbook("late", version: 2, steps)
-            (try await run("run", "late.yaml", "--yes")).expect(4, "has not been confirmed")
+            let running = try await BuiltCommand.start(
+                [
+                    "run", "late.yaml", "--yes", "--events", "late.jsonl", "--endpoints",
+                    try TestCluster.current.endpoints[0],
+                ],
+                folder: folder.path)
+            try await eventually("it waits") {
+                running.status != nil || (try? folder.read("late.jsonl"))?.contains("\"event\":\"waiting\"") == true
+            }
             try await withClient { client in
+                try await client.put(PutRequest(key: "late/a", value: "x"))
+                #expect(await running.wait()?.code == 3, "\(running.output)")
+                #expect(running.output.contains("--confirm late"), "\(running.output)")
                 let left = try await client.get("late/a")
                 #expect(left != nil)
             }
+        }
+
+        @Test("What an earlier step leaves to delete is confirmed before the run in version 2, and later in version 1")
+        func possible() async throws {
+            let steps = "  - {action: put, with: {key: left/a, value: x}}\n  - {action: delete, with: {prefix: left/}}"
+            try folder.playbook("left", version: 2, steps)
+            (try await run("run", "left.yaml", "--yes")).expect(3, "what earlier steps write", "--confirm left")
+            try folder.playbook("left", version: 1, steps)
+            let stopped = try await run("run", "left.yaml", "--yes")
+            stopped.expect(4, "has not been confirmed")
+            #expect(stopped.errors.hasSuffix(" --confirm left\n"), "\(stopped)")
         }
 
         @Test("Disabling authentication needs a confirmation in version 2")

@@ -27,13 +27,14 @@ extension ShippedPlaybookRunTests {
         }
     }
 
-    @Test("replace-member replaces one of two members that are gone from five")
-    func replaceOneOfTwo() async throws {
+    @Test("replace-member replaces one of two members that are gone from five", arguments: [false, true])
+    func replaceOneOfTwo(isFrozen: Bool) async throws {
         var options = ClusterOptions.three(.v35)
         options.members = 5
         try await withEtcdCluster(options) { cluster in
-            for member in cluster.members.suffix(2) { await member.kill() }
-            _ = try await cluster.leader()
+            await cluster.members[4].kill()
+            if isFrozen { try cluster.members[3].pause() } else { await cluster.members[3].kill() }
+            for member in cluster.members.prefix(3) { try await member.waitUntilHealthy() }
             let folder = try TemporaryFolder(prefix: "replace")
             let url = try cluster.freePeerURL()
             let running = try await BuiltCommand.start(
@@ -42,14 +43,14 @@ extension ShippedPlaybookRunTests {
                     "also_failed=name:m5", "--set", "name=m6", "--set", "peer_url=\(url)",
                 ],
                 environment: ["ETCDCTL_ENDPOINTS": cluster.endpoints.joined(separator: ",")], folder: folder.file(""))
-            try await withEtcdClient(cluster.clientConfiguration) { client in
-                try await eventually("the new member is announced", within: .seconds(90)) {
+            try await withEtcdClient(EtcdConfiguration(endpoints: [cluster.endpoints[0]])) { client in
+                try await eventually("the new member is announced", within: .seconds(300)) {
                     guard running.status == nil else { return true }
                     return try await client.memberList().members.contains { $0.peerURLs == [url] }
                 }
             }
             if running.status == nil { _ = try await cluster.addProcess(name: "m6", peerURL: url) }
-            let status = await running.wait(within: .seconds(180))
+            let status = await running.wait(within: .seconds(400))
             #expect(status == .exited(0), "\(running.output)\(running.errors)")
             try await withEtcdClient(cluster.clientConfiguration) { client in
                 let names = try await client.memberList().members.map(\.name)

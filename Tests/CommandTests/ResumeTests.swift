@@ -133,7 +133,9 @@ extension Command {
             #expect(try await client { try await $0.get(GetRequest(key: "harmed")).keyValues.first?.version } == 1)
         }
 
-        @Test("A change of which nobody can tell is a question, which --assume answers", arguments: ["done", "undone"])
+        @Test(
+            "A change of which nobody can tell is a question, which --assume answers", .cluster(.one), .serialized,
+            arguments: ["done", "undone"])
         func question(_ answer: String) async throws {
             let key = "question/\(answer)"
             try await cutOff("question", "  - action: put\n    with: {key: \(key), value: ours, always: true}")
@@ -144,8 +146,12 @@ extension Command {
             try folder.write(lines[...intent].joined(separator: "\n") + "\n", to: path)
             (try await folder.run("show", "--state-dir", "state")).expect(
                 0, "INTERRUPTED during a change", "OUTCOME UNKNOWN", "it is unknown whether the change was applied")
-            _ = try await client { try await $0.put(PutRequest(key: key, value: "theirs")) }
-            (try await folder.run(["resume"] + (try flags))).expect(5, "it is unknown whether", "--assume")
+            try await client { client in
+                let revision = try await client.put(PutRequest(key: key, value: "theirs")).header.revision
+                _ = try await client.compact(CompactRequest(revision: revision))
+            }
+            (try await folder.run(["resume"] + (try flags))).expect(
+                5, "it is unknown whether", "is compacted", "Add --assume done if the change was applied")
             #expect(try await client { try await $0.get(GetRequest(key: key)).keyValues.first?.version } == 2)
 
             let command = try await BuiltCommand.start(
@@ -160,6 +166,45 @@ extension Command {
                 0, "\"verdict\": \"terminated\"", "\"exitCode\": 143")
             let version = try await client { try await $0.get(GetRequest(key: key)).keyValues.first?.version }
             #expect(version == (answer == "done" ? 2 : 3))
+        }
+
+        @Test("No earlier run stands for one that never began", arguments: ["missing", "rejected", "killed"])
+        func neverBegan(_ how: String) async throws {
+            try folder.playbook("daily", Steps.status)
+            (try await folder.run(["run", "daily.yaml"] + (try flags))).expect(0)
+            let proxy = try FaultProxy(to: try endpoints[0])
+            defer { proxy.stop() }
+            proxy.faults = .held
+            switch how {
+            case "missing": (try await folder.run(["run", "other.yaml"] + (try flags))).expect(66)
+            case "rejected": (try await folder.run(["run", "daily.yaml", "--confirm", "x"] + (try flags))).expect(3)
+            default:
+                let command = try await BuiltCommand.start(
+                    ["run", "daily.yaml", "--endpoints", proxy.url, "--state-dir", "state"], folder: folder.path)
+                try await eventually("it plans") { try journals.count == 2 }
+                await command.kill()
+            }
+            (try await folder.run(["resume"] + (try flags))).expect(3, "nothing to resume", "run the playbook again")
+        }
+
+        @Test("A run without its confirmation takes its backup, and changes nothing until it is confirmed")
+        func unconfirmed() async throws {
+            _ = try await client { try await $0.put(PutRequest(key: "unconfirmed/a", value: "x")) }
+            try folder.playbook(
+                "nightly", cluster: "lock: {prefix: \(UUID())/}\n",
+                """
+                  - block: [{action: snapshot, with: {to: backup.db}}, {action: delete, with: {prefix: unconfirmed/}}]
+                    always: [{action: put, with: {key: unconfirmed-end, value: x}}]
+                """)
+            func keys() async throws -> [String] {
+                try await client { try await $0.get(prefix: "unconfirmed").keyValues.map(\.keyText) }
+            }
+            (try await folder.run(["run", "nightly.yaml"] + (try flags))).expect(3, "--confirm nightly")
+            #expect(folder.names.contains("backup.db"))
+            (try await folder.run(["resume"] + (try flags))).expect(3, "was not confirmed")
+            #expect(try await keys() == ["unconfirmed/a"])
+            (try await folder.run(["resume", "--confirm", "nightly"] + (try flags))).expect(0)
+            #expect(try await keys() == ["unconfirmed-end"])
         }
 
         @Test("A run that came to its end behind a failure offers nothing to go on with")

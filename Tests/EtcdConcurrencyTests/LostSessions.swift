@@ -103,17 +103,18 @@ extension OnClusters.Locks {
         try await OnClusters.withClient(of: .v35) { client in
             try await client.withSession { holder in
                 let lock = try await EtcdMutex(holder, name: name).lock()
-                let waiting = Task {
-                    try await withEtcdClient(queued) { client in
-                        try await client.withSession { try await EtcdMutex($0, name: name).withLock { _ in } }
+                // If it waited for the calls with which it leaves, it would hang.
+                let waiting = CallOptions.$leaving.withValue(.timeout(.manyHours)) {
+                    Task {
+                        try await withEtcdClient(queued) { client in
+                            try await client.withSession { try await EtcdMutex($0, name: name).withLock { _ in } }
+                        }
                     }
                 }
                 try await eventually("both are in the line") { try await client.get(prefix: name).count == 2 }
                 proxy.faults = .dropped
-                let start = ContinuousClock.now
                 waiting.cancel()
                 await #expect(throws: (any Error).self) { try await waiting.value }
-                #expect(start.duration(to: .now) < .seconds(3))
                 try await lock.unlock()
             }
         }

@@ -5,11 +5,20 @@ import YAMLSyntax
 
 @Suite("Hostile files end quickly")
 struct HostileFileTests {
+    /// The processor time that this machine needs for an ordinary file of 5,000 lines.
+    private static let ordinary = {
+        let text = (0..<5_000).map { "k\($0): 1\n" }.joined()
+        let start = threadProcessorTime()
+        _ = YAMLDocument.parse(text, name: "x")
+        return threadProcessorTime() - start
+    }()
+
     /// Generous, and in processor time, which other programs do not lengthen.
     private func quickly<Result>(_ work: () throws -> Result) rethrows -> Result {
         let start = threadProcessorTime()
         let result = try work()
-        #expect(threadProcessorTime() - start < .seconds(60))
+        let time = threadProcessorTime() - start
+        #expect(time < Self.ordinary * 500)
         return result
     }
 

@@ -169,7 +169,10 @@ struct Transaction: Action {
         }
         guard traces.allow(fields.txn) else { return .notMade }
         let courses = traces.courses(of: fields.txn)
-        if courses.count == 1, let paths = courses.first {
+        // Another client may have deleted the same keys. That alone does not prove another branch than the predicted one.
+        if courses.count == 1, let paths = courses.first,
+            traces.hasWrite(among: paths) || paths == Set(last.intent.effects.map(\.id))
+        {
             return made(writes.filter { paths.contains($0.path) }, last)
         }
         return .open(traces.gap ?? "some of its keys have changed since revision \(seen)")

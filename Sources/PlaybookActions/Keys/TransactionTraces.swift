@@ -58,6 +58,11 @@ struct TransactionTraces {
         traces.values.lazy.compactMap { if case .unknown(let reason) = $0 { reason } else { nil } }.first
     }
 
+    /// Whether one of these operations is a put whose value was written.
+    func hasWrite(among paths: Set<String>) -> Bool {
+        paths.contains { if case .written? = traces[$0] { true } else { false } }
+    }
+
     /// Whether a branch that writes can have been executed.
     func allow(_ txn: Txn) -> Bool { possibilities(txn, below: "").contains(true) }
 

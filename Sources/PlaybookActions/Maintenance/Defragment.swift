@@ -131,6 +131,7 @@ struct Defragment: Action {
 
     func predict(_ seen: Observation) throws(StepFailure) -> Prediction<Outputs> {
         var prediction = Prediction<Outputs>(notes: seen.leftAlone.map { "skipped: \($0)" })
+        if seen.remainingShare != nil { prediction.notes.append("the sizes are estimates for after the compaction") }
         guard !seen.targets.isEmpty else {
             prediction.notes += Self.historyNote(seen)
             prediction.outputs.reclaimed = ByteSize(0)
@@ -292,7 +293,7 @@ struct Defragment: Action {
             .defragment(
                 member.reference, estimate: Self.seconds(for: member),
                 reclaim: max(member.status?.dbSizeFree ?? 0, 0)),
-            before: "\(ByteSize(size)), \(ByteSize(used)) in use" + (share == nil ? "" : " after the compaction"),
+            before: "\(ByteSize(size)), \(ByteSize(used)) in use",
             after: "about \(ByteSize(used))",
             overrides: overrides)
     }

@@ -45,9 +45,8 @@ struct ReadinessCheck {
     private func missing(
         _ view: ClusterView, _ member: MemberView, _ head: UInt64, _ stable: Duration, _ down: Set<UInt64>
     ) -> String? {
-        if let unhealthy = view.voters.first(where: { !$0.isHealthy && !down.contains($0.id) }) {
-            return "\(unhealthy.reference) to be healthy"
-        }
+        let unhealthy = view.voters.filter { !$0.isHealthy && !down.contains($0.id) }.map { "\($0.reference)" }
+        guard unhealthy.isEmpty else { return "\(unhealthy.joined(separator: ", ")) to be healthy" }
         guard let leader = view.leader else { return "a leader" }
         guard stable >= leaderStable else {
             return "\(leader.reference) to have led for \(PlaybookDuration(leaderStable))"

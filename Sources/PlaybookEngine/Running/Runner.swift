@@ -99,6 +99,7 @@ package struct Runner: PlaybookWalk {
             failure = failure ?? leftBehind
         } else {
             // The run was rejected, so it has neither started nor resumed.
+            if failure?.kind == .cancelled, setting.history?.isOpen == true { worst = .unknown }
             await course.withdraw()
             addAllUnreached()
         }

@@ -39,7 +39,11 @@ extension Action {
         }
         let undone = context.assumption == .undone ? left.union(others) : left
         context.settle { undone.contains($0) ? .notReached : .done }
-        guard undone.isEmpty, context.before.calls.contains(where: { $0.isOpen || $0.isMade }) else { return nil }
+        // An attempt that failed after its calls has not finished the step.
+        guard undone.isEmpty, context.before.calls.contains(where: { $0.isOpen || $0.isMade && !context.isRetry })
+        else {
+            return nil
+        }
         let predicted = context.before.calls.last?.intent.outputs["changed"]?.value
         return StepResult(
             effects: context.earlierEffects,

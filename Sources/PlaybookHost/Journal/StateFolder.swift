@@ -192,7 +192,9 @@ extension StateFolder {
         let (found, other) = (resumable(past), resumable(ahead))
         // The clock was wrong, or is wrong now, so the ids do not tell which run is the latest.
         if let run = found.run, let second = other.run { throw .wrongClock(run, second) }
-        if let killed = try killedEarly(after: past.first), !isAhead(killed, of: now) { throw .neverBegan(killed) }
+        if let latest = past.first, let killed = try killedEarly(after: latest), !isAhead(killed, of: now) {
+            throw .neverBegan(killed)
+        }
         let unfinished = found.run ?? other.run
         if let latest = past.first, let end = ends(of: latest)?.end, end.hasBegun == false,
             unfinished == nil || [.interrupted, .terminated].contains(end.verdict)
@@ -203,11 +205,11 @@ extension StateFolder {
     }
 
     /// A run after this one that was killed before it wrote the first line of its journal; nil if there is none.
-    private func killedEarly(after latest: String?) throws(SessionFailure) -> String? {
+    private func killedEarly(after latest: String) throws(SessionFailure) -> String? {
         try names().lazy.compactMap { name in
             guard name.hasPrefix("."), let end = name.firstRange(of: Self.ending + ".") else { return nil }
             let run = String(name[..<end.lowerBound].dropFirst())
-            return run > latest ?? "" && !JournalFile.isInUse("\(runs)/\(name)") ? run : nil
+            return run > latest && !JournalFile.isInUse("\(runs)/\(name)") ? run : nil
         }.max()
     }
 
@@ -287,7 +289,7 @@ extension SessionFailure {
     fileprivate static func neverBegan(_ run: String) -> SessionFailure {
         SessionFailure(
             .refused, "run \(run) was killed before its first step, so there is nothing to resume",
-            help: "start a new run; to continue an earlier one, name its id")
+            help: "run the playbook again; to continue an earlier one, name its id")
     }
 
     fileprivate static func wrongClock(_ first: String, _ second: String) -> SessionFailure {

@@ -55,9 +55,13 @@ extension OnRealClusters {
                     + "else: [{delete: {key: PREFIX/d}}]}",
                 command: "put PREFIX/c b", left: [:], outcomes: ["then[0]": .unknown]),
             Case(
-                testDescription: "the key that it writes is gone",
-                txn: "{then: [{put: {key: PREFIX/d, value: t}}]}", later: "del PREFIX/d", left: [:],
-                outcomes: ["then[0]": .unknown]),
+                testDescription: "nothing was sent, and another client has deleted the key that it writes",
+                txn: "{then: [{put: {key: PREFIX/d, value: t}}]}", later: "del PREFIX/d", left: ["d": "t 1"],
+                outcomes: ["then[0]": .done], succeeded: true),
+            Case(
+                testDescription: "another client has deleted the key that it has written",
+                txn: "{then: [{put: {key: PREFIX/t, value: t}}]}", command: "put PREFIX/c b", later: "del PREFIX/t",
+                left: ["d": "a 1"], outcomes: ["then[0]": .done], succeeded: true),
             Case(
                 testDescription: "a transaction inside takes its other branch",
                 txn: "{then: [{put: {key: PREFIX/t, value: t}}, {txn: {if: [{key: PREFIX/c, value: {eq: a}}], "

@@ -114,8 +114,15 @@ extension OnRealClusters {
                         "- action: " + step.action.replacing("keys.json", with: file)
                             + "\n  retry: {attempts: 3, backoff: 100ms, on: [unknown, unreachable]}", with: lossy)
                 }
-                #expect(record.verdict == (isSame ? .done : .unknown), "\(record.problems)")
                 let told = try #require(record.steps.first)
+                if step.action.hasPrefix("put"), !isSame {
+                    // The history shows that the put was not applied.
+                    #expect(record.verdict == .done && !told.changed && told.effects.isEmpty, "\(record.problems)")
+                    #expect(record.output("changed") == .bool(false))
+                    #expect(told.notes.contains { $0.contains(step.question) }, "\(told.notes)")
+                    return
+                }
+                #expect(record.verdict == (isSame ? .done : .unknown), "\(record.problems)")
                 #expect(told.outputs.isEmpty != isSame, "\(told.outputs)")
                 let effect = told.effects.first
                 #expect(effect?.outcome == (isSame ? .done : .unknown), "\(record.problems)")

@@ -15,6 +15,9 @@ extension OnRealClusters {
             var testDescription: String
             /// An etcdctl command before the run is resumed.
             var command: String?
+            /// Whether the call counts as sent after that command, and never applied.
+            var isLost = false
+            var isCompacted = false
             var assumption: Assumption?
             var outcome: EffectRecord.Outcome
             var verdict: Verdict
@@ -22,21 +25,26 @@ extension OnRealClusters {
 
         private static let cases = [
             Case(testDescription: "it was made", outcome: .done, verdict: .done),
-            Case(testDescription: "it was not made", command: "del PREFIX/a", outcome: .notReached, verdict: .failed),
+            Case(testDescription: "it was made, and taken", command: "del PREFIX/a", outcome: .done, verdict: .done),
             Case(
-                testDescription: "nobody can tell", command: "put PREFIX/a theirs", outcome: .unknown,
+                testDescription: "it was not made", command: "del PREFIX/a", isLost: true, outcome: .notReached,
+                verdict: .failed),
+            Case(
+                testDescription: "nobody can tell", command: "put PREFIX/a theirs", isCompacted: true,
+                outcome: .unknown,
                 verdict: .unknown),
             Case(
                 testDescription: "nobody can tell, and the operator says that it was made",
-                command: "put PREFIX/a theirs", assumption: .done, outcome: .done, verdict: .done),
+                command: "put PREFIX/a theirs", isCompacted: true, assumption: .done, outcome: .done, verdict: .done),
             Case(
                 testDescription: "nobody can tell, and the operator says that it was not made",
-                command: "put PREFIX/a theirs", assumption: .undone, outcome: .notReached, verdict: .failed),
+                command: "put PREFIX/a theirs", isCompacted: true, assumption: .undone, outcome: .notReached,
+                verdict: .failed),
         ]
 
         @Test(
             "A change whose answer was lost is settled or asked for, and nothing behind it is repeated",
-            arguments: cases)
+            .cluster(.one), .serialized, arguments: cases)
         func settled(_ known: Case) async throws {
             try await OnRealClusters.onCluster(of: .v34) { session in
                 let prefix = "passed-over/\(UInt32.random(in: 0 ... .max))"
@@ -50,9 +58,17 @@ extension OnRealClusters {
                 let whole = DyingJournal()
                 #expect(try await session.run(steps, with: whole).verdict == .done)
                 let journal = DyingJournal()
-                for record in try whole.records { record.losingTheAnswer(of: 1).map(journal.append) }
                 if let command = known.command?.replacing("PREFIX", with: prefix) {
                     try Meddler(line: "etcdctl \(command)", cluster: try TestCluster.of(.v34)).meddle()
+                }
+                let revision = try await session.client.get(GetRequest(key: prefix)).header.revision
+                if known.isCompacted { try await session.client.compact(CompactRequest(revision: revision)) }
+                for var record in try whole.records {
+                    if case .intent(var intent) = record, known.isLost, intent.path.step == 1 {
+                        intent.after = revision
+                        record = .intent(intent)
+                    }
+                    record.losingTheAnswer(of: 1).map(journal.append)
                 }
                 for time in 1...2 {
                     var setting = try await session.plan(steps).setting

@@ -36,6 +36,31 @@ extension OnRealClusters {
             }
         }
 
+        @Test("Copies of keys with a lease are announced as permanent, or get that lease", arguments: [false, true])
+        func leases(isOwnCluster: Bool) async throws {
+            try await Self.onBoth { session, old, from in
+                let (source, name) = (isOwnCluster ? session.client : old, "leased-\(isOwnCluster)")
+                let lease = try await source.leaseGrant(ttl: 3_600).id
+                try await source.put(PutRequest(key: "\(name)/from/leader", value: "a", lease: lease))
+                try await source.put(PutRequest(key: "\(name)/from/plain", value: "b"))
+                func steps(_ keeps: Bool) -> String {
+                    "- {action: mirror, with: {\(isOwnCluster ? "" : from + ", ")prefix: \(name)/from/, "
+                        + "to-prefix: \(name)/to/, keep-leases: \(keeps)}}"
+                }
+                for (keeps, expected) in [(false, [0, 0]), (true, [lease, 0])] {
+                    let planned = try await session.plan(steps(keeps))
+                    for record in [planned.record, await planned.run()] {
+                        #expect(record.verdict == .done, "\(record.problems)")
+                        #expect(record.steps[0].notes.contains { $0.contains("never expires") } != keeps)
+                    }
+                    #expect(try await session.client.get(prefix: "\(name)/to/").keyValues.map(\.lease) == expected)
+                }
+                #expect(try await session.effects(steps(true)) == [])
+                try await session.client.leaseRevoke(lease)
+                #expect(try await Self.pairs(session.client, "\(name)/to/") == ["plain": "b"])
+            }
+        }
+
         @Test("MIRROR93: Every key of another cluster, at one revision, under another prefix; and nothing twice")
         func copies() async throws {
             try await Self.onBoth { session, old, from in
