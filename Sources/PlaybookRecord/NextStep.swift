@@ -14,7 +14,7 @@ package struct NextStep: Sendable {
     package init?(after record: RunRecord, _ command: String, _ before: JournalEnd?) {
         guard record.verdict.mayBeResumed, record.verdict != .failed || record.error != nil else { return nil }
         guard record.verdict == .unknown || record.error?.advisesNewRun != true else {
-            lines = ["This run cannot be resumed. To do the work, \(FailureRecord.newRun)."]
+            lines = ["This run cannot be resumed. To \(FailureRecord.newRun), run the playbook again."]
             return
         }
         func mentions(_ flag: String, _ failure: FailureRecord?) -> Bool { failure?.help?.contains(flag) == true }
@@ -25,7 +25,7 @@ package struct NextStep: Sendable {
         if record.steps.contains(where: { mentions("--assume", $0.error) }) {
             lines.append("Check the cluster first. Add --assume done if the change was applied, or --assume undone.")
         } else if record.error?.kind == Verdict.failed.rawValue, record.error == before?.error {
-            lines.append("It has failed in the same way before. If you cannot fix the cause, \(FailureRecord.newRun).")
+            lines.append("It has failed in the same way before. If you cannot fix the cause, run the playbook again.")
         }
     }
 }

@@ -105,6 +105,9 @@ enum ManualTopic {
     init(action name: String) throws {
         guard Catalog.all.action(named: name) != nil else {
             let near = Self.suggestion(name, Self.names)
+            guard !GuardManual.names.contains(NearMiss.of(name, among: Self.names) ?? "") else {
+                throw ValidationError("unknown guard \"\(name)\"; \(near)etcd-playbook explain guards lists them all.")
+            }
             throw ValidationError("unknown action \"\(name)\"; \(near)etcd-playbook explain actions lists them all.")
         }
         self = .action(name)

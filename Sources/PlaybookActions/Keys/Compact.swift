@@ -168,7 +168,8 @@ struct Compact: Action {
 
     private func compact(to target: Int64, _ effect: Effect, _ performer: Performer) async throws(StepFailure) {
         // If the members cannot be read, the answer of one is enough.
-        let members = physical ? (try? await performer.reader.view().members) ?? [] : nil
+        // A member that responds without serving would never answer.
+        let members = physical ? (try? await performer.reader.view(votes: true).members.filter(\.isServing)) ?? [] : nil
         let calls = CompactionCalls(to: target, waitingFor: members, isMeasured: below != nil)
         try await performer.perform(effect) { client in try await calls.make(with: client) }
     }

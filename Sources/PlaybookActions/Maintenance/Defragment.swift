@@ -107,7 +107,7 @@ struct Defragment: Action {
     }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
-        let view = try await cluster.view(quotas: `where`?.condition.mentionsQuota == true, peers: true)
+        let view = try await cluster.viewOfVoters(quotas: `where`?.condition.mentionsQuota == true)
         var seen = Observation(view: view, targets: [], leftAlone: [])
         seen.remainingShare = await cluster.shareAfterCompaction(in: view)
         if seen.remainingShare == nil { seen.longHistory = await cluster.longHistory(in: view) }
@@ -121,8 +121,9 @@ struct Defragment: Action {
                 seen.targets.append(member)
                 continue
             }
-            if member.status != nil { seen.candidates.append(member) }
-            let mayQualify = seen.remainingShare != nil && member.status != nil && !member.isLearner
+            let isLargeEnough = member.status.map { $0.dbSize > minReclaim?.bytes ?? 0 } == true
+            if isLargeEnough { seen.candidates.append(member) }
+            let mayQualify = seen.remainingShare != nil && isLargeEnough && !member.isLearner
             seen.leftAlone.append(
                 "\(member.reference)\(mayQualify ? ", unless the compaction frees enough" : ""): \(reason)")
         }
@@ -131,7 +132,10 @@ struct Defragment: Action {
 
     func predict(_ seen: Observation) throws(StepFailure) -> Prediction<Outputs> {
         var prediction = Prediction<Outputs>(notes: seen.leftAlone.map { "skipped: \($0)" })
-        if seen.remainingShare != nil { prediction.notes.append("the sizes are estimates for after the compaction") }
+        if seen.remainingShare != nil {
+            prediction.notes.append(
+                "the sizes are estimates for after the compaction; the leader hands over before its turn, if it can")
+        }
         guard !seen.targets.isEmpty else {
             prediction.notes += Self.historyNote(seen)
             prediction.outputs.reclaimed = ByteSize(0)

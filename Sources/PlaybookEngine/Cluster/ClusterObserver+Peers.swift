@@ -19,7 +19,8 @@ extension ClusterObserver {
             let told = known.compactMap { $0.isConnected(to: member.hexID) }
             if told.contains(true) {
                 connected.append(member)
-            } else if !told.isEmpty {
+            } else if !told.isEmpty || known.contains(where: { $0.readings.last?.isLeader == true }) {
+                // A leader that was started after the member had failed has no metric for it.
                 reports[member.id] = .disconnected
             } else if member.id == view.leader?.id, view.voters.contains(where: { $0.answersReads == true }) {
                 // Without metrics, there is still one proof: the leader takes part in every linearizable read.

@@ -25,8 +25,8 @@ package struct ClusterReader: Sendable {
 
     /// The cluster as guards see it before a change of its voters or its leader: also with the links between the members,
     /// and the speed of their disks.
-    package func viewOfVoters() async throws(StepFailure) -> ClusterView {
-        var view = try await view(peers: true, votes: true)
+    package func viewOfVoters(quotas: Bool = false) async throws(StepFailure) -> ClusterView {
+        var view = try await view(quotas: quotas, peers: true, votes: true)
         guard context.planned == nil else { return view }
         try await ClusterObserver(context.overview ?? client).addLinks(to: &view, remembering: context.log)
         return view

@@ -51,13 +51,15 @@ extension Runner {
         } catch { return .noJournal(error) }
     }
 
-    /// Writes the end of the run to the journal, and releases the lock at the same time.
+    /// Writes the end of the run to the journal, and releases the lock. A run is done only after that, so that `resume`
+    /// releases the lock of one that is killed in between.
     ///
     /// - Returns: warnings about the lock for the record.
     func finish(_ record: RunRecord) async -> [String] {
         let record = record.ended(by: setting.signal())
+        let released = record.verdict == .done ? await lock?.release() : nil
         async let written = Self.write(.ended(JournalEnd(record)), to: course.journal)
-        let warnings = await lock?.release() ?? []
+        let warnings = if let released { released } else { await lock?.release() ?? [] }
         // The journal itself reports a failed write when it is closed.
         _ = await written
         if !warnings.isEmpty {

@@ -92,7 +92,9 @@ extension Guard {
         guard all.0 == .refuses else { return all }
         let version = view.version ?? ""
         guard ServerVersion.addsBesideDeadVoter(version) else {
-            return (.refuses, all.1 + "; etcd \(version) adds members only if every voter is up: remove it first")
+            return (
+                .refuses, all.1 + "; etcd \(version) adds members only if every voter is up: repair or remove it first"
+            )
         }
         return leavesQuorum(view, all.1, to: "to add a member")
     }
@@ -186,6 +188,9 @@ extension Guard {
         guard late.isEmpty else {
             return (.refuses, "\(member) is healthy but \(view.words(ofLag: late)); let that member catch up first")
         }
+        guard target.id != view.leader?.id || view.missingLinks.isEmpty else {
+            return (.warns, detail + "; if one of them is elected, the other has no leader: use move-leader first")
+        }
         return (.holds, detail + "; even-if-healthy is set")
     }
 
@@ -233,7 +238,7 @@ extension Guard {
         guard let harm = cutOff ?? view.slowerDisk(of: target) else { return (.holds, "\(member) is a healthy voter") }
         if overrides.contains(.worseLeader) { return (.warns, harm + "; even-if-worse accepts that") }
         if cutOff == nil, version == .one { return (.warns, harm + "; with version: 2, this is refused") }
-        return (.refuses, harm + "; fix that, choose another member, or use move-leader with even-if-worse: true")
+        return (.refuses, harm + "; fix that first, or use move-leader with even-if-worse: true")
     }
 }
 

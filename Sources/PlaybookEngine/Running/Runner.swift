@@ -382,7 +382,7 @@ extension StepRecord.Status {
 
 extension Plan {
     fileprivate func warnings(_ setting: RunSetting) -> [String] {
-        setting.warnings + faultWarnings + lockWarnings + versionWarnings(setting)
+        setting.warnings + (view?.missingLinks ?? []) + faultWarnings + lockWarnings + versionWarnings(setting)
     }
 
     /// The known bugs of the members' releases that a step of the plan can trigger.

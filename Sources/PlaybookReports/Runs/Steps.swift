@@ -45,7 +45,7 @@ struct ShownStep {
         case .succeeded: step.changed ? "changed" : step.savedFiles.isEmpty ? "unchanged" : "saved"
         case .rescued: "rescued"
         case .failed: kind == .plan ? "will fail" : "FAILED" + (step.changed ? ", after changes" : "")
-        case .refused: "REFUSED" + (step.changed ? ", after changes" : "")
+        case .refused: "REFUSED" + (step.changed && kind != .plan ? ", after changes" : "")
         case .unknown: "OUTCOME UNKNOWN"
         case .notReached: kind == .plan ? "not planned" : "not reached"
         }

@@ -62,6 +62,22 @@ extension OnRealClusters {
             }
         }
 
+        @Test("A dead member is known to be down, although the others have never seen it since they started")
+        func afterPowerCut() async throws {
+            try await withEtcdCluster(.threeElecting) { cluster in
+                for member in cluster.members { await member.kill() }
+                let others = Array(cluster.members.prefix(2))
+                for member in others { try await member.start() }
+                for member in others { try await member.waitUntilHealthy() }
+                try await withEtcdClient(Self.configuration(others)) { client in
+                    try await eventually("the leader tells") {
+                        try await ClusterObserver(client).observe(peers: true).members.compactMap(\.peerReport)
+                            == [.disconnected]
+                    }
+                }
+            }
+        }
+
         /// A cluster whose members this host reaches only at the endpoints that it is given.
         private static func hidden(_ members: Int, _ release: EtcdRelease) -> ClusterOptions {
             ClusterOptions(
