@@ -124,13 +124,23 @@ enum SocketHolder {
 
     /// The inode of the socket between two ports of 127.0.0.1; see proc(5), `/proc/net/tcp`.
     private static func inode(of local: UInt16, _ remote: UInt16) -> Substring? {
-        let ends = [loopback(local), loopback(remote)]
-        let table = String(decoding: readBytes("/proc/self/net/tcp"), as: UTF8.self)
-        for line in table.split(separator: "\n").dropFirst() {
-            let fields = line.split(separator: " ")
-            if fields.count > 9, fields[1] == ends[0], fields[2] == ends[1] { return fields[9] }
+        // The table has thousands of lines during tests, so C searches it.
+        let ends = Array("\(loopback(local)) \(loopback(remote))".utf8)
+        return readBytes("/proc/self/net/tcp").withUnsafeBytes { table in
+            guard let start = table.baseAddress else { return nil }
+            var place = 0
+            while let end = memchr(start + place, Int32(UInt8(ascii: "\n")), table.count - place) {
+                place = start.distance(to: end) + 1
+                // Each line starts with its number, a colon and a space.
+                guard let mark = memchr(start + place, Int32(UInt8(ascii: ":")), table.count - place) else { break }
+                let first = start.distance(to: mark) + 2
+                guard first + ends.count < table.count, memcmp(start + first, ends, ends.count) == 0 else { continue }
+                let line = table[first...].prefix { $0 != UInt8(ascii: "\n") }
+                let fields = String(decoding: line, as: UTF8.self).split(separator: " ")
+                return fields.count > 8 ? fields[8] : nil
+            }
+            return nil
         }
-        return nil
     }
 
     private static func loopback(_ port: UInt16) -> String {

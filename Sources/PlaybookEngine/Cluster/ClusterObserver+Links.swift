@@ -45,7 +45,9 @@ extension ClusterObserver {
             links.time + .seconds(10) > .now && links.members == Set(working.map(\.id))
                 && working.allSatisfy { $0.missingLinks.isSubset(of: links.missing[$0.id] ?? []) } ? links : nil
         }
-        let links = if let known { known } else { await measure(working, leader: view.leader?.id) }
+        var links = if let known { known } else { await measure(working, leader: view.leader?.id) }
+        // A link can miss heartbeats for a moment, such as that of a member that has just started.
+        if known == nil, !links.missing.isEmpty { links = await measure(working, leader: view.leader?.id) }
         guard !Task.isCancelled else { throw .stopped }
         log.links = links
         for (index, member) in view.members.enumerated() {

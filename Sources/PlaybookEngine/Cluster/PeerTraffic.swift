@@ -72,14 +72,19 @@ package struct PeerTraffic: Sendable {
 
     /// Whether this follower gets link heartbeats from so many members; nil if the readings do not show it yet.
     package func hasLinks(to members: Int) -> Bool? {
+        // On a busy host, readings are late and heartbeats arrive in bursts. Only a long time evens that out.
+        let isPrompt = readings.allSatisfy { $0.arrival <= $0.time + Self.interval / 2 }
         // In less than a period, no member sends twice. So a full count there is a proof.
-        for (index, start) in readings.enumerated() {
+        for (index, start) in readings.enumerated() where isPrompt {
             let early = readings[(index + 1)...].prefix { $0.arrival < start.time + Self.period - Self.interval / 4 }
-            if early.contains(where: { Self.senders(from: start, to: $0) ?? 0 >= members }) { return true }
+            if early.contains(where: { Self.senders(from: start, to: $0) ?? 0 >= Double(members) }) { return true }
         }
-        // Readings that took long can make a count too high.
-        let isExact = readings.allSatisfy { $0.arrival <= $0.time + Self.interval / 2 }
-        if let liveLinks, liveLinks < members || isExact { return liveLinks >= members }
+        if isPrompt, let liveLinks { return liveLinks >= members }
+        if let first = readings.first, let last = readings.last, first.arrival + Self.period * 5 <= last.time,
+            let senders = Self.senders(from: first, to: last)
+        {
+            return senders.rounded() >= Double(members)
+        }
         // A member that has just started needs a moment to connect.
         let last = readings.suffix(4)
         return last.count == 4 && last.allSatisfy { $0.isConnected.values.count { $0 } < members } ? false : nil
@@ -101,18 +106,18 @@ package struct PeerTraffic: Sendable {
         guard let end = readings[index...].first(where: { $0.time >= due - Self.interval / 2 }),
             end.time <= due + Self.interval / 2
         else { return nil }
-        return Self.senders(from: start, to: end)
+        return Self.senders(from: start, to: end).flatMap { Int(exactly: $0.rounded(.down)) }
     }
 
     // The size of a heartbeat differs between releases. In one period, a member receives as many bytes from each live
     // member as it sends to another follower.
-    private static func senders(from start: Reading, to end: Reading) -> Int? {
+    private static func senders(from start: Reading, to end: Reading) -> Double? {
         func received(_ sender: String) -> Double {
             end.received[sender, default: 0] - start.received[sender, default: 0]
         }
         let toFollowers = end.sent.filter { received($0.key) == 0 }.map { $0.value - start.sent[$0.key, default: 0] }
         guard !end.isLeader, let each = toFollowers.max(), each > 0, received(links) > 0 else { return nil }
-        return Int(exactly: (received(links) / each).rounded(.down))
+        return received(links) / each
     }
 }
 

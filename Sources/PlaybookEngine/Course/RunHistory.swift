@@ -82,6 +82,11 @@ package struct RunHistory: Sendable {
             put(step)
             // If the step did not succeed it runs again, and then needs its earlier intents.
             if step.record.status == .succeeded { (intents[step.path], totals[step.path]) = (nil, nil) }
+            // The outcome of a single put has no line of its own.
+            guard let last = intents[step.path]?.last, last.outcomes.count == 1 else { break }
+            for effect in step.record.effects where effect.outcome == .done && last.outcomes[effect.id] == .unknown {
+                intents[step.path]?.conclude(effect.id, .done)
+            }
         case .intent(var intent):
             if intent.repeatsOutputs == true { intent.outputs = intents[intent.path]?.last?.intent.outputs ?? [:] }
             intents[intent.path, default: []].append(EarlierIntent(intent))

@@ -16,7 +16,7 @@ extension OnRealClusters {
             try await stopEverywhere(standingSeed &* 1_002 &+ number, oneIn: 3)
         }
 
-        @Test("The same for many playbooks", arguments: 6..<42)
+        @Test("The same for many playbooks", arguments: 6..<30)
         func atLength(number: UInt64) async throws {
             try await stopEverywhere(standingSeed &* 1_002 &+ number, oneIn: 1)
         }

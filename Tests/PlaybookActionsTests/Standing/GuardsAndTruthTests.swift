@@ -44,7 +44,7 @@ private struct GuardTrial {
 
     static func run(_ trouble: Trouble, members: Int, _ changes: [GuardedChange]) async throws {
         var options = ClusterOptions(members: members, unsafeNoFsync: !trouble.isOfDisk).steady
-        options.proxiesPeers = true
+        options.proxiesPeers = [.dropped, .cutOffFromOne, .cutOffFromAll].contains(trouble)
         // This host reaches the members only at the endpoints that it is given.
         options.extraArguments = ["--advertise-client-urls", "http://127.0.0.1:1"]
         try await withEtcdCluster(options) { cluster in
