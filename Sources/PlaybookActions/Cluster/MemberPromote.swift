@@ -72,7 +72,8 @@ struct MemberPromote: Action {
         }
         if !wait, let late = Self.lateness(of: target, in: seen) { throw .late(late) }
         let effect = Effect("promote", .memberPromote(target.reference), before: "learner", after: "voter")
-        return Prediction(effects: [effect], outputs: outputs)
+        let fragile = "warning: a cluster of two voters stops if either of them fails: add a third one soon"
+        return Prediction(effects: [effect], outputs: outputs, notes: seen.voters.count == 1 ? [fragile] : [])
     }
 
     func act(

@@ -102,9 +102,7 @@ extension Guard {
     // The learner does not count as available here, because it may stop just after its promotion.
     private static func mayPromote(_ view: ClusterView) -> (GuardVerdict.Ruling, String) {
         let all = votersHealthy(view)
-        guard all.0 == .holds else { return leavesQuorum(view, all.1, to: "to promote one") }
-        guard view.voters.count == 1 else { return all }
-        return (.warns, "a cluster of two voters stops if either of them fails: add a third one soon")
+        return all.0 == .refuses ? leavesQuorum(view, all.1, to: "to promote one") : all
     }
 
     /// Whether the voters that work would still be a majority with one more voter.

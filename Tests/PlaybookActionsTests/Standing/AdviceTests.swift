@@ -123,7 +123,7 @@ private struct AdviceTrial {
         for commands in 1... {
             let history = RunHistory(try journal.records)
             next = record.flatMap { NextStep(after: $0, "resume", nil) }
-            guard record == nil || history?.end == nil || next?.resume != nil else { break }
+            guard record == nil || history?.end == nil || next?.lines[0].hasPrefix("To resume") == true else { break }
             guard commands < 4 else { return ["the advice goes in a circle"] }
             try await application()
             _ = try await writes()

@@ -34,7 +34,7 @@ package struct HTMLReport {
     }
 
     private var resumption: Markup {
-        section("To resume the run", "resume", record.resume.map { "<pre>\($0)</pre>\n" } ?? "")
+        section("To resume the run", "resume", record.advisedResume.map { "<pre>\($0)</pre>\n" } ?? "")
     }
 
     private var rehearsal: Markup {

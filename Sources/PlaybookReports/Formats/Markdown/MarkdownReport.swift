@@ -33,7 +33,7 @@ package struct MarkdownReport {
             let help = error.help.map { "<br>**Help:** \(MarkdownText.of($0))" } ?? ""
             add("> **Error:** \(MarkdownText.of(error.message))\(help)")
         }
-        if let resume = record.resume { add("To resume the run: \(MarkdownText.code(resume))") }
+        if let resume = record.advisedResume { add("To resume the run: \(MarkdownText.code(resume))") }
         for warning in record.warnings { add("> **Warning:** \(MarkdownText.of(warning))") }
         add((record.rehearsal?.words ?? []).map(MarkdownText.of).joined(separator: " "))
         for difference in record.rehearsal?.differences ?? [] { add("> **Plan:** \(MarkdownText.of(difference))") }
