@@ -52,6 +52,28 @@ struct PeerTrafficTests {
         }
     }
 
+    @Test("Late readings decide only when one heartbeat more or less cannot mislead", arguments: 2...6)
+    func late(peers: Int) {
+        let start = ContinuousClock.now
+        func verdict(periods: Int, own: Int, received: Int) -> Bool? {
+            let readings = [(0, 0, 0), (periods, own, received)].map { periods, own, received in
+                let page = """
+                    etcd_network_peer_received_bytes_total{From="0"} \(received * 60)
+                    etcd_network_peer_sent_bytes_total{To="b"} \(own * 60)
+                    """
+                let time = start + PeerTraffic.period * periods + .seconds(periods > 0 ? 1 : 0)
+                return PeerTraffic.Reading(ServerMetrics(text: page), at: time, taking: .seconds(1))
+            }
+            return PeerTraffic(readings).hasLinks(to: peers)
+        }
+        for periods in 1...20 {
+            let short = verdict(periods: periods, own: periods, received: (peers - 1) * (periods + 1))
+            let whole = verdict(periods: periods, own: periods + 1, received: peers * periods)
+            #expect(short != true && whole != false, "\(periods)")
+            if periods == 20 { #expect(short == false && whole == true) }
+        }
+    }
+
     @Test("A disk is much slower only if most of several syncs are slow")
     func disks() {
         let fast = DiskSpeed(syncs: 4, slow: 0, mean: .milliseconds(2))

@@ -34,7 +34,7 @@ extension ClusterObserver {
         }
     }
 
-    /// Adds the missing links and the speed of the disks. That takes one to three seconds, and up to ten on busy hosts. A run
+    /// Adds the missing links and the speed of the disks. That takes one to three seconds, and longer on busy hosts. A run
     /// keeps the result for ten seconds.
     ///
     /// - Throws: `cancelled` if the task is.
@@ -61,7 +61,8 @@ extension ClusterObserver {
         let hasPairs = followers.count { !$0.isLearner } > 1
         var traffic = working.map { (member: $0, traffic: PeerTraffic()) }
         var next = ContinuousClock.now
-        for round in 0..<2 * Self.mostReadings {
+        let end = next + PeerTraffic.period * (PeerTraffic.periods(for: working.count - 1) + 2)
+        for round in 0... {
             let time = ContinuousClock.now
             let pages = await metrics(of: traffic.map(\.member))
             let delay = time.duration(to: .now)
@@ -73,7 +74,10 @@ extension ClusterObserver {
             // With --unsafe-no-fsync, no member counts syncs.
             let knowsDisks =
                 traffic.allSatisfy { $0.traffic.disk == nil } || others.allSatisfy { $0.disk?.isSlow != nil }
-            if traffic.isEmpty || round > 0 && knowsLinks && knowsDisks { break }
+            if traffic.isEmpty || time > end || round > 0 && knowsLinks && (knowsDisks || round > 2 * Self.mostReadings)
+            {
+                break
+            }
             // An idle cluster syncs nothing. The list of alarms makes every member write to its log.
             if round == 0 || !knowsDisks { _ = await alarms() }
             guard round > 0 || hasPairs else { continue }
@@ -83,13 +87,16 @@ extension ClusterObserver {
         var links = MeasuredLinks(time: .now, members: Set(working.map(\.id)))
         for (member, traffic) in traffic { links.disks[member.id] = traffic.disk }
         // Link heartbeats do not say who sent them, so all members that miss some count as separated.
-        var short = traffic.filter { $0.member.id != leader && $0.traffic.hasLinks(to: working.count - 1) == false }
+        let short = traffic.filter { $0.member.id != leader && $0.traffic.hasLinks(to: working.count - 1) == false }
             .map(\.member.id)
-        if short.count == 1 {
-            let whole = traffic.filter { $0.traffic.hasLinks(to: working.count - 1) == true }.map(\.member.id)
-            short = followers.map(\.id).filter { !whole.contains($0) }
+        // If only one end shows it, the other one can be any follower.
+        let ends = short.count == 1 ? followers.map(\.id) : short
+        for id in short where hasPairs {
+            for other in ends where other != id {
+                links.missing[id, default: []].insert(other)
+                links.missing[other, default: []].insert(id)
+            }
         }
-        for id in short where hasPairs { links.missing[id] = Set(short).subtracting([id]) }
         return links
     }
 }

@@ -80,7 +80,8 @@ package struct PeerTraffic: Sendable {
             if early.contains(where: { Self.senders(from: start, to: $0) ?? 0 >= Double(members) }) { return true }
         }
         if isPrompt, let liveLinks { return liveLinks >= members }
-        if let first = readings.first, let last = readings.last, first.arrival + Self.period * 5 <= last.time,
+        if let first = readings.first, let last = readings.last,
+            first.arrival + Self.period * Self.periods(for: members) <= last.time,
             let senders = Self.senders(from: first, to: last)
         {
             return senders.rounded() >= Double(members)
@@ -89,6 +90,9 @@ package struct PeerTraffic: Sendable {
         let last = readings.suffix(4)
         return last.count == 4 && last.allSatisfy { $0.isConnected.values.count { $0 } < members } ? false : nil
     }
+
+    /// After how many periods one heartbeat more or less from each member no longer hides a missing link.
+    static func periods(for members: Int) -> Int { 2 * members + 1 }
 
     /// What its log syncs have taken since the first reading; nil if there was none.
     package var disk: DiskSpeed? {
