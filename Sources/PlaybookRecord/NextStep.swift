@@ -16,12 +16,13 @@ package struct NextStep: Sendable {
         func mentions(_ flag: String, _ failure: FailureRecord?) -> Bool { failure?.help?.contains(flag) == true }
         let confirmation =
             mentions("--confirm", record.error) ? " --confirm \(CommandWords.quoted(record.playbook.name))" : ""
-        resume = command + confirmation
+        // Programs run this command, so only the line for people confirms anything.
+        resume = command
         guard !record.needsNewRun else {
             lines = ["This run cannot be resumed. To \(FailureRecord.newRun), run the playbook again."]
             return
         }
-        lines = ["To resume: \(resume)"]
+        lines = ["To resume: \(command)\(confirmation)"]
         if record.steps.contains(where: { mentions("--assume", $0.error) }) {
             lines.append("Check the cluster first. Add --assume done if the change was applied, or --assume undone.")
         } else if record.error?.kind == Verdict.failed.rawValue, record.error == before?.error {

@@ -121,7 +121,11 @@ struct PlaybookJob: Sendable {
             setting.origin = RunOrigin(
                 request, session.inputs, by: await person, isConfirmed: setting.isConfirmed,
                 mayDestroy: plan.mayDestroy && !isUnconfirmed || confirmations.name != nil)
-            if isUnconfirmed { setting.origin.lacksConfirmation = true }
+            if isUnconfirmed {
+                setting.origin.lacksConfirmation = true
+                // The run may take another course than its plan.
+                setting.approved = .allThatCanBeUndone(setting.identity.name)
+            }
             let planned = Runner.record(of: plan, session.setting)
             let journal = try await begun.get()
             keepPlaybook(of: session)

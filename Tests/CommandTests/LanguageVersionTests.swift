@@ -110,7 +110,9 @@ extension Command {
             try folder.playbook("left", version: 2, steps)
             (try await run("run", "left.yaml", "--yes")).expect(3, "what earlier steps write", "--confirm left")
             try folder.playbook("left", version: 1, steps)
-            let stopped = try await run("run", "left.yaml", "--yes")
+            let stopped = try await run("run", "left.yaml", "--yes", "--report", "json=left.json")
+            let report = try folder.read("left.json")
+            #expect(try #require(report.firstMatch(of: /"resume": ".*/)).0.contains("--confirm") == false)
             stopped.expect(4, "has not been confirmed")
             #expect(stopped.errors.hasSuffix(" --confirm left\n"), "\(stopped)")
         }

@@ -207,6 +207,24 @@ extension Command {
             #expect(try await keys() == ["unconfirmed-end"])
         }
 
+        @Test("Such a run deletes nothing, even if it takes another course than its plan")
+        func unconfirmedAndOffPlan() async throws {
+            _ = try await client { try await $0.put(PutRequest(key: "off-plan/a", value: "x")) }
+            try folder.playbook(
+                "off", cluster: "lock: {prefix: \(UUID())/}\n",
+                """
+                  - {action: snapshot, with: {to: off.db}}
+                  - retry: {attempts: 2, backoff: 1ms, on: [failed]}
+                    block:
+                      - {action: wait-for, with: {until: "len(cluster.members) > 5"}, timeout: 10ms}
+                      - {action: delete, with: {prefix: off-plan/}}
+                    rescue: [{action: delete, with: {prefix: off-plan/}}]
+                """)
+            let ended = try await folder.run(["run", "off.yaml"] + (try flags))
+            #expect(ended.code != 0 && folder.names.contains("off.db"), "\(ended)")
+            #expect(try await client { try await $0.get(prefix: "off-plan/").count } == 1, "\(ended)")
+        }
+
         @Test("A run that came to its end behind a failure offers nothing to go on with")
         func cameToItsEnd() async throws {
             try folder.playbook(

@@ -98,7 +98,7 @@ package struct PeerTraffic: Sendable {
     package var disk: DiskSpeed? {
         guard let first = readings.first?.syncs, let last = readings.last?.syncs, last.count > first.count,
             let count = Int(exactly: last.count - first.count), let fast = Int(exactly: last.fast - first.fast),
-            (0..<3_600).contains(last.seconds - first.seconds)
+            count < 1 << 32, (0...count).contains(fast), (0..<3_600).contains(last.seconds - first.seconds)
         else { return nil }
         return DiskSpeed(syncs: count, slow: count - fast, mean: .seconds(last.seconds - first.seconds) / count)
     }
