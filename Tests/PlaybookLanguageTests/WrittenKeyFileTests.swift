@@ -69,7 +69,8 @@ struct WrittenKeyFileTests {
             ("key,value\n/a", "line 2: expected a key"),
             ("key,value\n\n,b", "line 3: the key must not be empty"), ("/a;b,c", "the separator can be a comma"),
             ("name,value\n/a,b", "line 1: name the columns key and value"),
-            ("/a, b", "line 1: \" b\" starts or ends with a space"), ("/a,\"b", "line 1: a closing quote is missing"),
+            ("/c,d\n/a, b", "line 2: \" b\" starts or ends with a space"),
+            ("/a,\"b", "line 1: a closing quote is missing"),
             ("/a,\"b\"c", "line 1: there is text after the closing quote"), ("", "it is empty"),
             ("My keys,\nkey,value\n/a,b", "line 2: the row with the names of the columns must be the first"),
         ])

@@ -3,7 +3,8 @@ import YAMLSyntax
 /// A file of keys with their values. `export` writes a list of mappings with `key` and `value`, in JSON or YAML. Valid text
 /// is stored directly, anything else as `{base64: …}`.
 ///
-/// Read are also a mapping of keys to values, a table, and the JSON output of `etcdctl get`.
+/// Read are also a mapping of keys to values, a table, `.env` and `.properties` files, and the JSON output of
+/// `etcdctl get` and `consul kv export`.
 package enum KeyFile {
     package struct Pair: Sendable, Hashable {
         package var key: [UInt8]
@@ -17,6 +18,9 @@ package enum KeyFile {
 
     /// The maximum size of such a file; for more data, use a snapshot.
     package static let largest = 64 << 20
+
+    /// The endings of the names of such files.
+    package static let endings: [String] = [".yaml", ".yml", ".json", ".csv", ".tsv", ".env", ".properties"]
 
     // MARK: Reading
 
@@ -34,23 +38,46 @@ package enum KeyFile {
     /// - Throws: the findings, if there are any.
     package static func read(_ bytes: [UInt8], name: String) throws(UnreadableKeys) -> KeyPairs {
         if let pairs = ExportedKeys.read(bytes) { return pairs }
-        if KeyTable.isNamed(name) { return KeyPairs(try KeyTable.pairs(in: bytes, name: name)) }
+        let form = KeyFileForm(name: name)
+        if form == .env || form == .properties { return try SettingsFile(bytes, name: name).pairs(as: form) }
+        do throws(UnreadableKeys) {
+            return form == .table
+                ? KeyPairs(try KeyTable.pairs(in: bytes, name: name)) : try readYAML(bytes, name: name)
+        } catch {
+            throw SettingsFile(bytes, name: name).wrongName(for: form) ?? error
+        }
+    }
+
+    /// The pairs of a file in YAML or JSON.
+    static func readYAML(_ bytes: [UInt8], name: String) throws(UnreadableKeys) -> KeyPairs {
         if let pairs = readInParts(bytes, name: name) { return pairs }
-        return KeyPairs(try readWhole(bytes, name: name))
+        let root = try root(of: bytes, name: name)
+        if let pairs = try EtcdctlOutput.pairs(in: root) { return pairs }
+        if root.entries != nil { return KeyPairs(try KeyTree.pairs(in: root)) }
+        guard let items = root.items else {
+            throw UnreadableKeys(
+                "\(root.range.start): expected a mapping or a list, found \(root.kindInWords); the name of a table must "
+                    + "end in .csv")
+        }
+        var list = KeyList()
+        try list.add(items)
+        return list.pairs
     }
 
     /// The pairs of a long file; nil if it must be read as a whole, or if it has errors.
     private static func readInParts(_ bytes: [UInt8], name: String) -> KeyPairs? {
         guard var parts = KeyFileParts(bytes) else { return nil }
-        var pairs = KeyPairs()
+        var list = KeyList()
         while !parts.isOver {
-            guard let part = parts.next(), let more = try? readWhole(part, name: name) else { return nil }
-            for pair in more { pairs.append(pair) }
+            guard let part = parts.next(), let items = try? root(of: part, name: name).items,
+                (try? list.add(items)) != nil
+            else { return nil }
         }
-        return pairs
+        return list.pairs
     }
 
-    private static func readWhole(_ bytes: [UInt8], name: String) throws(UnreadableKeys) -> [Pair] {
+    /// The tree of a file in YAML or JSON.
+    static func root(of bytes: [UInt8], name: String) throws(UnreadableKeys) -> Node {
         var document = YAMLDocument.parse(bytes, name: name, options: options)
         if let problem = document.problems.first, problem.kind != .encoding,
             let joined = SurrogatePairs.joined(in: Array(document.source.text.utf8))
@@ -62,30 +89,7 @@ package enum KeyFile {
             throw UnreadableKeys("\(problem.range.start): \(problem.message)\(help)")
         }
         guard let root = document.root else { throw UnreadableKeys("it is empty") }
-        if let pairs = try EtcdctlOutput.pairs(in: root) { return pairs }
-        if root.entries != nil { return try KeyTree.pairs(in: root) }
-        guard let items = root.items else {
-            throw UnreadableKeys(
-                "\(root.range.start): expected a mapping or a list, found \(root.kindInWords); the name of a table must "
-                    + "end in .csv")
-        }
-        var pairs: [Pair] = []
-        pairs.reserveCapacity(items.count)
-        for item in items { pairs.append(try read(item)) }
-        return pairs
-    }
-
-    private static func read(_ node: Node) throws(UnreadableKeys) -> Pair {
-        guard let entries = node.entries else { throw UnreadableKeys("\(node.range.start): expected a mapping") }
-        if let entry = entries.first(where: { $0.key != "key" && $0.key != "value" }) {
-            throw UnreadableKeys("\(entry.keyRange.start): unknown key \"\(entry.key)\"; allowed are key and value")
-        }
-        guard let key = node["key"], let value = node["value"] else {
-            throw UnreadableKeys("\(node.range.start): \(node["key"] == nil ? "key" : "value") is missing")
-        }
-        let pair = Pair(key: try bytes(key), value: try bytes(value))
-        guard !pair.key.isEmpty else { throw UnreadableKeys("\(key.range.start): the key must not be empty") }
-        return pair
+        return root
     }
 
     /// Plain text: such a file has no expressions. Null and a missing value mean an empty value.
@@ -175,6 +179,8 @@ package struct UnreadableKeys: Error, Hashable {
     package var reason: String
 
     package init(_ reason: String) { self.reason = reason }
+
+    init(line: Int, _ reason: String) { self.init("line \(line): \(reason)") }
 }
 
 /// The pairs of a file of keys, in one piece of memory. An array for each key and value would take several times as much.
@@ -182,6 +188,8 @@ package struct KeyPairs: RandomAccessCollection, Sendable, Equatable, Expressibl
     private var bytes: [UInt8] = []
     /// Where each key and each value ends in `bytes`.
     private var ends: [Int32] = []
+    /// Whether the file says that it lacks keys, as the output of `etcdctl get -w json` does after `--limit`.
+    package var isCut: Bool = false
 
     package init() {}
 
@@ -215,44 +223,6 @@ package struct KeyPairs: RandomAccessCollection, Sendable, Equatable, Expressibl
     private func range(_ number: Int) -> Range<Int> { (number == 0 ? 0 : Int(ends[number - 1]))..<Int(ends[number]) }
 }
 
-/// Reads the output of `etcdctl get -w json`, which has keys and values in base64 in `kvs`.
-enum EtcdctlOutput {
-    /// The pairs in the output; `nil` if the file has another format.
-    static func pairs(in root: Node) throws(UnreadableKeys) -> [KeyFile.Pair]? {
-        // A mapping of keys to values can have a key with one of these names.
-        guard let entries = root.entries, entries.allSatisfy({ names.contains($0.key) }),
-            root["kvs"] != nil || root["header"]?["revision"] != nil
-        else { return nil }
-        // Without a matching key, etcdctl prints only the header.
-        guard let kvs = root["kvs"], !kvs.isEmptyValue else { return [] }
-        guard let items = kvs.items else { throw UnreadableKeys("\(kvs.range.start): expected a list of keys") }
-        // An empty value is omitted, and so is every value with --keys-only.
-        guard items.isEmpty || items.contains(where: { $0["value"] != nil }) else {
-            throw UnreadableKeys(
-                "\(kvs.range.start): the keys have no values, as in the output of etcdctl get --keys-only; "
-                    + "for empty values, write a list of {key: NAME, value: \"\"}")
-        }
-        var pairs: [KeyFile.Pair] = []
-        pairs.reserveCapacity(items.count)
-        for item in items {
-            let key = try bytes(of: "key", in: item)
-            guard !key.isEmpty else { throw UnreadableKeys("\(item.range.start): key is missing") }
-            pairs.append(KeyFile.Pair(key: key, value: try bytes(of: "value", in: item)))
-        }
-        return pairs
-    }
-
-    private static let names = ["header", "kvs", "more", "count"]
-
-    private static func bytes(of name: String, in item: Node) throws(UnreadableKeys) -> [UInt8] {
-        guard let node = item[name], !node.isEmptyValue else { return [] }
-        guard let bytes = node.scalar.flatMap({ Base64.decode($0.text) }) else {
-            throw UnreadableKeys("\(node.range.start): \(name) is not base64, as etcdctl writes it")
-        }
-        return bytes
-    }
-}
-
 /// Escapes for characters beyond the first 65,536, which JSON can write as two halves, `\ud83d\ude00`, but YAML cannot.
 enum SurrogatePairs {
     /// The text with the characters instead of such escapes; nil if there are none.
@@ -275,7 +245,7 @@ enum SurrogatePairs {
     }
 
     /// The length of `\u` with four hexadecimal digits.
-    private static let length = 6
+    static let length = 6
 
     private static func pair(at text: ArraySlice<UInt8>) -> Unicode.Scalar? {
         guard let high = unit(at: text), let low = unit(at: text.dropFirst(length)),
@@ -284,7 +254,8 @@ enum SurrogatePairs {
         return UTF16.decode(UTF16.EncodedScalar([high, low]))
     }
 
-    private static func unit(at text: ArraySlice<UInt8>) -> UInt16? {
+    /// The number in the escape at the start of a text; nil if there is none.
+    static func unit(at text: ArraySlice<UInt8>) -> UInt16? {
         guard text.starts(with: [UInt8(ascii: "\\"), UInt8(ascii: "u")]) else { return nil }
         let digits = text.dropFirst(2).prefix(4)
         guard digits.count == 4, digits.allSatisfy({ Character(Unicode.Scalar($0)).isHexDigit }) else { return nil }

@@ -1,15 +1,8 @@
 import YAMLSyntax
 
 /// Reads a table with the columns key and value, as spreadsheets save it (RFC 4180): in UTF-8 or UTF-16, separated by
-/// commas, semicolons or tabs, with or without the header `key,value`.
+/// commas, semicolons or tabs. With a header, it can have other columns too.
 enum KeyTable {
-    /// Whether a file with this name is a table. Compressed and encrypted files often have one more ending.
-    static func isNamed(_ name: String) -> Bool {
-        let parts = name.lowercased().split(separator: ".").dropFirst()
-        let ending = parts.last { !["zst", "age"].contains($0) }
-        return ending == "csv" || ending == "tsv"
-    }
-
     static func pairs(in bytes: [UInt8], name: String) throws(UnreadableKeys) -> [KeyFile.Pair] {
         let text = PlainText.utf8(bytes)
         guard !text.isEmpty else { throw UnreadableKeys("it is empty") }
@@ -20,15 +13,19 @@ enum KeyTable {
         if name.lowercased().contains(".tsv") { separators = [UInt8(ascii: "\t")] }
         if text.starts(with: TableRows.mark) { separators = [text.dropFirst(TableRows.mark.count).first ?? 0x2C] }
         let tables = separators.map { Table(text, separator: $0) }
-        if let table = tables.first(where: { $0.header != nil }) { return try table.pairs() }
+        if let table = tables.first(where: { $0.header != nil }) { return try table.pairsWithAnyLayout() }
         // Without a header, the separator is the one that gives each row two columns.
-        let fitting = tables.filter { (try? $0.pairs()) != nil }
-        guard fitting.count <= 1 else {
-            throw UnreadableKeys(
-                "the separator can be a comma, a semicolon or a tab; add a first row with key and value")
-        }
-        let likely = fitting.first ?? tables.max { $0.firstCount < $1.firstCount } ?? Table(text, separator: 0x2C)
-        return try likely.pairs()
+        if let pairs = try only(tables.compactMap { try? $0.pairs() }) { return pairs }
+        if let table = tables.first(where: { $0.spaced.header != nil }) { return try table.pairsWithAnyLayout() }
+        if let pairs = try only(tables.compactMap { $0.spacedPairs(among: separators) }) { return pairs }
+        let likely = tables.max { $0.firstCount < $1.firstCount } ?? Table(text, separator: 0x2C)
+        _ = try likely.pairsWithAnyLayout()
+        throw .unclearSeparator
+    }
+
+    private static func only(_ readings: [[KeyFile.Pair]]) throws(UnreadableKeys) -> [KeyFile.Pair]? {
+        guard readings.count <= 1 else { throw .unclearSeparator }
+        return readings.first
     }
 }
 
@@ -36,141 +33,95 @@ enum KeyTable {
 private struct Table {
     let text: [UInt8]
     let separator: UInt8
-    /// The columns of key and value in the first row; nil if it is not a header.
-    private(set) var header: (key: Int, value: Int)?
-    /// How often the separator occurs in the first line.
-    let firstCount: Int
+    /// Whether spaces around cells are layout.
+    let isSpaced: Bool
+    /// The first row, if it names the columns key and value.
+    private(set) var header: TableRows.Row?
 
-    init(_ text: [UInt8], separator: UInt8) {
-        (self.text, self.separator) = (text, separator)
-        firstCount = text.prefix { $0 != 0x0A }.count { $0 == separator }
-        var rows = TableRows(text, separator: separator)
-        guard let row = try? rows.next() else { return }
-        let names = row.cells.map(\.title)
-        if Self.headers.contains(names) { header = names[0] == "key" ? (0, 1) : (1, 0) }
+    init(_ text: [UInt8], separator: UInt8, isSpaced: Bool = false) {
+        (self.text, self.separator, self.isSpaced) = (text, separator, isSpaced)
+        var rows = rows
+        if let row = try? rows.next(), Self.names.isSubset(of: row.cells.map(\.title)) { header = row }
     }
 
-    private static let headers = [["key", "value"], ["value", "key"]]
+    private static let names: Set = ["key", "value"]
+
+    private var rows: TableRows { TableRows(text, separator: separator, isSpaced: isSpaced) }
+
+    /// The same table, with the spaces around its cells as layout.
+    var spaced: Table { Table(text, separator: separator, isSpaced: true) }
+
+    /// How often the separator occurs in the first line.
+    var firstCount: Int { text.prefix { $0 != 0x0A }.count { $0 == separator } }
+
+    /// The pairs as they are written, or else without the spaces that all rows have.
+    func pairsWithAnyLayout() throws(UnreadableKeys) -> [KeyFile.Pair] {
+        do throws(UnreadableKeys) { return try pairs() } catch {
+            let layout = TableLayout(spaced.rows)
+            guard layout.isConsistent else { throw layout.problem ?? error }
+            return try spaced.pairs()
+        }
+    }
+
+    /// The pairs of a table with spaces; nil if a key has another separator, as in `/a;one, two`.
+    func spacedPairs(among separators: [UInt8]) -> [KeyFile.Pair]? {
+        guard let pairs = try? pairsWithAnyLayout() else { return nil }
+        return pairs.contains { $0.key.contains { $0 != separator && separators.contains($0) } } ? nil : pairs
+    }
 
     func pairs() throws(UnreadableKeys) -> [KeyFile.Pair] {
-        var rows = TableRows(text, separator: separator)
+        var rows = rows
         var pairs: [KeyFile.Pair] = []
         if header != nil { _ = try rows.next() }
-        let (key, value) = header ?? (0, 1)
+        let columns = (key: try column("key") ?? 0, value: try column("value") ?? 1)
         while let row = try rows.next() {
-            guard row.cells.count == 2 else {
-                let advice = row.cells.count > 2 ? "; put a value that contains a separator in quotes" : ""
-                throw row.problem("expected a key and a value, found \(row.cells.count) columns\(advice)")
-            }
-            if header == nil, pairs.isEmpty, row.cells[1].title == "value" {
+            try expectCells(in: row, upTo: max(columns.key, columns.value))
+            let (key, value) = (row.cells[columns.key], row.cells[columns.value])
+            if header == nil, pairs.isEmpty, value.title == "value" {
                 throw row.problem(
                     "name the columns key and value; if this row is a pair, add a row with these names before it")
             }
-            guard !Self.headers.contains(row.cells.map(\.title)) else {
+            guard Self.names != [key.title, value.title] else {
                 throw row.problem("the row with the names of the columns must be the first one, and occur once")
             }
-            guard !row.cells[key].text.isEmpty else { throw row.problem("the key must not be empty") }
-            if let cell = row.cells.first(where: \.hasOuterSpace) {
+            guard !key.text.isEmpty else { throw row.problem("the key must not be empty") }
+            if let cell = [key, value].first(where: \.hasOuterSpace) {
                 throw row.problem(
                     "\"\(String(decoding: cell.text, as: UTF8.self))\" starts or ends with a space; remove it, or put the "
                         + "text in quotes")
             }
-            pairs.append(KeyFile.Pair(key: row.cells[key].text, value: row.cells[value].text))
+            pairs.append(KeyFile.Pair(key: key.text, value: value.text))
         }
         return pairs
     }
+
+    /// The place of a column; nil without a header.
+    private func column(_ name: String) throws(UnreadableKeys) -> Int? {
+        guard let header else { return nil }
+        let places = header.cells.indices.filter { header.cells[$0].title == name }
+        guard places.count == 1 else { throw header.problem("several columns are named \(name); rename all but one") }
+        return places.first
+    }
+
+    private func expectCells(in row: TableRows.Row, upTo last: Int) throws(UnreadableKeys) {
+        let quoting = "put a value that contains a separator in quotes"
+        guard let header, header.filledCount > 2 else {
+            guard row.filledCount != 2 else { return }
+            let naming = header == nil ? ", or add a first row that names the columns key and value" : ""
+            let advice = row.filledCount > 2 ? "; \(quoting)\(naming)" : ""
+            throw row.problem("expected a key and a value, found \(row.filledCount) columns\(advice)")
+        }
+        // An empty cell counts too: a separator in a value can have pushed it out of the last column.
+        guard row.cells.count <= header.cells.count else {
+            throw row.problem("found \(row.cells.count) columns, but the header has \(header.cells.count); \(quoting)")
+        }
+        guard row.cells.count > last else {
+            throw row.problem("the row ends before the column \(header.cells[last].title); add the missing cells")
+        }
+    }
 }
 
-/// Splits a table into its rows. Empty rows are skipped, and empty cells at the end of a row after the second.
-private struct TableRows {
-    struct Cell {
-        var text: [UInt8] = []
-        var isQuoted = false
-
-        /// The text of a header, in lower case.
-        var title: String {
-            String(decoding: text, as: UTF8.self).lowercased().split(separator: " ").joined(separator: " ")
-        }
-
-        var hasOuterSpace: Bool {
-            guard !isQuoted, let first = text.first, let last = text.last else { return false }
-            return [0x20, 0x09].contains(first) || [0x20, 0x09].contains(last)
-        }
-    }
-
-    struct Row {
-        var line: Int
-        var cells: [Cell]
-
-        func problem(_ text: String) -> UnreadableKeys { UnreadableKeys("line \(line): \(text)") }
-    }
-
-    private let text: [UInt8]
-    private let separator: UInt8
-    private var place = 0
-    private var line = 1
-
-    /// Before the separator in the first line of some tables, as in `sep=;`.
-    static let mark = Array("sep=".utf8)
-
-    init(_ text: [UInt8], separator: UInt8) {
-        (self.text, self.separator) = (text, separator)
-        guard text.starts(with: Self.mark) else { return }
-        place = text.firstIndex(of: 0x0A).map { $0 + 1 } ?? text.count
-        line = 2
-    }
-
-    /// The next row; nil after the last one.
-    mutating func next() throws(UnreadableKeys) -> Row? {
-        while place < text.count {
-            var row = Row(line: line, cells: [])
-            repeat { row.cells.append(try cell(row)) } while take(separator)
-            endLine()
-            while let last = row.cells.last, row.cells.count > 2, last.text.isEmpty { row.cells.removeLast() }
-            if row.cells.contains(where: { !$0.title.isEmpty }) { return row }
-        }
-        return nil
-    }
-
-    private mutating func cell(_ row: Row) throws(UnreadableKeys) -> Cell {
-        guard take(Self.quote) else {
-            let start = place
-            while place < text.count, text[place] != separator, !isLineEnd { place += 1 }
-            return Cell(text: Array(text[start..<place]))
-        }
-        var cell = Cell(isQuoted: true)
-        while place < text.count {
-            if take(Self.quote) {
-                // Two quotes stand for one.
-                guard take(Self.quote) else {
-                    guard place == text.count || text[place] == separator || isLineEnd else {
-                        throw row.problem("there is text after the closing quote; write a quote in a text twice")
-                    }
-                    return cell
-                }
-                cell.text.append(Self.quote)
-            } else {
-                if text[place] == 0x0A { line += 1 }
-                cell.text.append(text[place])
-                place += 1
-            }
-        }
-        throw row.problem("a closing quote is missing")
-    }
-
-    private var isLineEnd: Bool { text[place] == 0x0A || text[place] == 0x0D }
-
-    private mutating func endLine() {
-        _ = take(0x0D)
-        _ = take(0x0A)
-        line += 1
-    }
-
-    private mutating func take(_ byte: UInt8) -> Bool {
-        guard place < text.count, text[place] == byte else { return false }
-        place += 1
-        return true
-    }
-
-    private static let quote = UInt8(ascii: "\"")
+extension UnreadableKeys {
+    fileprivate static let unclearSeparator = UnreadableKeys(
+        "the separator can be a comma, a semicolon or a tab; add a first row with key and value")
 }
