@@ -15,7 +15,7 @@ public struct EtcdConfiguration: Sendable {
     public var dialKeepAliveTimeout: Duration?
     /// The largest request in bytes; nil for 2 MiB.
     public var maxCallSendMsgSize: Int?
-    /// The largest response in bytes; nil for 2 GiB.
+    /// The largest response in bytes; nil for 2 GiB. After a larger one, a watch asks for responses in parts.
     public var maxCallRecvMsgSize: Int?
     /// The time limit for a call with all its attempts; nil for no limit.
     public var requestTimeout: Duration?

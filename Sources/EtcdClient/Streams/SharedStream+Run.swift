@@ -97,6 +97,7 @@ extension SharedStream {
                 return hasAnswered
             }
             state.machine.lastFailure = error
+            if error.mayBeAboutResponseSize, state.machine.askForSmallerResponses() { return hasAnswered }
             let isWorthAnother =
                 error.isWorthAnotherStream(hasAnswered: hasAnswered, requireLeader: key.requireLeader)
                 || Machine.outlivesServerErrors && error.code == .serverError
@@ -296,6 +297,11 @@ extension SharedStream.State {
 }
 
 extension EtcdError {
+    /// Whether a response may have been too large. A gateway or proxy reports that in the same words as a large request.
+    fileprivate var mayBeAboutResponseSize: Bool {
+        code == .responseTooLarge || (code == .requestTooLarge && isFromServer)
+    }
+
     /// Whether subscribers can continue on another stream after this error.
     fileprivate func isWorthAnotherStream(hasAnswered: Bool, requireLeader: Bool) -> Bool {
         if code == .noLeader { return !requireLeader }

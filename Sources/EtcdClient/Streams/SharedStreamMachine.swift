@@ -50,6 +50,10 @@ package protocol SharedStreamMachine: Sendable {
     mutating func open(now: ContinuousClock.Instant)
     /// The stream has been closed.
     mutating func lose()
+    /// The stream has ended because a response was too large.
+    ///
+    /// - Returns: whether the next stream asks for smaller ones.
+    mutating func askForSmallerResponses() -> Bool
     /// Returns what must be done now.
     mutating func step(now: ContinuousClock.Instant) -> StreamStep<Command, Value>
     /// Handles a response.
@@ -71,6 +75,7 @@ extension SharedStreamMachine {
     package var suspect: (subscriber: Int, range: KeyRange)? { nil }
     package mutating func hold(_ subscriber: Int) {}
     package mutating func release(_ subscriber: Int) {}
+    package mutating func askForSmallerResponses() -> Bool { false }
     package mutating func endRefused(_ error: EtcdError) -> [StreamDelivery<Value>]? { nil }
 }
 

@@ -14,8 +14,11 @@ extension EtcdClient {
     /// until half of the buffer has been read. The watch then continues where it was, or fails with `compacted` if that
     /// revision has been compacted in the meantime.
     ///
-    /// For a watch from an old revision, etcd sends up to 1,000 revisions at once, in parts. During such a response,
-    /// the stream waits for the reader if this is its only watch; otherwise the rest of the response is buffered.
+    /// A watch that catches up gets up to 1,000 revisions in one response, which is in memory completely: a gigabyte for
+    /// values of 1 MB, and more while it is decoded. ``EtcdConfiguration/maxCallRecvMsgSize`` limits
+    /// this. After a larger response, the watches of the stream continue with responses in parts, and lose nothing. If
+    /// a part is too large as well, they end with `responseTooLarge`. During a response in parts, the stream waits for
+    /// the reader if this is its only watch; otherwise the rest of the response is buffered.
     ///
     /// The configuration's request timeout limits the wait until the watch is created; a timeout or deadline in the
     /// options ends the watch.

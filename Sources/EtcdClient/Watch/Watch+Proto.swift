@@ -13,9 +13,11 @@ extension ExchangeCall where Command == WatchCommand, Response == WatchStreamRes
 extension WatchCommand {
     fileprivate var message: Etcdserverpb_WatchRequest {
         switch self {
-        case .create(var request, let revision):
-            request.startRevision = revision
-            return WatchStreamRequest.create(request).message
+        case .create(let request, let revision, let inParts):
+            var message = WatchStreamRequest.create(request).message
+            message.createRequest.startRevision = revision
+            message.createRequest.fragment = inParts
+            return message
         case .cancel(let id): return WatchStreamRequest.cancel(watchID: id).message
         case .progress: return WatchStreamRequest.progress.message
         }
@@ -47,8 +49,6 @@ extension WatchRequest {
         if leavesOut.contains(.put) { message.filters.append(.noput) }
         if leavesOut.contains(.delete) { message.filters.append(.nodelete) }
         message.prevKv = previousKeyValue
-        // A revision that is larger than a message is sent in parts.
-        message.fragment = true
         return message
     }
 }

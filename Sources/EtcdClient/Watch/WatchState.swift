@@ -86,10 +86,10 @@ package struct WatchState: Sendable {
     /// Compares the first events of a new stream with the last reported ones.
     private func compare(_ events: [WatchEvent]) throws(EtcdError) {
         guard let revision = last.first?.keyValue.modRevision, revision == next - 1 else { return }
-        let again = events.filter { $0.keyValue.modRevision == revision }.map(\.change)
+        let known = Set(last.lazy.map(\.change))
+        let again = Set(events.lazy.filter { $0.keyValue.modRevision == revision }.map(\.change))
         // Old releases remove deletions of the compacted revision.
-        let isSame = last.allSatisfy { again.contains($0.change) || $0.kind == .delete }
-        guard isSame, again.allSatisfy({ change in last.contains { $0.change == change } }) else {
+        guard again.isSubset(of: known), known.allSatisfy({ $0.kind == .delete || again.contains($0) }) else {
             throw .otherHistory(at: revision)
         }
     }

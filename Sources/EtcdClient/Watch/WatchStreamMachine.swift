@@ -4,6 +4,9 @@
 /// created again at its current revision once the reader has caught up. That is not done during a response in parts,
 /// because the server would send the rest anyway and then all of it again. The stream then waits for the reader if this
 /// is its only watch.
+///
+/// Watches ask for parts only after a response was too large. The time that etcd needs to split a response grows with
+/// the square of its events.
 package struct WatchStreamMachine: SharedStreamMachine {
     package typealias Value = [WatchUpdate]
     package typealias Delivery = StreamDelivery<[WatchUpdate]>
@@ -15,6 +18,8 @@ package struct WatchStreamMachine: SharedStreamMachine {
         var isHeld = false
         /// Whether its reader is slow during a response in parts.
         var isBehind = false
+        /// Whether it asks for large responses in parts.
+        var wantsParts = false
         var wasCreated = false
         var createBy: ContinuousClock.Instant?
         var endBy: ContinuousClock.Instant?
@@ -30,6 +35,8 @@ package struct WatchStreamMachine: SharedStreamMachine {
     private var watches: [Int: Watch] = [:]
     private var numbers: [Int64: Int] = [:]
     private var isOpen = false
+    /// Whether the newest stream has had a watch that did not ask for parts.
+    private var hasAskedForWhole = false
     /// The watches to create, in this order; some may have ended in the meantime.
     private var toCreate: [Int] = []
     /// Created, but without a response yet, starting at `answered`.
@@ -123,6 +130,7 @@ package struct WatchStreamMachine: SharedStreamMachine {
 
     package mutating func open(now: ContinuousClock.Instant) {
         isOpen = true
+        hasAskedForWhole = false
         history.open()
         toCreate = watches.keys.sorted()
     }
@@ -137,6 +145,14 @@ package struct WatchStreamMachine: SharedStreamMachine {
         }
     }
 
+    package mutating func askForSmallerResponses() -> Bool {
+        guard hasAskedForWhole else { return false }
+        hasAskedForWhole = false
+        // The error does not tell which watch the response was for.
+        for number in watches.keys { watches[number]?.wantsParts = true }
+        return true
+    }
+
     package mutating func step(now: ContinuousClock.Instant) -> StreamStep<WatchCommand, [WatchUpdate]> {
         var step = StreamStep<WatchCommand, [WatchUpdate]>()
         if let nextDeadline, nextDeadline <= now { step.deliveries = endLate(now) }
@@ -146,7 +162,8 @@ package struct WatchStreamMachine: SharedStreamMachine {
         commands = []
         for number in toCreate {
             guard let watch = watches[number], !watch.isHeld, case .nowhere = watch.place else { continue }
-            step.commands.append(.create(watch.request, revision: watch.state.start))
+            step.commands.append(.create(watch.request, revision: watch.state.start, inParts: watch.wantsParts))
+            if !watch.wantsParts { hasAskedForWhole = true }
             watches[number]?.place = .creating
             created.append(number)
         }
@@ -253,8 +270,8 @@ package struct WatchSubscription: Sendable {
 
 /// The commands on a stream of watches.
 package enum WatchCommand: Sendable, Hashable {
-    /// Watch from `revision` onwards; 0 for changes from now on.
-    case create(WatchRequest, revision: Int64)
+    /// Watch from `revision` onwards; 0 for changes from now on. With `inParts`, the server splits large responses.
+    case create(WatchRequest, revision: Int64, inParts: Bool)
     case cancel(id: Int64)
     /// Request a progress notification for all watches.
     case progress

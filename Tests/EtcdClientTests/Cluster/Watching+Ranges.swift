@@ -64,9 +64,12 @@ extension OnClusters.Watching {
         }
     }
 
-    @Test("A revision too large for one message is one update all the same", arguments: EtcdRelease.allCases)
-    func fragments(release: EtcdRelease) async throws {
-        try await withWatched(release) { client, _, prefix in
+    @Test(
+        "A revision too large for one message is one update all the same", arguments: EtcdRelease.allCases,
+        [true, false])
+    func fragments(release: EtcdRelease, hasLimit: Bool) async throws {
+        let streams = WatchStreams()
+        try await withWatched(release, configure: hasLimit ? streams.limit : { _, _ in }) { client, _, prefix in
             let value = [UInt8](repeating: 7, count: 1 << 20)
             for number in 0..<6 {
                 try await client.put(PutRequest(key: Array("\(prefix)\(number)".utf8), value: value))
@@ -80,6 +83,7 @@ extension OnClusters.Watching {
                 #expect(update.revision == deleted.header.revision)
                 #expect(update.events.count == 6)
                 #expect(update.events.allSatisfy { $0.kind == .delete && $0.previous?.value.count == 1 << 20 })
+                if hasLimit { #expect(streams.count == 2) }
             }
         }
     }

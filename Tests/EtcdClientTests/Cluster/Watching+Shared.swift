@@ -182,7 +182,8 @@ extension OnClusters.Watching {
         "A slow reader of a long history loses nothing, and holds up no other; alone, it has little at a time",
         arguments: EtcdRelease.allCases, [false, true])
     func slowAmidAnswer(release: EtcdRelease, hasNeighbour: Bool) async throws {
-        try await withWatched(release) { client, proxy, prefix in
+        let streams = WatchStreams()
+        try await withWatched(release, configure: streams.limit) { client, proxy, prefix in
             let (count, size) = (50, 1_000_000)
             let bytes = count * size * (TestWireFormat.isGateway ? 4 : 3) / 3
             let key = [UInt8]((prefix + "/large").utf8)
@@ -205,7 +206,7 @@ extension OnClusters.Watching {
                             defer { before = proxy.traffic.bytesToClient }
                             return proxy.traffic.bytesToClient == before
                         }
-                        #expect(before < bytes / 2)
+                        #expect(before - streams.bytesBeforeParts < bytes / 2)
                         // Calls share the connection with the stream that waits.
                         let count = try await client.get(GetRequest(.key(key))).count
                         #expect(count == 1)
@@ -213,7 +214,7 @@ extension OnClusters.Watching {
                     for number in 1..<count {
                         #expect(try await watch.next().revision == first + Int64(number))
                     }
-                    #expect(proxy.traffic.bytesToClient < bytes * 11 / 10)
+                    #expect(proxy.traffic.bytesToClient - streams.bytesBeforeParts < bytes * 11 / 10)
                 }
             }
             try await client.delete(DeleteRequest(.key(key)))

@@ -9,10 +9,13 @@ extension OnClusters {
     @Suite("Watches", .cluster(.one, on: EtcdRelease.allCases), .overBothWireFormats, .serialized)
     struct Watching {
         func withWatched(
-            _ release: EtcdRelease, _ body: (EtcdClient, FaultProxy, _ prefix: String) async throws -> Void
+            _ release: EtcdRelease, configure: (inout EtcdConfiguration, FaultProxy) -> Void = { _, _ in },
+            _ body: (EtcdClient, FaultProxy, _ prefix: String) async throws -> Void
         ) async throws {
             let proxy = try FaultProxy(to: try TestCluster.of(release).endpoints[0])
-            try await withEtcdClient(OnClusters.configuration([proxy.url])) { client in
+            var configuration = OnClusters.configuration([proxy.url])
+            configure(&configuration, proxy)
+            try await withEtcdClient(configuration) { client in
                 try await body(client, proxy, OnClusters.uniquePrefix())
             }
         }

@@ -163,6 +163,15 @@ struct WatchStateTests {
         #expect(try state.take(changed, &last).first?.events.first?.keyValue.value == [1])
     }
 
+    @Test("A revision with very many events is compared in good time", .timeLimit(.minutes(1)))
+    func largeRevision() throws {
+        let message = WatchStreamResponse(events: (0..<100_000).map { Self.deletion(8, "\($0)") })
+        var state = WatchState(startRevision: 8, checksContinuity: true)
+        #expect(try state.take(message).count == 1)
+        state.open()
+        #expect(try state.take(message).isEmpty)
+    }
+
     @Test("Other changes at the last known revision end it; only deletions may be compacted away")
     func otherHistory() throws {
         var state = WatchState(startRevision: 8, checksContinuity: true)

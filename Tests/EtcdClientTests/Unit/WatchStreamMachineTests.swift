@@ -15,7 +15,8 @@ struct WatchStreamMachineTests {
     private mutating func sent() -> [String] {
         machine.step(now: start).commands.map { command in
             switch command {
-            case .create(let request, let revision): "\(String(decoding: request.range.key, as: UTF8.self))@\(revision)"
+            case .create(let request, let revision, let inParts):
+                "\(String(decoding: request.range.key, as: UTF8.self))@\(revision)\(inParts ? " in parts" : "")"
             case .cancel(let id): "cancel \(id)"
             case .progress: "progress"
             }
@@ -201,6 +202,26 @@ struct WatchStreamMachineTests {
         #expect(sent() == ["1@12"])
         machine.remove(1)
         #expect(!machine.waitsForReader && machine.isEmpty)
+    }
+
+    @Test("After a response that was too large, the watches of that stream ask for parts, and later ones do not")
+    mutating func parts() {
+        openTwo()
+        _ = take(event(0, 12))
+        #expect(loseToLargeResponse())
+        #expect(sent() == ["1@13 in parts", "2@11 in parts"])
+        add(3, from: 5)
+        #expect(sent() == ["3@5"])
+        #expect(loseToLargeResponse())
+        #expect(sent() == ["1@13 in parts", "2@11 in parts", "3@5 in parts"])
+        #expect(!loseToLargeResponse())
+    }
+
+    /// Returns whether the next stream asks for smaller responses.
+    private mutating func loseToLargeResponse() -> Bool {
+        machine.lose()
+        defer { machine.open(now: start) }
+        return machine.askForSmallerResponses()
     }
 
     @Test("A watch that is not created in time ends with what kept it")
