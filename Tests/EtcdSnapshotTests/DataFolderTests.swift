@@ -86,7 +86,7 @@ struct DataFoldersOnClusters {
     }
 
     /// A data folder whose database is older than its log.
-    private func assemble(_ database: SnapshotFile, _ member: ClusterMember) throws -> String {
+    func assemble(_ database: SnapshotFile, _ member: ClusterMember) throws -> String {
         let data = folder.file("data")
         try FileManager.default.createDirectory(atPath: data + "/member/snap", withIntermediateDirectories: true)
         try Data(database.bytes.dropLast(32)).write(to: URL(filePath: data + "/member/snap/db"))

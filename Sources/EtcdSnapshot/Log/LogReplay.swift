@@ -14,6 +14,8 @@ struct LogReplay {
 
     private(set) var changes = DatabaseChanges()
     private(set) var authentication: AuthStore
+    /// Whether a request was refused that older releases carry out, because they do not check nested transactions.
+    private(set) var hasRefusedNested = false
 
     private var keys: [[UInt8]: Value] = [:]
     private var leases: Set<Int64>
@@ -86,9 +88,14 @@ struct LogReplay {
         }
         switch request {
         case .operation(let operation) where !isCorrupt:
-            guard Self.isPermitted(operation, allow), !(isFull && operation.puts),
+            guard Self.isPermitted(operation, checksNested: false, allow), !(isFull && operation.puts),
                 let operations = decide(operation), operations.allSatisfy(isPossible)
             else { return }
+            // The data folder does not tell the patch release, so the stricter rule applies.
+            guard Self.isPermitted(operation, checksNested: true, allow) else {
+                hasRefusedNested = true
+                return
+            }
             perform(operations)
         case .compaction(let revision) where !isCorrupt && revision > compacted && revision <= self.revision:
             compacted = revision
@@ -123,7 +130,7 @@ struct LogReplay {
     }
 
     private static func isPermitted(
-        _ operation: LogRequest.Operation, _ allow: (LogRequest.Keys, _ writing: Bool) -> Bool
+        _ operation: LogRequest.Operation, checksNested: Bool, _ allow: (LogRequest.Keys, _ writing: Bool) -> Bool
     ) -> Bool {
         switch operation {
         case .range(let keys, _): return allow(keys, false)
@@ -135,8 +142,8 @@ struct LogReplay {
         case .transaction(let transaction):
             return transaction.comparisons.allSatisfy { allow($0.keys, false) }
                 && (transaction.success + transaction.failure).allSatisfy { operation in
-                    // etcd does not check transactions in transactions.
-                    if case .transaction = operation { true } else { isPermitted(operation, allow) }
+                    if case .transaction = operation, !checksNested { return true }
+                    return isPermitted(operation, checksNested: checksNested, allow)
                 }
         }
     }

@@ -6,6 +6,10 @@ import SystemTools
 package struct MemberLog: Sendable, Hashable {
     /// How many requests are only in the log.
     package var requests = 0
+    /// How many of them are beyond the log's last commit index. They may never have been confirmed to a client.
+    package var unconfirmed = 0
+    /// Which file of the log is damaged; nil if none is, or if only the last write is incomplete. It is the first note.
+    package var damage: String?
     /// Whether there is a log.
     package var isFound = false
     /// What can be missing, and what to do about it.
@@ -26,9 +30,7 @@ package struct MemberLog: Sendable, Hashable {
             return (none, MemberLog(notes: [Self.missing]))
         }
         var found = MemberLog(isFound: true)
-        if log.endsEarly {
-            found.notes.append("The write-ahead log ends with an incomplete record, as after a power failure.")
-        }
+        found.note(log.end)
         guard let first = log.entries.first else { return (none, found) }
         guard first.index == index + 1, let replay = try LogReplay(log.entries, on: database) else {
             found.notes.append(
@@ -37,8 +39,27 @@ package struct MemberLog: Sendable, Hashable {
             return (none, found)
         }
         found.requests = log.entries.count
+        found.unconfirmed = log.entries.count { $0.index > log.committed }
+        if replay.hasRefusedNested { found.notes.append(Self.refusedNested) }
         found.notes += passwordNotes(replay.authentication)
         return (replay.changes, found)
+    }
+
+    private mutating func note(_ end: RaftLog.End) {
+        switch end {
+        case .complete: break
+        case .torn: notes.append("The write-ahead log ends with an incomplete record, as after a power failure.")
+        case .snapshot:
+            notes.append(
+                "The write-ahead log continues after a snapshot from the leader that this database does not have, so "
+                    + "the newer writes are missing.")
+        case .damaged(let file, let place):
+            let sentence =
+                "The write-ahead log file \(file) is damaged at byte \(place), and the writes after that place are "
+                + "missing unless the database has them."
+            damage = sentence
+            notes.insert(sentence, at: 0)
+        }
     }
 
     private static func passwordNotes(_ authentication: AuthStore) -> [String] {
@@ -50,6 +71,10 @@ package struct MemberLog: Sendable, Hashable {
         guard authentication.needsPasswordOfRoot else { return [note] }
         return [note + " If root can no longer log in, restore again with --without-auth."]
     }
+
+    private static let refusedNested =
+        "The write-ahead log has a nested transaction for which its user had no permission. It is left out, because etcd "
+        + "refuses it since 3.4.42, 3.5.28 and 3.6.9. Older releases carried it out: then its changes are missing."
 
     private static let missing =
         "This is a member's database without its write-ahead log, so the newest writes can be missing. If the member's data "

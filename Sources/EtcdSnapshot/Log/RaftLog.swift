@@ -1,7 +1,5 @@
 import Digests
-import Glibc
 import ProtobufFields
-import SystemTools
 
 /// The write-ahead log of a member. Requests are in it before etcd writes their result to the database.
 struct RaftLog {
@@ -14,15 +12,34 @@ struct RaftLog {
         var data: [UInt8]
     }
 
+    /// Where the records end.
+    enum End: Equatable {
+        case complete
+        /// In the last write, as after a power failure.
+        case torn
+        /// At a snapshot from the leader, which is newer than the entries before it.
+        case snapshot
+        /// At a place in a file that is not as etcd wrote it.
+        case damaged(file: String, place: Int)
+    }
+
     /// The id of the cluster.
     private(set) var cluster: UInt64 = 0
     /// The entries after the given index. Their indexes follow each other.
     private(set) var entries: [Entry] = []
-    /// Whether the log ends with a record that is damaged or incomplete, as a power failure can leave it.
-    private(set) var endsEarly = false
+    /// The commit index of the last hard state.
+    private(set) var committed: UInt64 = 0
+    private(set) var end = End.complete
+
+    /// Whether the log has more than could be read.
+    var endsEarly: Bool { end != .complete }
 
     private let start: UInt64
     private var checksum = CRC32C()
+    /// The entry that was read last, also if it is not kept.
+    private var previous: (index: UInt64, term: UInt64) = (0, 0)
+    /// The index of the newest snapshot.
+    private var snapshot: UInt64 = 0
 
     /// Reads a log.
     ///
@@ -34,82 +51,106 @@ struct RaftLog {
         guard !files.isEmpty else { return nil }
         // Each file begins with the metadata, so the earlier ones are not needed.
         let first = files.lastIndex { $0.firstIndex <= start.addingReportingOverflow(1).partialValue } ?? 0
-        for file in files[(start == .max ? 0 : first)...] {
-            try read("\(folder)/\(file.name)")
-            if endsEarly || start == .max { break }
-        }
-    }
-
-    private mutating func read(_ path: String) throws(SnapshotError) {
-        guard let file = fopen(path, "re") else {
-            throw SnapshotError(
-                .unreadable, "\(path) cannot be opened: \(systemMessage(errno))", advice: "check its permissions")
-        }
-        defer { fclose(file) }
-        var facts = stat()
-        // A damaged length can name more bytes than the file has.
-        var rest = fstat(fileno(file), &facts) == 0 ? Int(facts.st_size) : 0
-        var head: UInt64 = 0
-        var record: [UInt8] = []
-        // A length of 0 is the space that etcd reserved.
-        while fread(&head, 8, 1, file) == 1, head != 0 {
-            let length = Int(UInt64(littleEndian: head) & 0xFF_FFFF_FFFF_FFFF)
-            let padding = UInt64(littleEndian: head) >> 63 == 1 ? Int(UInt64(littleEndian: head) >> 56 & 7) : 0
-            rest -= 8 + length + padding
-            guard rest >= 0 else {
-                endsEarly = true
+        previous.index = max(files[first].firstIndex, 1) - 1
+        var earlier: (file: String, place: Int)?
+        for name in files[(start == .max ? 0 : first)...] {
+            let file = try RaftLogFile("\(folder)/\(name.name)")
+            let expected = checksum
+            guard let head = try readHead(of: file) else {
+                end = .damaged(file: file.path, place: 0)
                 return
             }
-            if record.count < length + padding { record = [UInt8](repeating: 0, count: length + padding) }
-            guard fread(&record, 1, length + padding, file) == length + padding,
-                record.withUnsafeBytes({ take($0.part(0..<length)) })
-            else {
-                endsEarly = true
+            if let earlier, head.checksum != expected {
+                end = .damaged(file: earlier.file, place: earlier.place)
                 return
             }
-        }
-        if ferror(file) != 0 {
-            throw SnapshotError(.unreadable, "\(path) cannot be read", advice: "check the disk")
+            let place = try readRecords(of: file, from: head.next)
+            if !endsEarly { end = try judgeEnd(of: file, at: place, isLast: name.name == files.last?.name) }
+            if endsEarly || start == .max { return }
+            earlier = (file.path, place)
         }
     }
 
-    private enum Kind: UInt64 {
-        case metadata = 1
-        case entry, state, checksum, snapshot
+    // MARK: Files
+
+    /// Reads the checksum of the earlier files, and the metadata. etcd writes both before a file gets its name.
+    private mutating func readHead(of file: RaftLogFile) throws(SnapshotError) -> (checksum: CRC32C, next: Int)? {
+        guard let first = try file.frame(at: 0), let second = try file.frame(at: first.next) else { return nil }
+        let earlier = first.bytes.withUnsafeBytes { bytes in
+            LogRecord(bytes).flatMap { $0.kind == .checksum ? CRC32C(UInt32(truncatingIfNeeded: $0.checksum)) : nil }
+        }
+        guard let earlier else { return nil }
+        checksum = earlier
+        return second.bytes.withUnsafeBytes { bytes in
+            guard let record = verify(bytes), record.kind == .metadata else { return nil }
+            cluster = record.data.integers[2] ?? 0
+            return (earlier, second.next)
+        }
     }
 
-    /// Returns false if the record is damaged.
-    private mutating func take(_ record: UnsafeRawBufferPointer) -> Bool {
-        var (kind, expected): (UInt64, UInt64) = (0, 0)
-        var data = UnsafeRawBufferPointer(start: nil, count: 0)
-        var fields = MessageFields(record)
-        while let (number, value) = fields.next() {
-            switch (number, value) {
-            case (1, .integer(let value)): kind = value
-            case (2, .integer(let value)): expected = value
-            case (3, .bytes(let bytes)): data = bytes
-            default: break
-            }
+    /// Returns the place after the last good record.
+    private mutating func readRecords(of file: RaftLogFile, from first: Int) throws(SnapshotError) -> Int {
+        var place = first
+        while !endsEarly, let frame = try file.frame(at: place) {
+            guard let fits = frame.bytes.withUnsafeBytes({ bytes in verify(bytes).map { take($0) } }) else { break }
+            if !fits { end = .damaged(file: file.path, place: place) }
+            place = frame.next
         }
-        guard !fields.isDamaged, let kind = Kind(rawValue: kind) else { return false }
-        guard kind != .checksum else {
-            // Each file begins with the checksum of the one before.
-            checksum = CRC32C(UInt32(truncatingIfNeeded: expected))
-            return true
+        return place
+    }
+
+    private mutating func judgeEnd(of file: RaftLogFile, at place: Int, isLast: Bool) throws(SnapshotError) -> End {
+        let damaged = End.damaged(file: file.path, place: place)
+        // etcd completes a file before it begins the next one, whose checksum tells whether records are missing.
+        guard isLast else { return try file.isUnused(at: place) ? .complete : damaged }
+        let rest = try file.rest(from: place)
+        guard rest != .nothing else { return .complete }
+        // A member that still runs may have written all that in the meantime.
+        if let frame = try file.frame(at: place), frame.bytes.withUnsafeBytes({ verify($0) != nil }) {
+            return .complete
         }
-        checksum.update(data)
-        guard UInt64(checksum.value) == expected else { return false }
-        if kind == .metadata { cluster = data.integers[2] ?? 0 }
-        return kind != .entry || add(data)
+        return rest == .tornWrite ? .torn : damaged
+    }
+
+    // MARK: Records
+
+    /// The record, if it continues the checksum.
+    private mutating func verify(_ bytes: UnsafeRawBufferPointer) -> LogRecord? {
+        guard let record = LogRecord(bytes) else { return nil }
+        var next = checksum
+        next.update(record.data)
+        guard UInt64(next.value) == record.checksum else { return nil }
+        checksum = next
+        return record
+    }
+
+    /// Returns false if the record cannot be at this place. The checksum does not cover the kind of a record.
+    private mutating func take(_ record: LogRecord) -> Bool {
+        switch record.kind {
+        case .entry: return add(record.data)
+        case .state: committed = record.data.integers[3] ?? 0
+        case .snapshot: snapshot = max(snapshot, record.data.integers[1] ?? 0)
+        case .metadata, .checksum: return false
+        }
+        return true
     }
 
     private mutating func add(_ message: UnsafeRawBufferPointer) -> Bool {
         let numbers = message.integers
         var entry = Entry(index: numbers[3] ?? 0, term: numbers[2] ?? 0, isRequest: numbers[1] ?? 0 == 0, data: [])
-        guard entry.index > start else { return true }
+        if entry.index > max(start, previous.index) {
+            guard entry.term >= previous.term, entry.index - 1 <= max(start, previous.index, snapshot) else {
+                return false
+            }
+        }
+        previous = (entry.index, entry.term)
         // A new leader replaces entries that only this member had.
         while let last = entries.last, last.index >= entry.index { entries.removeLast() }
-        guard (entries.last?.index ?? start) + 1 == entry.index || entries.isEmpty else { return false }
+        guard entry.index > start else { return true }
+        if let last = entries.last, last.index + 1 != entry.index {
+            end = .snapshot
+            return true
+        }
         var fields = MessageFields(message)
         while let (number, value) = fields.next() {
             if number == 4, case .bytes(let bytes) = value { entry.data = Array(bytes) }
