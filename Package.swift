@@ -37,14 +37,20 @@ let package = Package(
         .executableTarget(
             name: "etcd-playbook",
             dependencies: [
-                "ClusterFollower", "PlaybookHost", "PlaybookReports", "PlaybookActions", "PlaybookEngine",
-                "PlaybookRecord", "PlaybookLanguage", "YAMLSyntax", "BackupPlaces", "Digests", "EtcdSandbox",
-                "KubernetesObjects", "EtcdSnapshot",
-                "SystemTools",
-                "EtcdClientYAML",
-                "EtcdClient", "CProgramImage", argumentParser,
+                "PlaybookJobs", "ClusterBackup", "PlaybookHost", "PlaybookReports", "PlaybookActions", "PlaybookEngine",
+                "PlaybookRecord", "PlaybookLanguage", "YAMLSyntax", "BackupPlaces", "EtcdSandbox", "EtcdSnapshot",
+                "SystemTools", "EtcdClientYAML", "EtcdClient", "CProgramImage", argumentParser,
             ]
         ),
+        // From a request to an exit code: confirmations, reports, events, rehearsals.
+        .target(
+            name: "PlaybookJobs",
+            dependencies: [
+                "PlaybookHost", "PlaybookReports", "PlaybookActions", "ClusterBackup", "PlaybookEngine",
+                "PlaybookRecord",
+                "PlaybookLanguage", "YAMLSyntax", "BackupPlaces", "EtcdSandbox", "EtcdSnapshot", "SystemTools",
+                "EtcdClient",
+            ]),
         .target(
             name: "PlaybookHost",
             dependencies: [
@@ -52,21 +58,23 @@ let package = Package(
                 "EtcdClient", "Digests",
             ]
         ),
-        // The service that stores every change of a cluster.
-        .target(
-            name: "ClusterFollower",
-            dependencies: [
-                "PlaybookActions", "PlaybookEngine", "PlaybookRecord", "BackupPlaces", "EtcdSnapshot", "EtcdClient",
-                "SystemTools", "Digests",
-            ]),
         .target(name: "PlaybookReports", dependencies: ["PlaybookRecord", "PlaybookLanguage", "YAMLSyntax"]),
         .target(
             name: "PlaybookActions",
             dependencies: [
-                "PlaybookEngine", "PlaybookRecord", "PlaybookLanguage", "SystemTools", "BackupPlaces", "ObjectStorage",
+                "ClusterBackup", "PlaybookEngine", "PlaybookRecord", "PlaybookLanguage", "SystemTools", "BackupPlaces",
+                "ObjectStorage",
                 "KubernetesObjects", "EtcdSnapshot", "EtcdV2Client", "EtcdClient", "CurlHTTP", "HTTPCommon", "Digests",
             ]
         ),
+        // Takes, opens and searches backups, and follows a cluster.
+        .target(
+            name: "ClusterBackup",
+            dependencies: [
+                "PlaybookEngine", "PlaybookRecord", "PlaybookLanguage", "BackupPlaces", "EtcdSnapshot",
+                "KubernetesObjects",
+                "EtcdClient", "SystemTools", "Digests",
+            ]),
         .target(
             name: "PlaybookEngine",
             dependencies: ["PlaybookRecord", "PlaybookLanguage", "YAMLSyntax", "SystemTools", "EtcdClient"]),
@@ -83,7 +91,9 @@ let package = Package(
         // Buckets that speak the protocol of Amazon S3.
         .target(name: "ObjectStorage", dependencies: ["CurlHTTP", "HTTPCommon", "Digests"]),
         // Where backups are kept: files, folders and buckets; also their encryption.
-        .target(name: "BackupPlaces", dependencies: ["ObjectStorage", "EtcdSnapshot", "SystemTools", "Digests"]),
+        .target(
+            name: "BackupPlaces",
+            dependencies: ["PlaybookRecord", "ObjectStorage", "EtcdSnapshot", "SystemTools", "Digests"]),
         // Threads, files and processes of this machine.
         .target(name: "SystemTools"),
         .target(name: "EtcdConcurrency", dependencies: ["EtcdClient"]),
@@ -140,7 +150,7 @@ let package = Package(
             name: "TestSupport",
             dependencies: [
                 "PlaybookEngine", "PlaybookRecord", "PlaybookLanguage", "EtcdSandbox", "EtcdClient", "EtcdProtos",
-                "ObjectStorage", "Digests", "SystemTools", protobuf,
+                "BackupPlaces", "ObjectStorage", "Digests", "SystemTools", protobuf,
             ],
             path: "Tests/TestSupport"),
         .testTarget(name: "ArchitectureTests"),
@@ -150,14 +160,16 @@ let package = Package(
         .testTarget(
             name: "BackupPlacesTests",
             dependencies: [
-                "BackupPlaces", "ObjectStorage", "EtcdSnapshot", "EtcdSandbox", "CurlHTTP", "Digests", "SystemTools",
+                "BackupPlaces", "PlaybookRecord", "ObjectStorage", "EtcdSnapshot", "EtcdSandbox", "CurlHTTP", "Digests",
+                "SystemTools",
                 "TestSupport",
             ]),
         .testTarget(
-            name: "ClusterFollowerTests",
+            name: "ClusterBackupTests",
             dependencies: [
-                "ClusterFollower", "BackupPlaces", "EtcdSnapshot", "EtcdSandbox", "EtcdClient", "SystemTools",
-                "TestSupport",
+                "ClusterBackup", "BackupPlaces", "PlaybookEngine", "PlaybookRecord", "EtcdSnapshot", "EtcdSandbox",
+                "EtcdClient",
+                "Digests", "SystemTools", "TestSupport",
             ]),
         .testTarget(
             name: "HTTP2WireTests",
@@ -225,7 +237,7 @@ let package = Package(
             name: "PlaybookActionsTests",
             dependencies: [
                 "PlaybookActions", "PlaybookReports", "PlaybookEngine", "PlaybookRecord", "PlaybookLanguage",
-                "BackupPlaces", "KubernetesObjects", "YAMLSyntax", "EtcdV2Client", "EtcdClient",
+                "ClusterBackup", "BackupPlaces", "KubernetesObjects", "YAMLSyntax", "EtcdV2Client", "EtcdClient",
                 "EtcdSandbox", "SystemTools", "TestSupport", protobuf,
             ]
         ),

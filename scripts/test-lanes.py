@@ -17,12 +17,13 @@ import time
 # The lanes, by the names of the tests: Target.Suite/InnerSuite/function(). A test that matches neither is a unit test.
 SERVERS = "|".join([
     r"\w+\.\w*Clusters/",
-    r"(CommandTests|ClusterFollowerTests|EtcdClientObservationTests|EtcdSandboxTests)\.",
+    r"(CommandTests|ClusterBackupTests|EtcdClientObservationTests|EtcdSandboxTests)\.",
     r"DocumentationTests\.\w*Examples/",
     r"EtcdClientWireTests\.TransportTests/",
 ])
 LONG = "|".join([
     r"BackupPlacesTests\.RealStoreTests/",
+    r"ClusterBackupTests\.SimulatedHistoryTests/atLength",
     r"CommandTests\.PowerCutTests/",
     r"EtcdClientTests\.\w+/(Histories|Restarts)/",
     r"EtcdClientTests\.OnClusters/Watching/slowAmidAnswer",

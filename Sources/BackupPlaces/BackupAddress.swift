@@ -16,6 +16,35 @@ package enum BackupAddress: Sendable, Hashable, CustomStringConvertible {
         self = .object(bucket: parts.first.map(String.init) ?? "", name: parts.count > 1 ? String(parts[1]) : "")
     }
 
+    /// The address of a new file. As in a path, two slashes in a row are one.
+    package init(new text: String) {
+        self.init(text)
+        if case .object = self { self = naming(name.replacing(/\/{2,}/, with: "/")) }
+    }
+
+    /// The name of the file in its place.
+    package var name: String {
+        switch self {
+        case .file(let name), .object(_, let name): name
+        }
+    }
+
+    /// The address of another file in the same place.
+    package func naming(_ name: String) -> BackupAddress {
+        if case .object(let bucket, _) = self { .object(bucket: bucket, name: name) } else { .file(name) }
+    }
+
+    /// The address of something below this one.
+    package func appending(_ part: String) -> BackupAddress {
+        naming(name.isEmpty || name.hasSuffix("/") ? name + part : "\(name)/\(part)")
+    }
+
+    /// The same address without slashes at its end.
+    package var withoutSlash: BackupAddress {
+        guard let last = name.lastIndex(where: { $0 != "/" }) else { return self }
+        return naming(String(name[...last]))
+    }
+
     package var description: String {
         switch self {
         case .file(let path): path

@@ -16,12 +16,18 @@ package struct BackupProblem: Error, Sendable, Equatable {
         case configuration
         /// The backup has other bytes than were written.
         case damaged
+        /// There is no backup at the address.
+        case missing
+        /// The database in the backup cannot be read or restored.
+        case database(SnapshotError.Kind)
         case cancelled
     }
 
     package var kind: Kind
     package var message: String
     package var advice: String
+    /// Whether the store may accept the same request later.
+    package private(set) var isTemporary = false
 
     package init(_ kind: Kind, _ message: String, advice: String = "") {
         self.kind = kind
@@ -32,13 +38,7 @@ package struct BackupProblem: Error, Sendable, Equatable {
     package init(_ problem: FileProblem) { self.init(.place, "\(problem)") }
 
     package init(_ error: SnapshotError) {
-        let kind: Kind =
-            switch error.kind {
-            case .damaged: .damaged
-            case .cancelled: .cancelled
-            case .unreadable, .inUse, .refused, .unwritable: .place
-            }
-        self.init(kind, error.message, advice: error.advice)
+        self.init(error.kind == .cancelled ? .cancelled : .database(error.kind), error.message, advice: error.advice)
     }
 
     package init(_ error: StoreError) {
@@ -52,5 +52,28 @@ package struct BackupProblem: Error, Sendable, Equatable {
             case .missing, .exists, .full, .failed: .place
             }
         self.init(kind, error.message, advice: error.advice)
+        isTemporary = error.isTemporary
     }
+
+    /// Whether it concerns one file, so that another backup may still be read.
+    package var isOfOneFile: Bool {
+        let kinds: Set<Kind> = [.damaged, .place, .configuration, .database(.damaged), .database(.unreadable)]
+        return kinds.contains(kind) && !isTemporary
+    }
+}
+
+/// An error that can stand for a problem with a backup.
+package protocol BackupFailure: Error {
+    init(_ problem: BackupProblem)
+}
+
+extension BackupFailure {
+    /// Calls `work`, and throws its problem as this kind of error.
+    package static func wrapping<Value>(_ work: () async throws(BackupProblem) -> Value) async throws(Self) -> Value {
+        do throws(BackupProblem) { return try await work() } catch { throw Self(error) }
+    }
+}
+
+extension BackupProblem: BackupFailure {
+    package init(_ problem: BackupProblem) { self = problem }
 }

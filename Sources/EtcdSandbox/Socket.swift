@@ -126,7 +126,7 @@ enum SocketHolder {
     private static func inode(of local: UInt16, _ remote: UInt16) -> Substring? {
         // The table has thousands of lines during tests, so C searches it.
         let ends = Array("\(loopback(local)) \(loopback(remote))".utf8)
-        return readBytes("/proc/self/net/tcp").withUnsafeBytes { table in
+        return ((try? readBytes("/proc/self/net/tcp")) ?? []).withUnsafeBytes { table in
             guard let start = table.baseAddress else { return nil }
             var place = 0
             while let end = memchr(start + place, Int32(UInt8(ascii: "\n")), table.count - place) {

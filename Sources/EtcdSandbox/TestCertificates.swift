@@ -152,6 +152,7 @@ package struct ToolRun: Sendable {
                 output: outputPath, errors: errorPath, folder: folder))
         let status = await child.wait(within: limit)
         if status == nil { await child.kill() }
-        return ToolRun(status: status, output: readBytes(outputPath), errors: readBytes(errorPath))
+        return ToolRun(
+            status: status, output: (try? readBytes(outputPath)) ?? [], errors: (try? readBytes(errorPath)) ?? [])
     }
 }

@@ -61,13 +61,28 @@ package final class Bucket: Sendable {
 
     /// The size of an object, and what was stored with it.
     package func facts(of name: String) async throws(StoreError) -> Facts {
-        let response = try await send("reading the facts of \(name)", .get, name, fields: [("range", "bytes=0-0")])
+        let response = try await start(of: name, count: 1, "reading the facts of \(name)")
         // As in "bytes 0-0/1234". A store that ignores the range sends everything.
         let total = response.value(of: "content-range")?.split(separator: "/").last.flatMap { Int64($0) }
         return Facts(
             bytes: total ?? Int64(response.body.count), metadata: response.fields.metadata,
             modified: response.value(of: "last-modified").flatMap(StoreResponse.seconds),
             isLocked: response.isLocked(now: time(nil)))
+    }
+
+    /// The first bytes of an object.
+    package func start(of name: String, count: Int) async throws(StoreError) -> [UInt8] {
+        try await start(of: name, count: count, "reading \(name)").body
+    }
+
+    private func start(of name: String, count: Int, _ what: String) async throws(StoreError) -> StoreResponse {
+        do throws(StoreError) {
+            return try await send(what, .get, name, fields: [("range", "bytes=0-\(count - 1)")])
+        } catch {
+            // An empty object has no first byte.
+            guard error.status == 416 else { throw error }
+            return try await send(what, .get, name)
+        }
     }
 
     /// Deletes an object; one that does not exist is no error.
@@ -94,7 +109,7 @@ package final class Bucket: Sendable {
 
     // MARK: Requests
 
-    /// Sends a request until it succeeds, fails for good, or has failed temporarily five times.
+    /// Sends a request, and again after a temporary failure.
     func send(
         _ what: String, _ method: HTTPMethod, _ name: String, query: [(String, String)] = [],
         fields: [(name: String, value: String)] = [], body: [UInt8] = []
@@ -103,23 +118,28 @@ package final class Bucket: Sendable {
         // A second digest would take as long as sending it.
         let digest = body.isEmpty ? SHA256Hasher.hash([]).hexadecimal : "UNSIGNED-PAYLOAD"
         let check = body.isEmpty ? [] : [("content-md5", MD5.hash(body).base64)]
-        var wait = Duration.milliseconds(200)
-        for attempt in 1... {
-            do throws(StoreError) {
-                var request = self.request(method, name, query: query, fields: fields + check, bodyDigest: digest)
-                // A slow line may have 50 kB a second.
-                request.deadline = .now + .seconds(60 + body.count / 50_000)
-                request.maxBodyBytes = 16 << 20
-                let response = try await exchange(request, body, what)
-                guard response.isGood else { throw StoreError(response, what, settings, now: time(nil)) }
-                return response
-            } catch {
-                guard error.isTemporary, attempt < Self.tries else { throw error }
-                do { try await Task.sleep(for: wait) } catch { throw StoreError(.cancelled, "\(what) was cancelled") }
-                wait *= 3
-            }
+        return try await Self.trying(what) { () async throws(StoreError) in
+            var request = self.request(method, name, query: query, fields: fields + check, bodyDigest: digest)
+            // A slow line may have 50 kB a second.
+            request.deadline = .now + .seconds(60 + body.count / 50_000)
+            request.maxBodyBytes = 16 << 20
+            let response = try await exchange(request, body, what)
+            guard response.isGood else { throw StoreError(response, what, settings, now: time(nil)) }
+            return response
         }
-        throw StoreError(.failed, "\(what) was not tried")
+    }
+
+    /// Calls `attempt` until it succeeds, fails for good, or has failed temporarily five times.
+    static func trying<Value>(
+        _ what: String, _ attempt: () async throws(StoreError) -> Value
+    ) async throws(StoreError) -> Value {
+        var wait = Duration.milliseconds(200)
+        for _ in 1..<tries {
+            do throws(StoreError) { return try await attempt() } catch { if !error.isTemporary { throw error } }
+            do { try await Task.sleep(for: wait) } catch { throw StoreError(.cancelled, "\(what) was cancelled") }
+            wait *= 3
+        }
+        return try await attempt()
     }
 
     private func exchange(

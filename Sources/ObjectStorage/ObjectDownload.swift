@@ -51,11 +51,21 @@ package final class ObjectDownload {
                 (self.stream, pending) = (stream, start)
             }
         }
+        // Only a response that was read to its end leaves its connection for the next request.
+        _ = try? await stream.next()
         return nil
     }
 
     /// Opens the object at a place, and waits for its header.
     private static func open(
+        _ bucket: Bucket, _ name: String, from place: Int64, tag: String?
+    ) async throws(StoreError) -> (HTTPStream, HTTPResponseHead, [UInt8]?) {
+        try await Bucket.trying("reading \(name)") { () async throws(StoreError) in
+            try await openOnce(bucket, name, from: place, tag: tag)
+        }
+    }
+
+    private static func openOnce(
         _ bucket: Bucket, _ name: String, from place: Int64, tag: String?
     ) async throws(StoreError) -> (HTTPStream, HTTPResponseHead, [UInt8]?) {
         let what = "reading \(name)"

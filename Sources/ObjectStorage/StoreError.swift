@@ -26,7 +26,9 @@ package struct StoreError: Error, Sendable, Equatable {
     /// What to do next; empty if nothing is known.
     package var advice = ""
     /// Whether the same request may succeed a little later.
-    var isTemporary = false
+    package private(set) var isTemporary = false
+    /// The status of the response; nil if there was none.
+    private(set) var status: Int?
 
     package init(_ kind: Kind, _ message: String, advice: String = "") {
         self.init(kind, message, advice: advice, isTemporary: false)
@@ -94,5 +96,6 @@ extension StoreError {
                 .failed, "\(what): \(place) failed with status \(response.status): \(response.errorText)",
                 isTemporary: isTemporary)
         }
+        status = response.status
     }
 }

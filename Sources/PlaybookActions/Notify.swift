@@ -34,6 +34,7 @@ struct Notify: Action {
               on-failure: continue
             """)
     ]
+    static let isRehearsed = false
     static let changesCluster = false
 
     @ArgumentGroup var webhook: WebhookFields

@@ -2,6 +2,11 @@ import PlaybookLanguage
 
 /// Formats values for people.
 package enum HumanValue {
+    /// As in "revision 6", or "revisions 6 to 9".
+    package static func revisions(_ range: ClosedRange<Int64>) -> String {
+        range.count == 1 ? "revision \(range.lowerBound)" : "revisions \(range.lowerBound) to \(range.upperBound)"
+    }
+
     /// `350ms`, `1.2s`, `12s`, `3m05s`, `1h02m`.
     package static func duration(_ seconds: Double) -> String {
         switch seconds {

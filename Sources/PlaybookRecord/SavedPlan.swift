@@ -57,6 +57,12 @@ extension SavedPlan: Codable {
         for step in plan.steps.indices {
             for effect in plan.steps[step].effects.indices {
                 guard let digest = rest.popFirst(), !digest.isEmpty else { continue }
+                // Release 0.1.0 wrote these for a large import from a folder or a bucket, whatever its keys were.
+                if plan.steps[step].effects[effect].id == "import",
+                    digest == "unreadable" || digest.hasPrefix("e3b0c44298fc1c14")
+                {
+                    continue
+                }
                 plan.steps[step].effects[effect].value = ValueDigest { digest }
             }
         }

@@ -16,6 +16,14 @@ package struct Timestamp: Sendable, Hashable, Codable, Comparable, FixedText, Cu
 
     package static func < (left: Self, right: Self) -> Bool { left.milliseconds < right.milliseconds }
 
+    /// The time so much later; earlier for a negative duration.
+    package func adding(_ duration: Duration) -> Self {
+        Self(milliseconds: milliseconds + Int64((duration / .milliseconds(1)).rounded()))
+    }
+
+    /// How much later this is than the other time.
+    package func since(_ other: Self) -> Duration { .milliseconds(milliseconds - other.milliseconds) }
+
     /// RFC 3339, for example `2026-11-21T03:04:05.678Z`.
     package var description: String {
         let parts = self.parts
@@ -29,6 +37,31 @@ package struct Timestamp: Sendable, Hashable, Codable, Comparable, FixedText, Cu
         return "\(padded(parts.year, 4))\(padded(parts.month))\(padded(parts.day))"
             + "T\(padded(parts.hour))\(padded(parts.minute))\(padded(parts.second))Z"
     }
+
+    /// Parses the result of `stamp`; nil for anything else.
+    package init?(stamp text: some StringProtocol) {
+        let bytes = Array(text.utf8)
+        guard bytes.elementsEqual(Self.stampForm, by: { $1 == 0x30 ? (0x30...0x39).contains($0) : $0 == $1 })
+        else { return nil }
+        let parts = [0..<4, 4..<6, 6..<8, 9..<11, 11..<13, 13..<15].map { digits in
+            bytes[digits].reduce(0) { $0 * 10 + Int64($1 - 0x30) }
+        }
+        let days = Self.days(year: parts[0], month: parts[1], day: parts[2])
+        self.init(milliseconds: (((days * 24 + parts[3]) * 60 + parts[4]) * 60 + parts[5]) * 1000)
+    }
+
+    /// The first stamp in a name, and where it is; nil if there is none.
+    package static func stamp(in name: String) -> (time: Self, range: Range<String.Index>)? {
+        name.indices.lazy.compactMap { start in
+            let part = name[start...].prefix(stampForm.count)
+            return Self(stamp: part).map { ($0, start..<part.endIndex) }
+        }.first
+    }
+
+    private static let stampForm = Array("00000000T000000Z".utf8)
+
+    /// The year, and the month from 1 to 12.
+    package var yearAndMonth: (year: Int64, month: Int64) { (parts.year, parts.month) }
 
     /// An id for a run that starts now. Ids sort by time, to the millisecond; two runs that start in the same
     /// millisecond usually get different ones.

@@ -38,12 +38,11 @@ package func readFile(_ path: String, limit: Int) -> String? {
     return String(decoding: readToEnd(descriptor).prefix(limit), as: UTF8.self)
 }
 
-/// All bytes of a file; empty if it cannot be read.
-package func readBytes(_ path: String) -> [UInt8] {
-    let descriptor = open(path, O_RDONLY | O_CLOEXEC)
-    guard descriptor >= 0 else { return [] }
-    defer { close(descriptor) }
-    return readToEnd(descriptor)
+/// All bytes of a file.
+package func readBytes(_ path: String) throws(FileProblem) -> [UInt8] {
+    var bytes: [UInt8] = []
+    try OpenFile(path).forEachPiece { bytes += $0 }
+    return bytes
 }
 
 /// Writes a new file that only its owner may read.

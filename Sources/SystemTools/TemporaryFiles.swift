@@ -46,18 +46,7 @@ package final class UnnamedFile: Sendable {
 
     /// The bytes from `start` on, fewer at the end of the file; blocks.
     package func read(from start: Int, count: Int) throws(FileProblem) -> [UInt8] {
-        var bytes = [UInt8](repeating: 0, count: count)
-        var done = 0
-        while done < count {
-            let found = bytes.withUnsafeMutableBytes { buffer in
-                pread(descriptor, buffer.baseAddress.map { $0 + done }, count - done, off_t(start + done))
-            }
-            if found < 0, errno == EINTR { continue }
-            guard found >= 0 else { throw FileProblem(folder, "cannot be read", errno) }
-            guard found > 0 else { break }
-            done += found
-        }
-        return done == count ? bytes : Array(bytes[..<done])
+        try OpenFile.read(descriptor, folder, from: start, count: count)
     }
 
     /// Gives the file the date of what it is a copy of, in seconds since 1970.
@@ -101,12 +90,7 @@ package enum StaleTemporaryFile {
 
     /// Deletes stale temporary files for files with these names.
     package static func sweep(_ folder: String, where isMeant: (String) -> Bool) {
-        guard let directory = opendir(folder) else { return }
-        defer { closedir(directory) }
-        while let entry = readdir(directory) {
-            let found = withUnsafePointer(to: &entry.pointee.d_name) {
-                $0.withMemoryRebound(to: CChar.self, capacity: 256) { String(cString: $0) }
-            }
+        for found in (try? namesInFolder(folder)) ?? [] {
             if let name = target(of: found), isMeant(name) { remove(folder + "/" + found) }
         }
     }

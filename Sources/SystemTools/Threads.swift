@@ -32,22 +32,28 @@ package enum BlockingThread {
     /// Runs blocking work on a separate thread and waits for it without blocking the caller's executor.
     ///
     /// Cancelling the waiting task does not interrupt the work, so the work needs its own time limit.
-    package static func run<Value: Sendable>(_ body: @escaping @Sendable () -> Value) async -> Value {
-        await withCheckedContinuation { continuation in
-            if !start({ continuation.resume(returning: body()) }) { continuation.resume(returning: body()) }
+    package static func run<Value: Sendable, Failure: Error>(
+        _ body: @escaping @Sendable () throws(Failure) -> Value
+    ) async throws(Failure) -> Value {
+        let outcome: Result<Value, Failure> = await withCheckedContinuation { continuation in
+            if !start({ continuation.resume(returning: Result(catching: body)) }) {
+                continuation.resume(returning: Result(catching: body))
+            }
         }
+        return try outcome.get()
     }
 
     /// The same, for work that checks whether the waiting task was cancelled and then ends early.
-    package static func runCancellable<Value: Sendable>(
-        _ body: @escaping @Sendable (_ isCancelled: () -> Bool) -> Value
-    ) async -> Value {
+    package static func runCancellable<Value: Sendable, Failure: Error>(
+        _ body: @escaping @Sendable (_ isCancelled: () -> Bool) throws(Failure) -> Value
+    ) async throws(Failure) -> Value {
         let flag = Flag()
-        return await withTaskCancellationHandler {
-            await run { body { flag.isSet.load(ordering: .relaxed) } }
+        let outcome = await withTaskCancellationHandler {
+            await run { Result { () throws(Failure) in try body { flag.isSet.load(ordering: .relaxed) } } }
         } onCancel: {
             flag.isSet.store(true, ordering: .relaxed)
         }
+        return try outcome.get()
     }
 
     private final class Flag: Sendable { let isSet = Atomic(false) }

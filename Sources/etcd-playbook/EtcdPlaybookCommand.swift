@@ -3,10 +3,8 @@ import CProgramImage
 import Dispatch
 import EtcdClient
 import Glibc
-import PlaybookActions
-import PlaybookEngine
 import PlaybookHost
-import PlaybookLanguage
+import PlaybookJobs
 import PlaybookRecord
 import PlaybookReports
 import Synchronization
@@ -62,12 +60,11 @@ struct EtcdPlaybookCommand: AsyncParsableCommand {
         }
         if let failure = argumentWithoutText() { exit(withError: failure) }
         let arguments = arguments
-        let preloading = Preloading(arguments)
+        loadLibraries(for: arguments)
         let failure = Mutex<(any Error)?>(nil)
         let ended = DispatchSemaphore(value: 0)
-        Preloading.begin {
-            let reason = await PrecheckedPlaybook.$current.withValue(preloading.playbook) { await carryOut(arguments) }
-            await preloading.end()
+        Task { @concurrent in
+            let reason = await carryOut(arguments)
             failure.withLock { $0 = reason }
             ended.signal()
         }
@@ -81,10 +78,32 @@ struct EtcdPlaybookCommand: AsyncParsableCommand {
             let text = ProgramName.typed(ShortHelp.fitted(fullMessage(for: failure)) + footer) + "\n"
             let stream = code == .success ? STDOUT_FILENO : STDERR_FILENO
             _ = Console(Redactor(), output: stream).writeRedacted(text, as: .prose)
+            if code != .success { showAsJSON(failure, arguments) }
             exit(withError: code)
         } else {
             exit(withError: failure)
         }
+    }
+
+    /// Loads the network libraries, if the command needs them, before there is a second thread. Otherwise the system
+    /// interrupts every thread of the process for each mapped library and each page that is first written.
+    private static func loadLibraries(for arguments: [String]) {
+        guard ["run", "plan", "do", "resume", "health"].contains(arguments.first), !arguments.contains("--offline")
+        else { return }
+        program_image_populate()
+        EtcdClient.prepare()
+    }
+
+    /// Prints a wrong command line as JSON, too, if it asks for that format.
+    private static func showAsJSON(_ failure: any Error, _ arguments: [String]) {
+        let own = arguments.prefix { $0 != "--" }
+        let asks = zip(own, own.dropFirst()).contains { ["--format", "-w"].contains($0) && $1 == "json" }
+        guard asks || own.contains("--format=json") || own.contains("-w=json") else { return }
+        let verdict = exitCode(for: failure) == .validationFailure ? Verdict.usage : .failed
+        let error = FailureRecord(
+            kind: verdict.rawValue, message: message(for: failure), help: "see --help of the command")
+        let output = CommandOutput(.auto, format: .json)
+        try? output.show(text: { () throws in try JSONReport.render(ErrorRecord(verdict, error), output.redactor) })
     }
 
     /// The arguments without the program's name. `CommandLine` does not find them on every host.
@@ -170,52 +189,5 @@ struct EtcdPlaybookCommand: AsyncParsableCommand {
             let command = try? type.parseAsRoot(Array(arguments.dropFirst())), Swift.type(of: command) == type
         else { return nil }
         return command
-    }
-}
-
-/// Work that starts before the arguments are parsed.
-struct Preloading {
-    /// The check of the playbook that the arguments probably mean; nil if there is none.
-    let playbook: Task<PrecheckedPlaybook?, Never>?
-    /// Loads the library for the metrics of the members; nil if the command may not read them.
-    private let pages: Task<Void, Never>?
-
-    /// Loads the network libraries, if the command needs them, before there is a second thread. Otherwise the system
-    /// interrupts every thread of the process for each mapped library and each page that is first written.
-    init(_ arguments: [String]) {
-        let name = arguments.first ?? ""
-        let carriesOut = ["run", "plan"].contains(name)
-        if carriesOut || ["do", "resume", "health"].contains(name), !arguments.contains("--offline") {
-            program_image_populate()
-            EtcdClient.prepare()
-        }
-        playbook = carriesOut ? Self.begin { Self.check(Array(arguments.dropFirst())) } : nil
-        pages = name == "health" ? Self.begin { EtcdClient.preparePages() } : nil
-    }
-
-    /// Checks the playbook. Before that, it makes the runtime look up the types of the last group of flags, which
-    /// takes most of the time of parsing them. The other thread then finds them ready.
-    private static func check(_ arguments: [String]) -> PrecheckedPlaybook? {
-        _ = try? RunOutputOptions.parse([])
-        return .check(amongst: arguments, Catalog.all)
-    }
-
-    /// Returns when all of it has ended, because the process must not end while a thread still works.
-    func end() async { _ = await (playbook?.value, pages?.value) }
-
-    /// Runs `work` on another thread, which has started when this function returns.
-    ///
-    /// A new thread waits for the processor of its creator, for up to a tick of the system's clock. A thread that is
-    /// woken uses a free processor. So the creator waits until the new thread has started and wakes it.
-    @discardableResult
-    static func begin<Result: Sendable>(_ work: @escaping @Sendable () async -> Result) -> Task<Result, Never> {
-        let begun = DispatchSemaphore(value: 0)
-        let task = Task { @concurrent in
-            begun.signal()
-            return await work()
-        }
-        // If no thread can be created, the work is done later.
-        _ = begun.wait(timeout: .now() + .milliseconds(1))
-        return task
     }
 }

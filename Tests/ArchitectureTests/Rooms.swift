@@ -16,13 +16,17 @@ enum Rooms {
         Room(
             "etcd-playbook",
             [
-                "ClusterFollower", "PlaybookHost", "PlaybookReports", "PlaybookActions", "PlaybookEngine",
-                "PlaybookRecord", "PlaybookLanguage", "BackupPlaces", "Digests", "EtcdSandbox", "EtcdSnapshot",
-                "KubernetesObjects",
-                "SystemTools",
-                "EtcdClientYAML",
-                "YAMLSyntax",
-                "EtcdClient", "CProgramImage",
+                "PlaybookJobs", "ClusterBackup", "PlaybookHost", "PlaybookReports", "PlaybookActions", "PlaybookEngine",
+                "PlaybookRecord", "PlaybookLanguage", "BackupPlaces", "EtcdSandbox", "EtcdSnapshot", "SystemTools",
+                "EtcdClientYAML", "YAMLSyntax", "EtcdClient", "CProgramImage",
+            ]),
+        Room(
+            "PlaybookJobs",
+            [
+                "PlaybookHost", "PlaybookReports", "PlaybookActions", "ClusterBackup", "PlaybookEngine",
+                "PlaybookRecord",
+                "PlaybookLanguage", "YAMLSyntax", "BackupPlaces", "EtcdSandbox", "EtcdSnapshot", "SystemTools",
+                "EtcdClient",
             ]),
         Room(
             "PlaybookHost",
@@ -30,25 +34,26 @@ enum Rooms {
                 "PlaybookEngine", "SystemTools", "PlaybookRecord", "PlaybookLanguage", "EtcdClientYAML", "YAMLSyntax",
                 "EtcdClient", "Digests",
             ]),
-        Room(
-            "ClusterFollower",
-            [
-                "PlaybookActions", "PlaybookEngine", "PlaybookRecord", "BackupPlaces", "EtcdSnapshot", "EtcdClient",
-                "SystemTools", "Digests",
-            ]),
         Room("PlaybookReports", ["PlaybookRecord", "PlaybookLanguage", "YAMLSyntax"]),
         Room(
             "PlaybookActions",
             [
                 "PlaybookEngine", "PlaybookRecord", "PlaybookLanguage", "YAMLSyntax", "SystemTools", "EtcdSnapshot",
-                "KubernetesObjects",
+                "KubernetesObjects", "ClusterBackup",
                 "BackupPlaces", "ObjectStorage", "EtcdV2Client", "EtcdClient", "CurlHTTP", "HTTPCommon", "Digests",
             ]),
+        Room(
+            "ClusterBackup",
+            [
+                "PlaybookEngine", "PlaybookRecord", "PlaybookLanguage", "BackupPlaces", "EtcdSnapshot",
+                "KubernetesObjects",
+                "EtcdClient", "SystemTools", "Digests",
+            ]),
         Room("PlaybookEngine", ["PlaybookRecord", "PlaybookLanguage", "YAMLSyntax", "SystemTools", "EtcdClient"]),
+        Room("BackupPlaces", ["PlaybookRecord", "ObjectStorage", "EtcdSnapshot", "SystemTools", "Digests"]),
         Room("PlaybookRecord", ["PlaybookLanguage", "YAMLSyntax"]),
         Room("PlaybookLanguage", ["YAMLSyntax"]),
         Room("EtcdSandbox", ["EtcdClient", "SystemTools"]),
-        Room("BackupPlaces", ["ObjectStorage", "EtcdSnapshot", "SystemTools", "Digests"]),
         Room("ObjectStorage", ["CurlHTTP", "HTTPCommon", "Digests"]),
         Room("EtcdSnapshot", ["KubernetesObjects", "SystemTools", "Digests", "ProtobufFields", "CLibZ", "CLibZstd"]),
         Room("KubernetesObjects", ["ProtobufFields"]),

@@ -12,54 +12,58 @@ struct BackupTests {
 
     @Test(
         "What was written is read again, wherever it is, compressed and encrypted or not",
-        arguments: [true, false], [true, false])
-    func roundTrip(isObject: Bool, isEncrypted: Bool) async throws {
+        arguments: ["folder", "bucket", "memory"], [true, false])
+    func roundTrip(kind: String, isEncrypted: Bool) async throws {
         let server = try BucketServer()
         let folder = try TemporaryFolder()
         defer { folder.remove() }
-        var storage = BackupStorage(environment: server.environment)
-        let address = BackupAddress(isObject ? "s3://backups/a/b.db" : folder.file("new/b.db"))
-        storage.identities = try #require(AgeIdentity.all(in: Self.secret))
-        if isEncrypted { storage.recipients = [try #require(AgeRecipient(Self.recipient))] }
+        let places = kind == "memory" ? Places { _ in MemoryPlace() } : Places(environment: server.environment)
+        let top = BackupAddress(kind == "folder" ? folder.file("new") : "s3://backups/a")
+        let address = top.appending("b.db")
+        let encoding = BackupEncoding(recipients: isEncrypted ? [try #require(AgeRecipient(Self.recipient))] : [])
         let content = (0..<3_000_000).map { UInt8(truncatingIfNeeded: $0 / 100) }
+        func write(_ pieces: [UInt8]..., fails: Bool = false) async throws(BackupProblem) {
+            try await places.write(address, replacing: false, as: encoding, notes: Self.notes) {
+                file async throws(BackupProblem) in
+                for piece in pieces { try await file.write(piece) }
+                if fails { throw BackupProblem(.cancelled, "given up") }
+            }
+        }
 
-        let discarded = try await BackupWriter(address, replacing: false, notes: Self.notes, storage)
-        try await discarded.write(content)
-        await discarded.discard()
+        await #expect(throws: BackupProblem.self) { try await write(content, fails: true) }
+        #expect(try await places.facts(of: address) == nil)
         #expect(server.objects.isEmpty && !FileManager.default.fileExists(atPath: folder.file("new/b.db")))
 
-        let writer = try await BackupWriter(address, replacing: false, notes: Self.notes, storage)
-        try await writer.write(Array(content.prefix(1_000_001)))
-        try await writer.write(Array(content.dropFirst(1_000_001)))
-        try await writer.commit()
-        let local = try await LocalBackup(address, storage)
-        #expect(FileManager.default.contents(atPath: local.path).map(Array.init) == content)
-        #expect((local.path == folder.file("new/b.db")) == (!isObject && !isEncrypted))
-
+        try await write(Array(content.prefix(1_000_001)), Array(content.dropFirst(1_000_001)))
         // An existing backup is not replaced.
-        await #expect(throws: BackupProblem.self) {
-            let again = try await BackupWriter(address, replacing: false, notes: Self.notes, storage)
-            try await again.write([1])
-            try await again.commit()
-        }
-        storage.identities = []
+        await #expect(throws: BackupProblem.self) { try await write([1]) }
+        let local = try await BackupReader(places, identities: try #require(AgeIdentity.all(in: Self.secret))).fetch(
+            address)
+        #expect(FileManager.default.contents(atPath: local.path).map(Array.init) == content)
+        #expect((local.path == folder.file("new/b.db")) == (kind == "folder" && !isEncrypted))
         if isEncrypted {
-            let error = await #expect(throws: BackupProblem.self) { try await LocalBackup(address, storage) }
+            let error = await #expect(throws: BackupProblem.self) { try await BackupReader(places).fetch(address) }
             #expect(error?.kind == .configuration)
         }
+
+        for name in [top, top.appending("")] { #expect(try await places.folder(at: name)?.backups == [address]) }
+        #expect(try await places.folder(at: address) == nil)
+        for _ in 0..<2 { try await places.delete(address) }
+        #expect(try await places.facts(of: address) == nil)
     }
 
     @Test("The newest remain, and the last of each day, week, month and year", arguments: ["", "20200101T000000Z/"])
     func retention(folder: String) async throws {
         let server = try BucketServer()
-        var storage = BackupStorage(environment: server.environment)
-        storage.recipients = [try #require(AgeRecipient(Self.recipient))]
+        let places = Places(environment: server.environment)
+        let encoding = BackupEncoding(recipients: [try #require(AgeRecipient(Self.recipient))])
         func write(_ stamp: String, _ member: UInt64, _ revision: Int64) async throws {
             let address = BackupAddress("s3://backups/\(folder)etcd-\(stamp).db")
             let notes = BackupNotes(members: [member], revision: revision)
-            let writer = try await BackupWriter(address, replacing: false, notes: notes, storage)
-            try await writer.write([1, 2, 3])
-            try await writer.commit()
+            try await places.write(address, replacing: false, as: encoding, notes: notes) {
+                file async throws(BackupProblem) in
+                try await file.write([1, 2, 3])
+            }
         }
         let stamps = [
             "20241130T020000Z", "20251231T020000Z", "20261201T020000Z", "20261222T020000Z", "20261223T010000Z",
@@ -72,7 +76,7 @@ struct BackupTests {
 
         let series = try #require(BackupSeries(BackupAddress("s3://backups/\(folder)etcd-20261224T020000Z.db")))
         func surplus(_ retention: Retention) async throws -> [String] {
-            try await series.surplus(keeping: retention, of: [5, 9], storage).map { surplus in
+            try await series.surplus(keeping: retention, of: [5, 9], places).map { surplus in
                 String("\(surplus.address)".dropFirst("s3://backups/\(folder)etcd-".count).prefix(8 + 3))
             }
         }

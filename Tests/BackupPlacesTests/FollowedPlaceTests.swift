@@ -1,5 +1,6 @@
 import BackupPlaces
 import EtcdSandbox
+import PlaybookRecord
 import SystemTools
 import TestSupport
 import Testing
@@ -7,10 +8,10 @@ import Testing
 /// What the names of the files in a followed place say.
 @Suite("Files of a followed cluster")
 struct FollowedPlaceTests {
-    private static let minute: Int64 = 60_000
-    private static let day = 24 * 60 * minute
-    /// 2026-12-24T00:00:00Z.
-    private static let start: Int64 = 1_798_070_400_000
+    /// So many minutes after 2026-12-24T00:00:00Z.
+    private static func time(_ minutes: Int64) -> Timestamp {
+        Timestamp(milliseconds: 1_798_070_400_000 + minutes * 60_000)
+    }
 
     @Test("Moments follow from the names, and a missing file is a gap")
     func spans() async throws {
@@ -28,16 +29,16 @@ struct FollowedPlaceTests {
         ]) { place in
             #expect(place.histories.map(\.name) == ["20261224T000000Z-a"])
             let spans = place.histories[0].spans
-            #expect(spans.map(\.first) == [10, 35])
-            #expect(spans.map(\.last) == [25, 40])
-            #expect(spans.map(\.times.upperBound) == [Self.start + 7 * Self.minute, Self.start + 8 * Self.minute])
-            let storage = BackupStorage(environment: [:])
-            for missing in [Moment.revision(9), .revision(27), .revision(41), .time(Self.start - Self.minute)] {
-                let problem = await #expect(throws: BackupProblem.self) { try await place.find(missing, storage) }
+            #expect(spans.map(\.revisions) == [10...25, 35...40])
+            #expect(place.histories[0].gaps == [26...34])
+            #expect(spans.map(\.times.upperBound) == [Self.time(7), Self.time(8)])
+            let search = try await MomentSearch(place, BackupReader(Places(environment: [:])), now: Self.time(60))
+            for missing in [Moment.revision(9), .revision(27), .revision(41), .time(Self.time(-1))] {
+                let problem = await #expect(throws: BackupProblem.self) { try await search.find(missing) }
                 #expect(problem?.message.contains("revisions 10 to 25") == true)
             }
-            let newest = try await place.find(.newest, storage)
-            #expect(newest.revision == 40)
+            let newest = try await search.find(.newest)
+            #expect(newest.map(\.revision) == [40])
         }
     }
 
@@ -59,8 +60,9 @@ struct FollowedPlaceTests {
         }
         let foreign = "20261214T000000Z-b/snapshots/0000000000000000010-20261214T000000Z.db"
         try await Self.withPlace(names + [foreign]) { place in
-            let rule = MomentRetention(moments: 3 * Self.day, snapshots: Retention(newest: 1, daily: 5))
-            let surplus = place.surplus(keeping: rule, of: "a", now: Self.start).map { "\($0)".suffix(44) }
+            let own = ["20261214T000000Z-a"]
+            let rule = MomentRetention(moments: .seconds(3 * 86_400), snapshots: Retention(newest: 1, daily: 5))
+            let surplus = place.surplus(keeping: rule, of: own, now: Self.time(1)).map { "\($0)".suffix(44) }
             let snapshots = surplus.filter { $0.hasSuffix(".db") }
             let segments = surplus.filter { $0.hasSuffix(".seg") }
             // The snapshot of the 21st at 00:00 is the base of the last three days. Those of the 20th to the 17th at noon
@@ -71,8 +73,8 @@ struct FollowedPlaceTests {
             for kept in ["20261221T000000Z", "20261220T120000Z", "20261217T120000Z", "20261223T120000Z"] {
                 #expect(!snapshots.contains { $0.contains(kept) }, "\(kept)")
             }
-            #expect(place.surplus(keeping: rule, of: "a", now: Self.start - 30 * Self.day).isEmpty)
-            #expect(place.surplus(keeping: rule, of: "other", now: Self.start).isEmpty)
+            #expect(place.surplus(keeping: rule, of: own, now: Self.time(-30 * 1440)).isEmpty)
+            #expect(place.surplus(keeping: rule, of: ["20261223T000000Z-other"], now: Self.time(1)).isEmpty)
             let last = try #require(surplus.firstIndex { $0.hasSuffix(".db") })
             #expect(surplus[last...].allSatisfy { $0.hasSuffix(".db") })
         }
@@ -86,7 +88,7 @@ struct FollowedPlaceTests {
             try await file.write([1])
             try await file.commit()
         }
-        let place = try await FollowedPlace(.file(folder.path), BackupStorage(environment: [:]))
+        let place = try await FollowedPlace(.file(folder.path), Places(environment: [:]))
         try await body(try #require(place))
     }
 }

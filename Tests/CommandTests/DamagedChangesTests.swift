@@ -36,7 +36,8 @@ extension Command {
             }
             try await withEtcdClient(cluster.clientConfiguration) { client in
                 try await follow(client, snapshots: 1, deleting: ["d/before", "d/within"])
-                (try await folder.shell("truncate -s 40 $(ls place/*/log/* | tail -n 1)")).expect(0)
+                (try await folder.shell(
+                    "truncate -s 40 $(ls place/*/log/* | awk -F[/-] '$(NF-2) <= $(NF-1)' | tail -n 1)")).expect(0)
                 (try await changes()).expect(1, "damaged")
                 // After a gap, the follower takes a snapshot.
                 try await client.put("other", "1")

@@ -16,7 +16,7 @@ extension Command.Snapshots {
                 "follow.prom",
             ], folder: folder.path)
         try await eventually("the first snapshot is stored") {
-            try await folder.run("snapshot", "list", "place").output.contains("any moment")
+            try await folder.run("snapshot", "list", "place").output.contains(" moment ")
         }
         let (written, deleted) = try await withEtcdClient(TestCluster.current.clientConfiguration) { client in
             let written = try await client.put(PutRequest(key: "followed/a", value: "precious")).header.revision

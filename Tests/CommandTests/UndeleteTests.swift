@@ -52,3 +52,78 @@ extension Command.Snapshots {
         }
     }
 }
+
+extension Command.Snapshots {
+    @Test("After random writes, undelete brings back what a dictionary says, and nothing else", arguments: [1, 2])
+    func undeleteAtRandom(seed: UInt64) async throws {
+        let (prefix, backup) = ("random\(seed)/", "random\(seed).db")
+        let flags = ["--endpoints", try TestCluster.current.endpoints[0], "--state-dir", "state", "--yes"]
+        try await withEtcdClient(TestCluster.current.clientConfiguration) { client in
+            var random = SeededGenerator(seed: seed)
+            var (keys, saved): ([String: String], [String: String]) = ([:], [:])
+            var deleted: [String: (value: String, revision: Int64)] = [:]
+            func change(_ count: Int) async throws -> Int64 {
+                var revision: Int64 = 0
+                for _ in 0..<count {
+                    let (key, value) = (prefix + "\(random.number(1...12))", "\(random.next())")
+                    if let old = keys[key], !random.once(in: 3) {
+                        revision = try await client.delete(DeleteRequest(key: key)).header.revision
+                        (keys[key], deleted[key]) = (nil, (old, revision))
+                    } else {
+                        revision = try await client.put(PutRequest(key: key, value: value)).header.revision
+                        (keys[key], deleted[key]) = (value, nil)
+                    }
+                }
+                return revision
+            }
+            func expect(_ arguments: [String], brings back: [String: String]) async throws {
+                try #require(back.keys.contains { keys[$0] == nil }, "the seed loses nothing")
+                (try await folder.run(["undelete", "--prefix", prefix] + arguments + flags)).expect(0)
+                keys.merge(back) { now, _ in now }
+                let found = try await client.get(GetRequest(.prefix(prefix))).keyValues
+                #expect(Dictionary(uniqueKeysWithValues: found.map { ($0.keyText, $0.valueText) }) == keys)
+            }
+            _ = try await change(20)
+            try await save(backup)
+            saved = keys
+            let since = try await change(25) + 1
+            // A lock that was released, and a key whose lease has ended.
+            let lease = try await client.leaseGrant(ttl: 60).id
+            for key in ["lock/\(String(lease, radix: 16))", "session"] {
+                try await client.put(PutRequest(key: prefix + key, value: "", lease: lease))
+            }
+            _ = try await client.leaseRevoke(lease)
+            _ = try await change(8)
+            try await expect(
+                ["--since", "\(since)"], brings: deleted.filter { $0.value.revision >= since }.mapValues(\.value))
+            _ = try await change(20)
+            try await expect(["--from", backup], brings: saved)
+
+            let missing = try await folder.run(
+                ["undelete", prefix + "session", prefix + "never", "-w", "json"] + flags)
+            missing.expect(1, "did not come back: \(prefix)never", #""exitCode": 1"#)
+            #expect(try await client.get(GetRequest(key: prefix + "session")).count == 1)
+            try await client.delete(DeleteRequest(.prefix(prefix)))
+        }
+    }
+
+    @Test("With --format json, a command that has no result prints its error as JSON")
+    func errorsAsJSON() async throws {
+        let nowhere = ["--endpoints", "unix://\(folder.file("none.socket"))"]
+        var outputs: [String] = []
+        for (code, arguments) in [
+            (66, ["usage", "none.db"]), (66, ["diff", "none.db", "none.db"]), (66, ["snapshot", "status", "none.db"]),
+            (66, ["snapshot", "restore", "none.db"]), (66, ["snapshot", "export", "none.db", "--to", "a.json"]),
+            (66, ["snapshot", "list", "none"]), (66, ["snapshot", "changes", "none", "key"]),
+            (66, ["history", "none"]),
+            (66, ["resume", "none"]), (66, ["undelete", "key", "--decrypt-with", "none.key"] + nowhere),
+            (73, ["validate", "none.yaml", "--report", "json=none/a.json"]), (64, ["health", "--unknown"]),
+            (64, ["do", "unknown"]), (64, ["snapshot", "verify"]),
+        ] as [(Int32, [String])] {
+            let result = try await folder.run(arguments + ["--format", "json"])
+            #expect(result.code == code && result.output.contains(#""kind": "error""#), "\(arguments): \(result)")
+            outputs.append(result.output)
+        }
+        #expect(try await JSONSchemaCheck.problems(in: outputs, against: "report.schema.json") == [])
+    }
+}

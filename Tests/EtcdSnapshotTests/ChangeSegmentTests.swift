@@ -20,7 +20,8 @@ struct ChangeSegmentTests {
         #expect(read.leases == [9: 60])
         #expect(read.time(of: 5) == 1000)
         #expect(read.time(of: 6) == 2000)
-        let deleted = read.changes { $0 == Array("a".utf8) }.map(\.isDeletion)
+        var deleted: [Bool] = []
+        read.forEachChange(where: { $0.elementsEqual("a".utf8) }) { deleted.append($1.written == nil) }
         #expect(deleted == [false, true])
     }
 

@@ -34,6 +34,9 @@ package struct AgeEncryption {
         rest = []
     }
 
+    /// Whether libcrypto has failed, so that a piece is missing.
+    package var hasFailed: Bool { pieces.hasFailed }
+
     /// The encrypted form of these bytes, as far as it is complete.
     package mutating func add(_ bytes: [UInt8]) -> [UInt8] {
         var output = header
@@ -77,11 +80,14 @@ package struct AgeEncryption {
 struct AgePieces {
     let key: [UInt8]
     private var number: UInt64 = 0
+    private(set) var hasFailed = false
 
     init(key: [UInt8]) { self.key = key }
 
     mutating func seal(_ bytes: ArraySlice<UInt8>, isLast: Bool) -> [UInt8] {
-        Sealing.seal(bytes, key: key, nonce: nextNonce(isLast: isLast)) ?? []
+        let sealed = Sealing.seal(bytes, key: key, nonce: nextNonce(isLast: isLast))
+        hasFailed = hasFailed || sealed == nil
+        return sealed ?? []
     }
 
     /// Nil if a byte was changed, or a piece is missing.

@@ -9,6 +9,9 @@ package struct AgeRecipient: Sendable, Hashable {
         guard let key = Bech32.decode(text, prefix: "age"), key.count == 32 else { return nil }
         self.key = key
     }
+
+    /// A short text that tells it from other keys.
+    package var fingerprint: String { key.prefix(8).hexadecimal }
 }
 
 /// A secret key of the age format, for example from `age-keygen`.

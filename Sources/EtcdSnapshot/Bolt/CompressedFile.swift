@@ -88,6 +88,19 @@ struct CompressedFile {
         return target
     }
 
+    /// The content of a small file that is plain, or compressed with zstd; nil if it is damaged.
+    static func content(of bytes: [UInt8], name: String) throws(SnapshotError) -> [UInt8]? {
+        guard Format(bytes) == .zstd else { return bytes }
+        let stream = try newStream(.zstd, for: name)
+        var (content, output, rest) = ([UInt8](), [UInt8](repeating: 0, count: 1 << 16), bytes[...])
+        while let step = stream.decompress(rest, to: &output) {
+            content += output[..<step.written]
+            rest = rest.dropFirst(step.read)
+            if step.isComplete { return content }
+        }
+        return nil
+    }
+
     private func noRoom(_ folder: String, _ code: Int32) -> SnapshotError {
         SnapshotError(
             .unwritable, "\(path) is compressed, and cannot be decompressed to \(folder): \(systemMessage(code))",
@@ -112,7 +125,7 @@ struct CompressedFile {
         }
         var input = [UInt8](repeating: 0, count: 1 << 18)
         var output = [UInt8](repeating: 0, count: 1 << 20)
-        var stream = try newStream()
+        var stream = try Self.newStream(format, for: path)
         var isComplete = false
         while true {
             let count = pread(source, &input, input.count, off_t(place))
@@ -123,7 +136,7 @@ struct CompressedFile {
             if isComplete {
                 // Several streams can follow each other. Like gzip, ignore everything else that follows one.
                 guard format != .zip, Format(Array(input[..<count].prefix(4))) == format else { return }
-                stream = try newStream()
+                stream = try Self.newStream(format, for: path)
                 isComplete = false
             }
             guard count > 0 else { throw damage("its end is missing") }
@@ -140,7 +153,7 @@ struct CompressedFile {
         }
     }
 
-    private func newStream() throws(SnapshotError) -> DecompressedStream {
+    private static func newStream(_ format: Format, for path: String) throws(SnapshotError) -> DecompressedStream {
         if let stream = DecompressedStream(format) { return stream }
         let library = format == .zstd ? "libzstd.so.1" : "libz.so.1"
         throw SnapshotError(

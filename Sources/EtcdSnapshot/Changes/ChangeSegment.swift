@@ -11,6 +11,14 @@ package struct ChangeSegment: Sendable {
         package var revision: Int64
     }
 
+    /// How many keys etcd counted at a revision.
+    package struct KeyCount: Sendable, Hashable {
+        package var revision: Int64
+        package var keys: Int64
+
+        package init(revision: Int64, keys: Int64) { (self.revision, self.keys) = (revision, keys) }
+    }
+
     /// The id of the cluster.
     package let cluster: UInt64
     /// The first revision of the range.
@@ -18,6 +26,12 @@ package struct ChangeSegment: Sendable {
     /// The last revision; one less than ``first`` if nothing was changed.
     package private(set) var last: Int64
     package private(set) var marks: [Mark] = []
+    /// When the follower asked for the newest revision, and the answer: until then, the cluster had no later one.
+    package private(set) var looks: [Mark] = []
+    /// False for a file of version 1, whose only looks are those that found nothing new.
+    package private(set) var hasLooks = true
+    /// The last one can be of a revision before this file.
+    package var counts: [KeyCount] = []
     /// How long the leases that appear here for the first time last, in seconds, by their ids.
     package private(set) var leases: [Int64: Int64] = [:]
     /// How many changes there are.
@@ -95,8 +109,15 @@ package struct ChangeSegment: Sendable {
     /// Notes that the last revision was the newest one at this time.
     package mutating func mark(_ time: Int64) {
         // One mark for a tenth of a second, with the last revision of that time.
-        if let mark = marks.last, time / 100 == mark.time / 100 { marks.removeLast() }
+        let isRepeated = marks.count > 1 && marks[marks.count - 2].revision == last
+        if let mark = marks.last, time / 100 == mark.time / 100 || isRepeated { marks.removeLast() }
         marks.append(Mark(time: time, revision: last))
+    }
+
+    /// Notes which revision was the newest when the cluster was asked at this time.
+    package mutating func look(_ revision: Int64, at time: Int64) {
+        if looks.last?.revision == revision { looks.removeLast() }
+        looks.append(Mark(time: time, revision: revision))
     }
 
     /// Notes how long a lease lasts.
@@ -106,15 +127,13 @@ package struct ChangeSegment: Sendable {
     package func encoded() -> [UInt8] {
         var head = ByteWriter()
         for number in [cluster, UInt64(bitPattern: first), UInt64(bitPattern: last)] { head.add64(number) }
-        head.add64(UInt64(marks.count))
-        for mark in marks {
-            head.add64(UInt64(bitPattern: mark.time))
-            head.add64(UInt64(bitPattern: mark.revision))
-        }
-        head.add64(UInt64(leases.count))
-        for (id, seconds) in leases.sorted(by: { $0.key < $1.key }) {
-            head.add64(UInt64(bitPattern: id))
-            head.add64(UInt64(bitPattern: seconds))
+        let lists: [[(Int64, Int64)]] = [
+            marks.map { ($0.time, $0.revision) }, leases.sorted { $0.key < $1.key }.map { ($0.key, $0.value) },
+            looks.map { ($0.time, $0.revision) }, counts.map { ($0.revision, $0.keys) },
+        ]
+        for pairs in lists {
+            head.add64(UInt64(pairs.count))
+            for number in pairs.flatMap({ [$0.0, $0.1] }) { head.add64(UInt64(bitPattern: number)) }
         }
         head.add64(UInt64(count))
         let content = Array(Self.magic.utf8) + head.bytes + changes
@@ -122,9 +141,16 @@ package struct ChangeSegment: Sendable {
     }
 
     /// The beginning of a segment, with the version of the format.
-    private static let magic = "etcdlog1"
+    private static let magic = "etcdlog2"
+    /// Version 1 has no looks and no counts.
+    private static let firstMagic = "etcdlog1"
 
     // MARK: Reading
+
+    /// Reads the encoded form, which can be compressed.
+    package init(stored bytes: [UInt8], name: String) throws(SnapshotError) {
+        try self.init(try CompressedFile.content(of: bytes, name: name) ?? [], name: name)
+    }
 
     /// Reads the encoded form.
     ///
@@ -135,9 +161,8 @@ package struct ChangeSegment: Sendable {
             advice: Self.adviceIfDamaged)
         let content = bytes.dropLast(SHA256Hasher.digestLength)
         let digest = Array(bytes[content.endIndex...])
-        guard content.starts(with: Self.magic.utf8), digest == SHA256Hasher.hash(Array(content)) else {
-            // A later release can write another version.
-            guard content.starts(with: "etcdlog".utf8), !content.starts(with: Self.magic.utf8) else { throw damage }
+        guard content.starts(with: "etcdlog".utf8), digest == SHA256Hasher.hash(Array(content)) else { throw damage }
+        guard content.starts(with: Self.magic.utf8) || content.starts(with: Self.firstMagic.utf8) else {
             throw SnapshotError(
                 .unreadable, "\(name) was written by a later release", advice: "use that release of etcd-playbook")
         }
@@ -158,9 +183,16 @@ package struct ChangeSegment: Sendable {
         (cluster, first, last) = (try number(), try signed(), try signed())
         marks = try pairs().map { Mark(time: $0.0, revision: $0.1) }
         leases = Dictionary(try pairs(), uniquingKeysWith: { first, _ in first })
+        hasLooks = content.starts(with: Self.magic.utf8)
+        if hasLooks {
+            looks = try pairs().map { Mark(time: $0.0, revision: $0.1) }
+            counts = try pairs().map { KeyCount(revision: $0.0, keys: $0.1) }
+        } else if let mark = marks.last, last < first || marks.dropLast().last?.revision == last {
+            looks = [mark]
+        }
         count = Int(clamping: try number())
         changes = Array(content[place...])
-        guard isWhole else { throw damage }
+        guard first > 0, isWhole, hasEachRevision else { throw damage }
     }
 
     /// What to do if a segment cannot be read.
@@ -176,6 +208,16 @@ package struct ChangeSegment: Sendable {
             found += 1
         }
         return place == changes.count && found == count
+    }
+
+    /// Whether it has changes of each of its revisions, in their order, and no others.
+    private var hasEachRevision: Bool {
+        var (reached, found) = (first - 1, 0)
+        forEach { item, _ in
+            guard item.revision == reached && found > 0 || item.revision - 1 == reached else { return }
+            (reached, found) = (item.revision, found + 1)
+        }
+        return reached == last && found == count
     }
 
     private static let headSize = 5
@@ -224,23 +266,13 @@ package struct ChangeSegment: Sendable {
         }
     }
 
-    /// The changes of keys that `isWanted`, with their revisions.
-    package func changes(where isWanted: ([UInt8]) -> Bool) -> [(revision: Int64, key: [UInt8], isDeletion: Bool)] {
-        var found: [(revision: Int64, key: [UInt8], isDeletion: Bool)] = []
-        forEachChange(where: isWanted) { revision, key, value, _ in found.append((revision, key, value == nil)) }
-        return found
-    }
-
-    /// Calls `body` with the changes of keys that `isWanted`: the revision, the key, the new value, or nil if the key was
-    /// deleted, and whether it was created.
-    package func forEachChange(
-        where isWanted: ([UInt8]) -> Bool, _ body: (Int64, [UInt8], _ value: [UInt8]?, _ isNew: Bool) -> Void
-    ) {
+    /// Calls `body` with the changes of keys that `isWanted`, each with its revision.
+    package func forEachChange(where isWanted: (UnsafeRawBufferPointer) -> Bool, _ body: (Int64, Change) -> Void) {
         forEach { item, _ in
-            let key = Array(item.key)
-            guard isWanted(key) else { return }
-            let isNew = item.createRevision == item.revision
-            body(item.revision, key, item.isDeletion ? nil : Array(item.value), isNew && !item.isDeletion)
+            guard isWanted(item.key) else { return }
+            let written = Change.Written(
+                value: Array(item.value), created: item.createRevision, version: item.version, lease: item.lease)
+            body(item.revision, Change(key: Array(item.key), written: item.isDeletion ? nil : written))
         }
     }
 

@@ -4,15 +4,18 @@ package import SystemTools
 
 /// What a cluster changed after a snapshot, up to a revision: the newest change of each key.
 ///
-/// Segments are added from the newest to the oldest, so that most changes are dropped at once. Memory holds about 20 bytes
+/// Segments are added from the newest to the oldest, so that most changes are dropped at once. Memory holds about 30 bytes
 /// for each changed key, and a temporary file has the changes that count.
 package final class LaterChanges: Sendable {
     private struct State {
         /// The newest revision whose changes are still needed. All after it have been taken, each once.
         var needed: Int64
-        /// The revisions of the segments that were added, also of those that were of no use.
-        var offered: [(first: Int64, last: Int64)] = []
-        var known: Set<UInt64> = []
+        /// For each changed key, the version that it must have had before these changes; 0 if it did not exist.
+        var known: [UInt64: UInt32] = [:]
+        /// How many more keys were created than deleted after `needed`.
+        var growth: Int64 = 0
+        /// What etcd has counted, and how many keys follow from that for the wanted revision.
+        var counts: [Int64: ChangeSegment.KeyCount] = [:]
         /// Where the changes of each segment are in the file.
         var parts: [Range<Int>] = []
         /// The leases of these changes.
@@ -41,20 +44,27 @@ package final class LaterChanges: Sendable {
     package func add(_ segment: ChangeSegment) throws(SnapshotError) {
         let bytes = state.withLock { state -> [UInt8] in
             state.durations.merge(segment.leases) { later, _ in later }
-            state.offered.append((segment.first, segment.last))
             let needed = state.needed
             // If a segment ends too early, a later call brings a longer one, or there is a gap.
             guard segment.first <= needed, needed <= segment.last else { return [] }
             state.needed = segment.first - 1
             var kept: [ArraySlice<UInt8>] = []
+            var growth: [Int64: Int64] = [:]
             segment.forEach(backwards: true) { item, change in
+                growth[item.revision, default: 0] += item.isDeletion ? -1 : item.version == 1 ? 1 : 0
                 guard item.revision > start, item.revision <= needed else { return }
-                guard state.known.insert(LiveKeys.hash(item.key)).inserted else { return }
+                let before = item.isDeletion ? Self.anyVersion : UInt32(truncatingIfNeeded: item.version &- 1)
+                guard state.known.updateValue(before, forKey: LiveKeys.hash(item.key)) == nil else { return }
                 // A database shows its revision by its last item, so the last deletion stays.
                 guard !item.isDeletion || item.revision == revision else { return }
                 kept.append(change)
                 if item.lease != 0 { state.used.insert(item.lease) }
             }
+            func grown(upTo revision: Int64) -> Int64 { growth.reduce(0) { $0 + ($1.key <= revision ? $1.value : 0) } }
+            for count in segment.counts where (segment.first - 1...segment.last).contains(count.revision) {
+                state.counts[count.keys &+ grown(upTo: needed) &- grown(upTo: count.revision) &+ state.growth] = count
+            }
+            state.growth += grown(upTo: needed)
             let bytes = kept.reversed().flatMap(\.self)
             let place = state.parts.last?.upperBound ?? 0
             if !bytes.isEmpty { state.parts.append(place..<(place + bytes.count)) }
@@ -65,15 +75,25 @@ package final class LaterChanges: Sendable {
 
     /// Throws unless every revision from the snapshot to the wanted one was added.
     func expectComplete() throws(SnapshotError) {
-        let (needed, offered) = state.withLock { ($0.needed, $0.offered) }
+        let needed = state.withLock(\.needed)
         guard needed > start else { return }
-        var reached = start
-        for range in offered.sorted(by: <) where range.first <= reached + 1 { reached = max(reached, range.last) }
-        throw .changesEnd(at: min(reached, needed - 1), before: revision)
+        throw SnapshotError(
+            .damaged, "the changes of revision \(needed) are missing", advice: "choose an earlier moment")
     }
 
-    /// The keys that were changed.
-    var keys: Set<UInt64> { state.withLock(\.known) }
+    /// Throws unless the result has the number of keys that follows from each count of etcd.
+    func expect(keys: Int64, from path: String) throws(SnapshotError) {
+        guard let (expected, count) = state.withLock({ $0.counts.first { $0.key != keys } }) else { return }
+        throw SnapshotError(
+            .damaged,
+            "etcd counted \(count.keys) keys at revision \(count.revision), and \(path) with its changes has "
+                + "\(count.keys &+ keys &- expected)", advice: "use another snapshot")
+    }
+
+    /// The keys that were changed, each with the version that the snapshot must have of it.
+    var keys: [UInt64: UInt32] { state.withLock(\.known) }
+    /// What is known of a key that was deleted: it existed.
+    static let anyVersion = UInt32.max
 
     /// Calls `body` with the changes, in their order.
     func items(_ body: (BoltPage.Item) throws(SnapshotError) -> Void) throws(SnapshotError) {
@@ -86,11 +106,13 @@ package final class LaterChanges: Sendable {
         }
     }
 
-    /// The leases of the changed keys, with their durations in seconds.
-    var leases: [(id: Int64, seconds: Int64)] {
-        // One that ended before the follower could ask was short.
-        state.withLock { state in state.used.sorted().map { ($0, state.durations[$0] ?? 60) } }
+    /// The leases of the changed keys, with their durations in seconds; nil if one ended before the follower could ask.
+    var leases: [(id: Int64, seconds: Int64?)] {
+        state.withLock { state in state.used.sorted().map { ($0, state.durations[$0]) } }
     }
+
+    /// The duration in seconds that a lease gets if its own is not known.
+    package static let guessedDuration: Int64 = 60
 }
 
 extension EtcdDatabase {
@@ -101,16 +123,22 @@ extension EtcdDatabase {
     /// - Parameters:
     ///   - later: what was changed since. If its revision is older than this snapshot, it is empty.
     ///   - file: an empty file. It gets a digest, as snapshots have it.
-    /// - Throws: `damaged` if the changes do not lead from this snapshot to their revision.
-    package func write(_ later: LaterChanges, to file: UnnamedFile) throws(SnapshotError) {
+    /// - Returns: how many keys it has, and how many leases whose duration is a guess.
+    /// - Throws: `damaged` if the changes do not lead from this snapshot to their revision, or belong to other keys.
+    package func write(
+        _ later: LaterChanges, to file: UnnamedFile
+    ) throws(SnapshotError) -> (keys: Int64, guessedLeases: Int) {
         try later.expectComplete()
         let revision = later.revision
         let kept = try newestItems(upTo: try checked(revision))
         let output = try PageFile(path: file.path, pageSize: self.file.meta.pageSize, exists: true)
         var root = TreeWriter(output)
         var walk = BoltWalk(self.file)
-        let changes = try changes(for: later)
+        let known = Set(try leases().map(\.id))
+        let leases = later.leases.filter { !known.contains($0.id) }
+        let changes = changes(adding: leases, compactedTo: revision)
         let changed = later.keys
+        var (keys, met): (Int64, Int) = (0, 0)
         for bucket in try buckets(&walk, with: [.key, .lease, .meta]) {
             var tree = TreeWriter(output)
             var number: UInt64 = 0
@@ -119,33 +147,50 @@ extension EtcdDatabase {
                     defer { number += 1 }
                     guard let stored = StoredItem(item) else { throw foreignItem(in: bucket.title) }
                     let isLast = stored.revision == revision && stored.isDeletion
-                    guard kept.contains(number) && !changed.contains(LiveKeys.hash(stored.key)) || isLast else {
+                    if kept.contains(number), let version = changed[LiveKeys.hash(stored.key)] {
+                        let fits =
+                            version == LaterChanges.anyVersion || version == UInt32(truncatingIfNeeded: stored.version)
+                        guard fits else { throw otherPast }
+                        met += 1
                         return
                     }
+                    guard kept.contains(number) || isLast else { return }
+                    if !isLast, !stored.key.isEmpty { keys += 1 }
                 }
                 try tree.add(item.bytes, keySize: item.keySize)
             }
             if bucket.kind == .key {
                 try later.items { (item: BoltPage.Item) throws(SnapshotError) in
+                    if RevisionBytes(item.key)?.isDeletion == false { keys += 1 }
                     try tree.add(item.bytes, keySize: item.keySize)
                 }
             }
             try root.add(bucket.name, try tree.finish(), isBucket: true)
         }
+        guard met == changed.values.count(where: { $0 != 0 }) else { throw otherPast }
+        try later.expect(keys: keys, from: path)
         try output.finish(root: try root.finishRoot())
         do throws(FileProblem) { try Self.addDigest(to: file) } catch { throw .noRoom(error) }
+        return (keys, leases.count { $0.seconds == nil })
     }
 
-    private func changes(for later: LaterChanges) throws(SnapshotError) -> DatabaseChanges {
+    private var otherPast: SnapshotError {
+        SnapshotError(
+            .damaged, "the changes after \(path) do not fit its keys, so they are of another cluster",
+            advice: "use another snapshot")
+    }
+
+    private func changes(adding leases: [(id: Int64, seconds: Int64?)], compactedTo revision: Int64) -> DatabaseChanges
+    {
         var changes = self.changes
-        let known = Set(try leases().map(\.id))
-        for lease in later.leases where !known.contains(lease.id) {
+        for lease in leases {
             var id = ByteWriter()
             id.addBig64(UInt64(bitPattern: lease.id))
-            changes.set(id.bytes, DatabaseLease.bytes(lease.id, lease.seconds), in: .lease)
+            changes.set(
+                id.bytes, DatabaseLease.bytes(lease.id, lease.seconds ?? LaterChanges.guessedDuration), in: .lease)
         }
         for name in [CompactRevision.scheduled, CompactRevision.finished] {
-            changes.set(Array(name.utf8), RevisionBytes.bytes(later.revision), in: .meta)
+            changes.set(Array(name.utf8), RevisionBytes.bytes(revision), in: .meta)
         }
         changes.sort()
         return changes
@@ -165,15 +210,6 @@ extension EtcdDatabase {
 }
 
 extension SnapshotError {
-    fileprivate static func changesEnd(at reached: Int64, before wanted: Int64) -> SnapshotError {
-        SnapshotError(
-            .damaged,
-            "revision \(wanted) cannot be restored: the changes after its snapshot end at revision \(reached)",
-            advice:
-                "use --revision \(reached), or a moment after the next snapshot: etcd-playbook snapshot list shows them"
-        )
-    }
-
     fileprivate static func noRoom(_ problem: FileProblem) -> SnapshotError {
         SnapshotError(.unwritable, "\(problem)", advice: "set TMPDIR to a folder with more space")
     }

@@ -166,19 +166,10 @@ final class DataFolder {
 
     /// The names in a folder; none if it does not exist.
     static func entries(_ path: String) throws(SnapshotError) -> [String] {
-        guard let directory = opendir(path) else {
-            guard errno != ENOTDIR else { throw .invalid("\(path) is not a folder", "name another one") }
-            guard errno == ENOENT else { throw .cannotWrite(path, errno) }
+        do throws(FileProblem) { return try namesInFolder(path) } catch {
+            guard error.code != ENOTDIR else { throw .invalid("\(path) is not a folder", "name another one") }
+            guard error.isMissing else { throw .cannotWrite(path, error.code) }
             return []
         }
-        defer { closedir(directory) }
-        var names: [String] = []
-        while let entry = readdir(directory) {
-            let name = withUnsafePointer(to: &entry.pointee.d_name) {
-                $0.withMemoryRebound(to: CChar.self, capacity: 256) { String(cString: $0) }
-            }
-            if name != ".", name != ".." { names.append(name) }
-        }
-        return names
     }
 }

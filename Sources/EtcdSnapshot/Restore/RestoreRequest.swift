@@ -28,6 +28,8 @@ package struct RestoreRequest: Sendable {
     /// and for no change otherwise.
     package var rise: Rise?
     package var options = RestoreOptions()
+    /// The words that name exactly this backup, if it was chosen among several; another host may choose another one.
+    package var chosen: String?
 
     package init() {}
 
@@ -100,7 +102,7 @@ package struct RestoreRequest: Sendable {
         switch rise ?? (summary.hasKubernetesKeys && time != nil || isSalvaged ? .automatic : .by(0)) {
         case .by(let number): options.bumpRevision = number
         case .automatic:
-            guard let time else { throw Self.needsToken(now) }
+            guard let time else { throw needsToken(Self.token(now) + (chosen == nil ? "" : Self.seal(of: summary))) }
             // Revisions that etcd counts up stay below the clock, even after an earlier restore of this kind.
             // A fixed rise could pass the clock, and the next restore would go back. So it is only for a wrong clock.
             let rise = time - summary.revision
@@ -114,7 +116,28 @@ package struct RestoreRequest: Sendable {
             ]
             token = "snapshot-" + SHA256Hasher.hash(Array(facts.joined(separator: " ").utf8)).prefix(8).hexadecimal
         }
+        if self.token != nil, !isWhole { token = try sealed(token, summary) }
         return (try RestoredCluster(cluster.members, token: token), options)
+    }
+
+    /// The token with a digest of the data, if the backup was chosen. Members with other data then get other ids.
+    private func sealed(_ token: String, _ summary: DatabaseSummary) throws(SnapshotError) -> String {
+        let seal = Self.seal(of: summary)
+        guard let given = token.firstMatch(of: /-data-([0-9]+)-[0-9a-f]{8}$/) else {
+            return chosen == nil ? token : token + seal
+        }
+        guard given.0 != seal else { return token }
+        throw .invalid(
+            "the token is that of a member with the data of revision \(given.1), and this is other data, of revision "
+                + "\(summary.revision)",
+            given.1 == "\(summary.revision)"
+                ? "restore all members at once with --all-members, and copy their folders"
+                : "name the backup that the first member got; for a followed cluster, use --revision \(given.1)")
+    }
+
+    private static func seal(of summary: DatabaseSummary) -> String {
+        let facts = "\(summary.hash) \(summary.consistentIndex)"
+        return "-data-\(summary.revision)-" + SHA256Hasher.hash(Array(facts.utf8)).prefix(4).hexadecimal
     }
 
     /// Microseconds since 1970. Unlike milliseconds, they stay ahead of a cluster with many thousand changes per second.
@@ -128,7 +151,7 @@ package struct RestoreRequest: Sendable {
     static func token(_ time: Int64) -> String { "restored-\(time)" }
 
     private static func time(of token: String) -> Int64? {
-        token.hasPrefix("restored-") ? Int64(token.dropFirst("restored-".count)).flatMap { $0 > 0 ? $0 : nil } : nil
+        token.wholeMatch(of: /restored-([0-9]+)(?:-data-.*)?/).flatMap { Int64($0.1) }.flatMap { $0 > 0 ? $0 : nil }
     }
 
     /// For a clock that is wrong, as after a power cut.
@@ -136,11 +159,12 @@ package struct RestoreRequest: Sendable {
     /// A clock that shows a time before this one, in 2023, has been reset.
     private static let earliestTime: Int64 = 1_700_000_000_000_000
 
-    private static func needsToken(_ now: Int64) -> SnapshotError {
+    private func needsToken(_ token: String) -> SnapshotError {
         .invalid(
             "this restores one of several members, and their revisions must be raised to the same number",
-            "on each host, use this token, whose number becomes the revision: --initial-cluster-token \(token(now)) (in a playbook: "
-                + "initial-cluster-token: \(token(now))); or restore all members at once with --all-members")
+            "on each host, \(chosen.map { "restore \($0), and " } ?? "")use this token, whose number becomes the revision: "
+                + "--initial-cluster-token \(token) (in a playbook: "
+                + "initial-cluster-token: \(token)); or restore all members at once with --all-members")
     }
 }
 
@@ -210,7 +234,12 @@ enum RestoreNotes {
         guard let log else { return [] }
         let newer = log.requests == 1 ? "1 request was" : "\(log.requests) requests were"
         let included = log.requests > 0 ? ["\(newer) only in the write-ahead log, and the result is included."] : []
-        return included + log.notes
+        let open =
+            log.unconfirmed > 0 && log.requests > 0
+            ? [
+                "The last \(log.unconfirmed == 1 ? "entry" : "\(log.unconfirmed) entries") of the log may never have been confirmed to a client."
+            ] : []
+        return included + open + log.notes
     }
 
     private static func addresses(
@@ -231,7 +260,7 @@ enum RestoreNotes {
         let others = cluster.members.map(\.name).filter { name in !folders.contains { $0.member == name } }
         if !others.isEmpty {
             notes.append(
-                "Restore \(others.joined(separator: " and ")), too: from the same snapshot, with the same flags"
+                "Restore \(others.joined(separator: " and ")), too: from \(request.chosen ?? "the same snapshot"), with the same flags"
                     + (namesToken ? ", and with --initial-cluster-token \(cluster.token)" : ""))
         } else if cluster.members.count == 1, let url = cluster.members[0].peerURLs.first(where: isLocal) {
             notes.append(

@@ -1,3 +1,4 @@
+import ClusterBackup
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -248,14 +249,14 @@ struct Delete: Action {
 private struct DeletionParts {
     private let range: KeyRange
     /// The keys; nil if there are so few that one transaction deletes them.
-    private var pages: KeyPages?
+    private var pages: RangeReader?
     /// The first key of the next part; nil after the last one.
     private var start: [UInt8]?
 
     init(_ range: KeyRange, _ found: Delete.Found) {
         (self.range, start) = (range, range.key)
         guard found.isDivided else { return }
-        pages = KeyPages(range, revision: found.revision, keysOnly: true)
+        pages = RangeReader(range, revision: found.revision, keysOnly: true)
     }
 
     mutating func next(_ cluster: ClusterReader) async throws(StepFailure) -> KeyRange? {

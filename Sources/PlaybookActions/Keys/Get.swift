@@ -1,3 +1,4 @@
+import ClusterBackup
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -101,7 +102,7 @@ struct Get: Action {
     /// Reads many keys in pages, if the server's order and count allow it.
     private func read(_ request: GetRequest, _ cluster: ClusterReader) async throws(StepFailure) -> Observation {
         guard request.isDivisible else { return try await readAtOnce(request, cluster) }
-        var pages = KeyPages(request.range, revision: request.revision, keysOnly: request.keysOnly)
+        var pages = RangeReader(request.range, revision: request.revision, keysOnly: request.keysOnly)
         let most = request.limit == 0 ? Int.max : Int(request.limit)
         var seen = Observation()
         do throws(StepFailure) {

@@ -1,9 +1,6 @@
-import Digests
 import EtcdClient
-import Glibc
 import PlaybookLanguage
 import PlaybookRecord
-import Synchronization
 
 /// Text for keys and values in effects and messages. Only the size of a value is shown.
 enum KeyWords {
@@ -37,47 +34,6 @@ enum KeyWords {
     }
 
     static func count(_ count: Int64) -> String { count == 1 ? "1 key" : "\(count) keys" }
-}
-
-extension ValueDigest {
-    /// The digest of one value.
-    init(of value: [UInt8]) { self.init { SHA256Hasher.hash(value).hexadecimal } }
-
-    /// The digest of a file, or a fixed text if it cannot be read.
-    ///
-    /// It is computed once: each transaction of a long import compares it with that of a saved plan.
-    init(ofFile path: String) {
-        let known = KnownDigest()
-        self.init { known.text { Self.digest(ofFile: path) } }
-    }
-
-    private static func digest(ofFile path: String) -> String {
-        let file = open(path, O_RDONLY | O_CLOEXEC)
-        guard file >= 0 else { return "unreadable" }
-        defer { close(file) }
-        var hasher = SHA256Hasher()
-        var chunk = [UInt8](repeating: 0, count: 1 << 20)
-        while true {
-            let count = read(file, &chunk, chunk.count)
-            if count < 0, errno == EINTR { continue }
-            guard count > 0 else { break }
-            hasher.update(chunk[..<count])
-        }
-        return hasher.finalize().hexadecimal
-    }
-}
-
-private final class KnownDigest: Sendable {
-    private let known = Mutex<String?>(nil)
-
-    /// The text, which is computed at the first call.
-    func text(_ compute: () -> String) -> String {
-        known.withLock { known in
-            let text = known ?? compute()
-            known = text
-            return text
-        }
-    }
 }
 
 extension KeyRangeArgument {

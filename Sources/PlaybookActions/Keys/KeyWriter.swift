@@ -1,3 +1,4 @@
+import ClusterBackup
 import EtcdClient
 import PlaybookEngine
 import PlaybookRecord

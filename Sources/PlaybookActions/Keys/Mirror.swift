@@ -1,3 +1,4 @@
+import ClusterBackup
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -40,6 +41,7 @@ struct Mirror: Action {
               with: {prefix: /orders/, to-prefix: /copy/orders/, follow: 2s}
             """),
     ]
+    static let isRehearsed = false
     static let canDestroy = true
 
     @Argument("The cluster to read, with the same keys as cluster:; the playbook's own by default.")
@@ -212,11 +214,11 @@ struct Mirror: Action {
                 throw .sameCluster
             }
             var comparison = MirrorComparison(
-                source: PairStream(KeyPages(source, revision: revision ?? there.header.revision)),
-                target: KeyPages(target, revision: here.header.revision), renaming: renaming,
+                source: KeySource(RangeReader(source, revision: revision ?? there.header.revision), of: other),
+                target: KeySource(RangeReader(target, revision: here.header.revision), of: cluster), renaming: renaming,
                 leavingOut: cluster.lockKey)
             comparison.keepsLeases = keepLeases
-            return try await comparison.run(other, cluster, revision: revision ?? there.header.revision, take)
+            return try await comparison.run(revision: revision ?? there.header.revision, take)
         }
     }
 

@@ -1,3 +1,4 @@
+import ClusterBackup
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -69,40 +70,31 @@ struct MirrorChange: Sendable {
 
 /// Compares two ranges in key order, each at one revision. Replacing the prefix does not change the order.
 struct MirrorComparison {
-    private var source: PairStream
-    private var target: PairStream
-    private let renaming: MirrorRenaming
+    private var keys: KeyComparison
     private let lockKey: [UInt8]?
     /// Whether keys with different leases differ.
     var keepsLeases = false
 
-    init(source: PairStream, target: KeyPages, renaming: MirrorRenaming, leavingOut lockKey: [UInt8]?) {
-        self.source = source
-        self.target = PairStream(target)
-        self.renaming = renaming
+    init(source: KeySource, target: KeySource, renaming: MirrorRenaming, leavingOut lockKey: [UInt8]?) {
+        keys = KeyComparison(source, target) { renaming.renamed($0) }
         self.lockKey = lockKey
     }
 
+    /// Whether the source is a file that says that it is incomplete; known after ``run(revision:_:)``.
+    var isCut: Bool { keys.first.isCut }
+
     /// - Parameter take: gets some differences at a time, in key order.
     mutating func run(
-        _ there: ClusterReader, _ here: ClusterReader, revision: Int64,
-        _ take: ([MirrorWrite]) async throws(StepFailure) -> Void
+        revision: Int64, _ take: ([MirrorWrite]) async throws(StepFailure) -> Void
     ) async throws(StepFailure) -> MirrorDifference {
         var difference = MirrorDifference(revision: revision)
         var (part, bytes): ([MirrorWrite], Int) = ([], 0)
-        var (original, copy) = (try await source.next(there), try await target.next(here))
-        while original != nil || copy != nil {
-            let wanted = original.map { renaming.renamed($0.key) }
-            var write: MirrorWrite?
-            if let found = copy, wanted.map({ found.key.lexicographicallyPrecedes($0) }) ?? true {
-                if found.key != lockKey { write = difference.addSurplus(found) }
-                copy = try await target.next(here)
-            } else if let pair = original, let wanted {
-                let found = copy?.key == wanted ? copy : nil
-                if pair.key != lockKey, wanted != lockKey { write = difference.add(pair, wanted, found, keepsLeases) }
-                original = try await source.next(there)
-                if found != nil { copy = try await target.next(here) }
-            }
+        while let (key, original, copy) = try await keys.next() {
+            guard key != lockKey, lockKey == nil || original?.key != lockKey else { continue }
+            let write =
+                if let original { difference.add(original, key, copy, keepsLeases) } else {
+                    copy.map { difference.addSurplus($0) }
+                }
             guard let write else { continue }
             part.append(write)
             bytes += write.bytes
@@ -136,37 +128,5 @@ extension MirrorDifference {
     fileprivate mutating func addSurplus(_ found: KeyValue) -> MirrorWrite {
         surplus += 1
         return MirrorWrite(key: found.key, found: found)
-    }
-}
-
-/// Iterates over pairs in the order of their keys.
-struct PairStream {
-    private enum Origin {
-        case range(KeyPages)
-        case file(SortedKeyFile)
-    }
-    private var origin: Origin
-    private var page: ArraySlice<KeyValue> = []
-
-    /// The pairs of a range.
-    init(_ pages: KeyPages) { origin = .range(pages) }
-
-    /// The pairs of a file.
-    init(_ file: SortedKeyFile) { origin = .file(file) }
-
-    /// - Parameter cluster: the cluster with the range.
-    mutating func next(_ cluster: ClusterReader) async throws(StepFailure) -> KeyValue? {
-        switch origin {
-        case .range(var pages):
-            if page.isEmpty {
-                page = try await pages.next(cluster)?[...] ?? []
-                origin = .range(pages)
-            }
-            return page.popFirst()
-        case .file(var file):
-            let pair = try await file.next()
-            origin = .file(file)
-            return pair.map { KeyValue(key: $0.key, value: $0.value) }
-        }
     }
 }

@@ -1,3 +1,4 @@
+import ClusterBackup
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -23,18 +24,24 @@ struct PairWriter: Sendable {
     let existing: ExistingKeys
     /// The number of keys in one transaction; fewer if the server accepts fewer.
     let batch: Int64
-    /// The digest of all pairs.
-    let digest: ValueDigest
     /// Reads the pairs, one part after the other.
     let eachPart:
         @Sendable (ClusterReader, _ take: (KeyPairs) async throws(StepFailure) -> Void) async throws(StepFailure) ->
-            Void
+            Whole
     /// Whether several transactions may be sent at a time, so that keys can arrive in another order.
     var isParallel = true
     /// The lease that a key is written with; 0 for none.
     var lease: @Sendable (_ key: [UInt8]) -> Int64 = { _ in 0 }
 
+    /// What is known of a source after its last pair.
+    struct Whole: Sendable, Equatable {
+        /// The digest of all pairs.
+        var digest = ValueDigest(of: [])
+        var notes: [String] = []
+    }
+
     struct Observation: Sendable, Equatable {
+        var whole = Whole()
         /// The writes; nil for a file that is read in parts, once to plan them and once to make them.
         var writes: ImportWrites?
         /// Keys that keep another value; only those of a file that is read at once.
@@ -46,11 +53,12 @@ struct PairWriter: Sendable {
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
         var (seen, parts) = (Observation(), 0)
-        try await eachComparedPart(cluster) { part in
+        let whole = try await eachComparedPart(cluster) { part in
             parts += 1
             seen.add(part)
             (seen.writes, seen.kept) = parts == 1 ? (part.writes, part.kept) : (nil, [])
         }
+        seen.whole = whole
         return seen
     }
 
@@ -94,7 +102,7 @@ struct PairWriter: Sendable {
                 "not written again: \(KeyWords.count(seen.changedSince)) that changed after this step wrote them")
         }
         let effects = effect(of: seen).map { [$0] } ?? seen.writes?.map(effect) ?? []
-        var prediction = Prediction(effects: effects, outputs: outputs, notes: notes)
+        var prediction = Prediction(effects: effects, outputs: outputs, notes: seen.whole.notes + notes)
         // Another client may change the other keys before the writes.
         prediction.isCompared = summary.equal == 0 && kept == 0
         // Another client has written the key, so an earlier call may or may not have written it before.
@@ -133,11 +141,12 @@ struct PairWriter: Sendable {
     // MARK: Reading
 
     /// Compares the pairs with the cluster, one part after the other.
+    @discardableResult
     private func eachComparedPart(
         _ cluster: ClusterReader, _ take: (ImportPart) async throws(StepFailure) -> Void
-    ) async throws(StepFailure) {
+    ) async throws(StepFailure) -> Whole {
         var earlier = EarlierWrites(cluster.earlierCalls)
-        try await eachPart(cluster) { pairs throws(StepFailure) in
+        return try await eachPart(cluster) { pairs throws(StepFailure) in
             let sent = earlier.calls(of: pairs)
             if sent.isEmpty, pairs.count > Self.mostEffects, try await cluster.isVacant(for: pairs) {
                 return try await take(ImportPart(writes: ImportWrites(filling: pairs)))
@@ -190,7 +199,7 @@ struct PairWriter: Sendable {
         return Effect(
             "import", .keysWritten(KeyText(range.key), end: KeyText(range.rangeEnd)),
             before: summary.replaced == 0 ? nil : "\(KeyWords.count(Int64(summary.replaced))) with another value",
-            after: KeyWords.count(Int64(summary.count)), value: digest)
+            after: KeyWords.count(Int64(summary.count)), value: seen.whole.digest)
     }
 
     private func change(_ write: ImportWrite) -> KeyChange {

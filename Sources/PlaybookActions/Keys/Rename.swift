@@ -1,3 +1,4 @@
+import ClusterBackup
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -86,7 +87,7 @@ struct Rename: Action {
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Found {
         var found = Found()
-        var pages = KeyPages(old, revision: 0, keysOnly: true)
+        var pages = RangeReader(old, revision: 0, keysOnly: true)
         while let page = try await pages.next(cluster) {
             var names = KeyPairs()
             for pair in page where isMeant(pair.key, cluster) {
@@ -131,7 +132,7 @@ struct Rename: Action {
         guard !prediction.effects.isEmpty else { return prediction.outputs }
         var (writer, renamedCount) = (KeyWriter(performer, batch: batch, what: KeyWords.range(old)), Int64(0))
         if key == nil { performer.beginParts(of: prediction.effects) }
-        var pages = KeyPages(old, revision: 0)
+        var pages = RangeReader(old, revision: 0)
         while let page = try await next(&pages, performer.reader) {
             var rest = page.filter { isMeant($0.key, performer.reader) }[...]
             while !rest.isEmpty {
@@ -150,11 +151,11 @@ struct Rename: Action {
         return outputs
     }
 
-    private func next(_ pages: inout KeyPages, _ cluster: ClusterReader) async throws(StepFailure) -> [KeyValue]? {
+    private func next(_ pages: inout RangeReader, _ cluster: ClusterReader) async throws(StepFailure) -> [KeyValue]? {
         do throws(StepFailure) { return try await pages.next(cluster) } catch {
             guard error.code == .compacted else { throw error }
             // The newest revision has only the keys that are not renamed yet.
-            pages = KeyPages(old, revision: 0)
+            pages = RangeReader(old, revision: 0)
             return try await pages.next(cluster)
         }
     }

@@ -1,4 +1,5 @@
 import BackupPlaces
+import ClusterBackup
 import EtcdClient
 import EtcdSnapshot
 import PlaybookEngine
@@ -41,7 +42,8 @@ struct RestoreKeys: Action {
     ]
 
     @Argument(
-        "The snapshot, the place of a followed cluster, or s3://BUCKET/NAME; otherwise the cluster's own history.",
+        "The snapshot, a folder with snapshots, or the place of a followed cluster, also s3://BUCKET/NAME; otherwise the "
+            + "cluster's own history.",
         isPath: true, mayBeObject: true)
     var from: String?
     @Argument("The state after this revision, of the cluster or of a followed one.", in: 1...Int64.max)
@@ -51,18 +53,24 @@ struct RestoreKeys: Action {
     @Argument("The key to bring back.") var key: KeyArgument<ByteText>?
     @Argument("Bring back all keys that start with this.") var prefix: KeyArgument<ByteText>?
     @Argument("The keys to bring back.") var keys: [ByteText] = []
+    @Argument("Keys under the prefix that do not come back.") var except: [ByteText] = []
+    @Argument("More keys, from other revisions or backups. All are checked and written together.") var also:
+        [EarlierKeys] = []
     @Argument("What to do with a key that exists with another value.") var existing = ExistingKeys.keep
     @Argument("Give each key the lease that it had, or a new one like it.") var leases = false
     @ArgumentGroup var place: OldBackupArguments
 
     static let constraints: [FieldConstraint] = [
         .exactlyOne(["key", "prefix", "keys"]), .excludes("at", ["revision"]), .requires("at", ["from"]),
+        .requires("except", ["prefix"]),
     ]
 
     typealias Outputs = WrittenKeys
 
     static let comparesBeforeWriting = true
-    var reads: [Subject] { [.keys([], end: [0]), .leases] + (from.map { [.file($0)] } ?? []) }
+    var reads: [Subject] {
+        [.keys([], end: [0]), .leases] + ([from] + also.map(\.from)).compactMap { $0.map(Subject.file) }
+    }
     var secretReferences: [SecretReference] { place.secretReferences }
 
     func validate() -> [FieldProblem] {
@@ -92,12 +100,13 @@ struct RestoreKeys: Action {
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
         var old = try await earlierKeys(cluster)
         guard old.keys.count > 0 else { throw .noSuchKey(source) }
+        old.keys.remove(Set(except.map(\.bytes)))
         var seen = try await compare(old.keys, cluster)
         var objects = RestoredObjects()
         if let writes = seen.pairs.writes {
             objects.add(writes.lazy.map(\.pair))
         } else {
-            try await old.keys.eachPart(cluster) { objects.add($0) }
+            try await old.keys.eachPart { objects.add($0) }
         }
         try await objects.check(cluster)
         if !objects.refused.isEmpty {
@@ -105,7 +114,7 @@ struct RestoreKeys: Action {
             old.keys.remove(Set(objects.refused.map(\.key)))
             seen = try await compare(old.keys, cluster)
         }
-        seen.notes = objects.notes
+        seen.notes = old.notes + objects.notes
         let had = Dictionary(old.keys.leases.map { ($0.key, $0.id) }) { $1 }
         let written = seen.pairs.writes.map { $0.compactMap { had[$0.pair.key] } } ?? Array(had.values)
         seen.withLease = written.count
@@ -114,9 +123,10 @@ struct RestoreKeys: Action {
     }
 
     private func compare(_ keys: ExtractedKeys, _ cluster: ClusterReader) async throws(StepFailure) -> Observation {
-        var writer = PairWriter(
-            source: source, existing: existing, batch: 127, digest: ValueDigest { keys.digest },
-            eachPart: keys.eachPart)
+        var writer = PairWriter(source: source, existing: existing, batch: 127) { _, take throws(StepFailure) in
+            try await keys.eachPart(take)
+            return PairWriter.Whole(digest: ValueDigest { keys.digest })
+        }
         if leases {
             let had = Dictionary(keys.leases.map { ($0.key, $0.id) }) { $1 }
             writer.lease = { had[$0] ?? 0 }
@@ -147,7 +157,7 @@ struct RestoreKeys: Action {
         prediction.effects = grants + prediction.effects
         let count = KeyWords.count(Int64(seen.withLease))
         prediction.notes.append(
-            leases ? "\(count) get the lease back that they had" : "\(count) had a lease, and are written without one")
+            leases ? "\(count) had a lease, which is given back" : "\(count) had a lease, which is left out")
         return prediction
     }
 
@@ -184,75 +194,75 @@ struct RestoreKeys: Action {
 
     private var source: String { from ?? "revision \(revision ?? 0)" }
 
-    /// The chosen keys as they were, and the leases that are known from then.
-    private func earlierKeys(
-        _ cluster: ClusterReader
-    ) async throws(StepFailure) -> (keys: ExtractedKeys, leases: [DatabaseLease]) {
-        guard let from else { return (try await history(cluster), []) }
-        let moment = revision.map { Moment.revision($0) }
-        let time = at.flatMap { Timestamp(reading: $0) }.map { Moment.time($0.milliseconds) }
-        let snapshot = try await place.open(from, at: moment ?? time, cluster)
-        let (isWanted, path) = (isWanted, snapshot.path)
-        async let digest = BlockingThread.run {
-            Result { () throws(SnapshotError) in try EtcdDatabase(path: path).readDigest() }
+    /// Keys as they were, and the leases that are known from then.
+    private struct Past {
+        var keys: ExtractedKeys
+        var leases: [DatabaseLease] = []
+        var notes: [String] = []
+    }
+
+    private func earlierKeys(_ cluster: ClusterReader) async throws(StepFailure) -> Past {
+        let selection: KeySelection =
+            prefix.map { .prefix($0.bytes) } ?? .keys(key.map { [$0.bytes] } ?? keys.map(\.bytes))
+        var past = try await read(selection, from: from, at: at, revision, cluster)
+        for other in also {
+            let more = try await read(
+                .keys(other.keys.map(\.bytes)), from: other.from, at: nil, other.revision, cluster)
+            do throws(FileProblem) { try past.keys.add(more.keys) } catch { throw StepFailure(error) }
+            past.leases += more.leases
+            past.notes += more.notes
         }
-        let read = await BlockingThread.run {
-            Result { () throws(SnapshotError) -> (ExtractedKeys, [DatabaseLease]) in
-                let database = try EtcdDatabase(path: path)
-                return (try ExtractedKeys(database, where: isWanted), try database.leases())
-            }
-        }
-        do throws(SnapshotError) {
-            guard try await digest.get() != .bad else { throw damaged(from) }
-            return try read.get()
+        return past
+    }
+
+    private func read(
+        _ selection: KeySelection, from: String?, at time: String?, _ revision: Int64?, _ cluster: ClusterReader
+    ) async throws(StepFailure) -> Past {
+        guard let from else { return Past(keys: try await history(of: selection, at: revision ?? 0, cluster)) }
+        let backup = try await place.open(from, at: Moment(at: time, revision: revision), cluster)
+        do throws(BackupProblem) {
+            let keys = try await ExtractedKeys(selection, of: backup)
+            let leases = try await backup.read { database throws(SnapshotError) in try database.leases() }
+            // A revision that is named needs no words.
+            return Past(keys: keys, leases: leases, notes: Array(backup.notes.dropFirst(revision == nil ? 0 : 1)))
         } catch {
             var failure = StepFailure(error)
-            failure.message = failure.message.replacing(path, with: from)
+            if error.kind == .database(.damaged) {
+                failure.help = "use another backup; etcd-playbook snapshot export reads what is left of this one"
+            }
             throw failure
         }
     }
 
-    private var isWanted: @Sendable (UnsafeRawBufferPointer) -> Bool {
-        if let prefix = prefix?.bytes { return { $0.starts(with: prefix) } }
-        let wanted = Set(wantedKeys)
-        return { wanted.contains(Array($0)) }
-    }
-
-    private var wantedKeys: [[UInt8]] { key.map { [$0.bytes] } ?? keys.map(\.bytes) }
-
-    private func history(_ cluster: ClusterReader) async throws(StepFailure) -> ExtractedKeys {
-        let revision = revision ?? 0
+    private func history(of selection: KeySelection, at revision: Int64, _ cluster: ClusterReader)
+        async throws(StepFailure) -> ExtractedKeys
+    {
+        let ranges = if case .keys(let keys) = selection { keys.map { KeyRange.key($0) } } else { [selection.range] }
         do throws(StepFailure) {
-            var found = try extracted { () throws(FileProblem) in try ExtractedKeys() }
-            for range in prefix.map({ [.prefix($0.bytes)] }) ?? wantedKeys.map({ KeyRange.key($0) }) {
-                var pages = KeyPages(range, revision: revision)
-                while let pairs = try await pages.next(cluster) {
-                    for pair in pairs where pair.key != cluster.lockKey {
-                        try extracted { () throws(FileProblem) in
-                            try found.append(pair.key, pair.value, lease: pair.lease)
-                        }
-                    }
-                }
-            }
-            try extracted { () throws(FileProblem) in try found.finish() }
-            return found
+            var keys = try await ExtractedKeys(
+                ranges.map { KeySource(RangeReader($0, revision: revision), of: cluster) })
+            if let lock = cluster.lockKey { keys.remove([lock]) }
+            return keys
         } catch {
             throw error.code == .compacted ? .compacted(revision) : error
         }
     }
 
-    private func extracted<Value>(_ work: () throws(FileProblem) -> Value) throws(StepFailure) -> Value {
-        do throws(FileProblem) { return try work() } catch { throw StepFailure(error) }
-    }
-
-    private func damaged(_ path: String) -> SnapshotError {
-        SnapshotError(
-            .damaged, "\(path) is damaged: its digest does not match",
-            advice: "use another backup; etcd-playbook snapshot export reads what is left of this one")
-    }
-
     private static func grant(_ lease: DatabaseLease) -> String { "grant:\(LeaseID(lease.id).text)" }
     private static let mostLeases = 1_000
+}
+
+/// An item of `also`.
+struct EarlierKeys: ArgumentSet {
+    @Argument("The backup; otherwise the cluster's own history.", isPath: true, mayBeObject: true) var from: String?
+    @Argument("The state after this revision.", in: 1...Int64.max) var revision: Int64?
+    @Argument("The keys to bring back.") var keys: [ByteText]
+
+    func validate() -> [FieldProblem] {
+        if keys.contains(where: \.bytes.isEmpty) { return [FieldProblem("keys", "the key must not be empty")] }
+        guard from == nil, revision == nil else { return [] }
+        return [FieldProblem("revision", "revision is missing", help: "set it, or name a backup with from")]
+    }
 }
 
 extension StepFailure {
@@ -276,6 +286,6 @@ extension StepFailure {
     fileprivate static func unknownTime(_ lease: LeaseID, _ source: String) -> StepFailure {
         StepFailure(
             .failed, "the time to live of lease \(lease.text) is unknown: it has ended, and \(source) does not have it",
-            help: "use a snapshot that was taken while it existed, or set leases: false")
+            help: "use a snapshot that was taken while it existed, or bring the keys back without leases")
     }
 }

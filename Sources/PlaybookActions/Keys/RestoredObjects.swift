@@ -1,3 +1,4 @@
+import ClusterBackup
 import EtcdClient
 import KubernetesObjects
 import PlaybookEngine
@@ -61,7 +62,7 @@ struct RestoredObjects: Sendable {
     /// Why the only object cannot be written.
     var refusal: StepFailure { StepFailure(.refused, refused.first?.reason ?? "") }
 
-    private static let mostNamed = 5
+    private static let mostNamed = 1_000
 
     /// Refuses the objects for which `reason` returns one.
     private mutating func refuse(_ reason: (Object) -> String?) {
@@ -131,7 +132,7 @@ struct RestoredObjects: Sendable {
             return
         }
         var (addresses, ports): ([String: KubernetesName], [UInt64: KubernetesName]) = ([:], [:])
-        var pages = KeyPages(.prefix("/registry/services/specs/"), revision: 0)
+        var pages = RangeReader(.prefix("/registry/services/specs/"), revision: 0)
         while let pairs = try await pages.next(cluster) {
             for pair in pairs {
                 guard let name = KubernetesName(key: pair.key), let facts = KubernetesObject(pair.value) else {
@@ -171,7 +172,10 @@ struct RestoredObjects: Sendable {
             }
         }
         refuse { object in
-            object.name.namespace.flatMap { ending.contains($0) ? "the namespace \($0) is being deleted" : nil }
+            object.name.namespace.flatMap {
+                ending.contains($0)
+                    ? "the namespace \($0) is still being deleted; wait until it is gone, then bring it back, too" : nil
+            }
         }
     }
 }

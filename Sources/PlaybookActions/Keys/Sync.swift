@@ -1,3 +1,4 @@
+import ClusterBackup
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -9,7 +10,7 @@ struct Sync: Action {
     static let otherNames = ["apply"]
     static let summary = "Make all keys under a prefix equal to a file or folder, and delete the others."
     static let discussion = """
-        The file or folder has one of the forms that import reads, with complete keys. The step writes the keys that \
+        The file or folder has one of the forms that import reads, with complete keys or add-prefix. The step writes the keys that \
         are missing or have another value, and deletes the keys under the prefix that are not in the file. It never \
         changes other keys: if the file has a key outside the prefix, the step fails. A file without keys is refused \
         unless allow-empty is true.
@@ -35,6 +36,7 @@ struct Sync: Action {
 
     @Argument("The prefix of the keys to change.") var prefix: KeyArgument<ByteText>
     @Argument("The file or folder to read, or s3://BUCKET/NAME.", isPath: true, mayBeObject: true) var from: String
+    @Argument("Put this in front of each key of the file, as for a .env file.") var addPrefix: ByteText?
     @Argument("Delete every key under the prefix if the file has none.") var allowEmpty = false
     @Argument("The number of keys in one transaction; fewer if the server accepts fewer.", in: 1...10_000)
     var batch: Int64 = 127
@@ -118,12 +120,15 @@ struct Sync: Action {
         var request = GetRequest(range)
         request.countOnly = true
         let revision = revision == 0 ? try await cluster.get(request).header.revision : revision
-        var file = SortedKeyFile(try await KeyFileSource(from, place, cluster))
-        file.prefix = prefix.bytes
         var comparison = MirrorComparison(
-            source: PairStream(file), target: KeyPages(range, revision: revision),
+            source: KeySource(try await place.keys(in: from, adding: addPrefix, cluster), below: prefix.bytes),
+            target: KeySource(RangeReader(range, revision: revision), of: cluster),
             renaming: MirrorRenaming(from: [], to: []), leavingOut: cluster.lockKey)
-        do throws(StepFailure) { return try await comparison.run(cluster, cluster, revision: revision, take) } catch {
+        do throws(StepFailure) {
+            let difference = try await comparison.run(revision: revision, take)
+            guard !comparison.isCut || difference.surplus == 0 else { throw .cut(from) }
+            return difference
+        } catch {
             guard error.code == .compacted else { throw error }
             throw StepFailure(.conflict, "the revision that is being compared was compacted")
         }
@@ -133,6 +138,13 @@ struct Sync: Action {
 }
 
 extension StepFailure {
+    /// Why a file of keys is incomplete.
+    static func cut(_ file: String) -> StepFailure {
+        StepFailure(
+            .refused, "\(file) is incomplete: it says \"more\": true, so --limit has cut the output of etcdctl",
+            help: "write the file again without --limit")
+    }
+
     fileprivate static func empty(_ file: String, _ range: String) -> StepFailure {
         StepFailure(
             .refused, "\(file) has no keys, so every key in \(range) would be deleted",

@@ -1,3 +1,4 @@
+import ClusterBackup
 import Digests
 import EtcdClient
 import PlaybookEngine

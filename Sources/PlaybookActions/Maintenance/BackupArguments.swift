@@ -1,45 +1,8 @@
-package import BackupPlaces
-import ObjectStorage
-package import PlaybookEngine
+import BackupPlaces
+import ClusterBackup
+import PlaybookEngine
 import PlaybookLanguage
 import PlaybookRecord
-import SystemTools
-
-/// `s3:`: how to reach an object store. What is missing comes from where the AWS tools read it.
-struct StoreSettings: ArgumentSet {
-    @Argument("The address of the store, as in https://minio.example:9000; Amazon's by default.") var endpoint: String?
-    @Argument("The region of the bucket.") var region: String?
-    @Argument("The profile in ~/.aws/config and ~/.aws/credentials.") var profile: String?
-    @Argument("The file with the CA certificates to trust.", isPath: true) var caFile: String?
-    @Argument("The access key.") var accessKey: SecretReference?
-    @Argument("The secret key that belongs to it.") var secretKey: SecretReference?
-    @Argument("Use the role of the Amazon machine on which the playbook runs.") var instanceRole = false
-
-    static let constraints: [FieldConstraint] = [
-        .requires("access-key", ["secret-key"]), .requires("secret-key", ["access-key"]),
-        .excludes("access-key", ["profile", "instance-role"]), .excludes("profile", ["instance-role"]),
-    ]
-
-    var secretReferences: [SecretReference] { [accessKey, secretKey].compactMap(\.self) }
-
-    /// - Parameter secret: resolves a reference.
-    func choices(
-        _ secret: (SecretReference) async throws(StepFailure) -> Secret
-    ) async throws(StepFailure) -> BackupStorage.Choices {
-        var choices = BackupStorage.Choices()
-        (choices.endpoint, choices.region, choices.profile) = (endpoint, region, profile)
-        (choices.authorities, choices.usesInstanceRole) = (caFile, instanceRole)
-        if let accessKey, let secretKey {
-            guard let id = try await secret(accessKey).revealText(),
-                let secret = try await secret(secretKey).revealText()
-            else {
-                throw StepFailure(.configuration, "the keys for the bucket are not text", help: "check both secrets")
-            }
-            choices.keys = AccessKeys(id: id, secret: secret)
-        }
-        return choices
-    }
-}
 
 /// How many of the earlier backups remain.
 struct RetentionArguments: ArgumentSet {
@@ -86,16 +49,12 @@ struct NewBackupArguments: ArgumentSet {
 
     var secretReferences: [SecretReference] { s3?.secretReferences ?? [] }
 
-    func storage(_ cluster: ClusterReader) async throws(StepFailure) -> BackupStorage {
-        var storage = BackupStorage(environment: ProcessEnvironment.current)
-        if let s3 {
-            storage.choices = try await s3.choices { reference throws(StepFailure) in
-                try await cluster.secret(reference)
-            }
-        }
-        storage.compresses = compress
-        storage.recipients = encryptFor.compactMap { AgeRecipient($0) }
-        return storage
+    var encoding: BackupEncoding {
+        BackupEncoding(compresses: compress, recipients: encryptFor.compactMap { AgeRecipient($0) })
+    }
+
+    func places(_ cluster: ClusterReader) async throws(StepFailure) -> Places {
+        try await StoreSettings.places(s3, cluster)
     }
 }
 
@@ -107,37 +66,58 @@ struct OldBackupArguments: ArgumentSet {
 
     var secretReferences: [SecretReference] { [decryptWith].compactMap(\.self) + (s3?.secretReferences ?? []) }
 
-    /// The file or object as a file of this host.
+    /// Opens a backup. From version 2 of the language, a doubtful choice is refused.
     ///
     /// - Parameter moment: the state of a followed cluster to read.
-    func open(
-        _ name: String, isSnapshot: Bool = true, at moment: Moment? = nil, _ cluster: ClusterReader
-    ) async throws(StepFailure) -> LocalBackup {
-        var storage = try await storage(cluster)
-        storage.moment = moment
-        do throws(BackupProblem) {
-            let local = try await LocalBackup(BackupAddress(name), storage)
-            return isSnapshot ? local : try await local.decompressed()
-        } catch { throw StepFailure(error) }
+    func open(_ name: String, at moment: Moment?, _ cluster: ClusterReader) async throws(StepFailure) -> OpenedBackup {
+        let source = BackupSource(name, at: moment, try await reader(cluster))
+        let backup = try await StepFailure.wrapping { () async throws(BackupProblem) in
+            try await OpenedBackup.open(source)
+        }
+        guard cluster.version != .one, let choice = backup.choice, let doubt = choice.doubts.first else {
+            return backup
+        }
+        let name = choice.moment.map { "from: \(choice.path) and revision: \($0.revision)" } ?? "from: \(choice.path)"
+        throw StepFailure(.refused, doubt.text, help: "to use \(choice.record.words), set \(name)")
     }
 
-    private func storage(_ cluster: ClusterReader) async throws(StepFailure) -> BackupStorage {
-        var storage = BackupStorage(environment: ProcessEnvironment.current)
-        if let s3 {
-            storage.choices = try await s3.choices { reference throws(StepFailure) in
-                try await cluster.secret(reference)
-            }
+    func reader(_ cluster: ClusterReader) async throws(StepFailure) -> BackupReader {
+        let places = try await StoreSettings.places(s3, cluster)
+        guard let decryptWith else { return BackupReader(places) }
+        let text = try await cluster.secret(decryptWith).revealText() ?? ""
+        guard let identities = AgeIdentity.all(in: text), !identities.isEmpty else {
+            throw StepFailure(
+                .configuration, "\(decryptWith) has no secret key of age", help: "use the file that age-keygen wrote")
         }
-        if let decryptWith {
-            let text = try await cluster.secret(decryptWith).revealText() ?? ""
-            guard let identities = AgeIdentity.all(in: text), !identities.isEmpty else {
-                throw StepFailure(
-                    .configuration, "\(decryptWith) has no secret key of age",
-                    help: "use the file that age-keygen wrote")
-            }
-            storage.identities = identities
+        return BackupReader(places, identities: identities)
+    }
+
+    /// The files of keys at an address.
+    func keys(in name: String, adding prefix: ByteText?, _ cluster: ClusterReader) async throws(StepFailure)
+        -> KeyFileSource
+    {
+        var source = try await KeyFileSource(name, try await reader(cluster))
+        source.addedPrefix = prefix?.bytes ?? []
+        return source
+    }
+}
+
+extension OpenedBackup {
+    /// What a report says about the choice of this backup.
+    var notes: [String] {
+        guard let choice else { return [] }
+        return ["uses \(choice.path)" + (choice.revision.map { ", revision \($0)" } ?? "") + ", of \(choice.time)"]
+            + choice.doubts.map { "\($0.text). With version: 2, the step is refused" } + (choice.moment?.notes ?? [])
+    }
+}
+
+extension Moment {
+    /// The moment that the arguments `at` and `revision` name; nil if they name none.
+    init?(at time: String?, revision: Int64?) {
+        guard let moment = revision.map(Self.revision) ?? time.flatMap(Timestamp.init(reading:)).map(Self.time) else {
+            return nil
         }
-        return storage
+        self = moment
     }
 }
 
@@ -145,21 +125,5 @@ extension BackupAddress {
     /// What is wrong with the argument `name`, which has this address.
     func problems(_ name: String) -> [FieldProblem] {
         problem.map { [FieldProblem(name, $0, code: .invalidText)] } ?? []
-    }
-}
-
-extension StepFailure {
-    package init(_ problem: BackupProblem) {
-        let kind: Kind =
-            switch problem.kind {
-            case .place: .file
-            case .unreachable: .unreachable
-            case .denied: .denied
-            case .configuration: .configuration
-            case .damaged: .failed
-            case .cancelled: .cancelled
-            }
-        self.init(kind, problem.message, help: problem.advice.isEmpty ? nil : problem.advice)
-        isOutsideCluster = true
     }
 }

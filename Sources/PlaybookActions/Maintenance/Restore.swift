@@ -1,4 +1,5 @@
 import BackupPlaces
+import ClusterBackup
 import EtcdSnapshot
 import PlaybookEngine
 import PlaybookLanguage
@@ -30,10 +31,13 @@ struct Restore: Action {
               timeout: 10m
             """)
     ]
+    static let isRehearsed = false
     static let isUnconditional = true
     static let changesCluster = false
 
-    @Argument("The snapshot, the place of a followed cluster, or s3://BUCKET/NAME.", isPath: true, mayBeObject: true)
+    @Argument(
+        "The snapshot, a folder with snapshots, or the place of a followed cluster; also s3://BUCKET/NAME.",
+        isPath: true, mayBeObject: true)
     var from: String
     @Argument("The data folder to write; it must be empty or missing.", isPath: true) var dataDir: String
     @Argument("The folder for the write-ahead log; otherwise in data-dir.", isPath: true) var walDir: String?
@@ -87,10 +91,6 @@ struct Restore: Action {
         }
     }
 
-    private var moment: Moment? {
-        revision.map { .revision($0) } ?? at.flatMap { Timestamp(reading: $0) }.map { .time($0.milliseconds) }
-    }
-
     private var request: RestoreRequest {
         var request = RestoreRequest()
         (request.initialCluster, request.token, request.name) = (initialCluster, initialClusterToken, name)
@@ -101,20 +101,21 @@ struct Restore: Action {
 
     /// A snapshot that can be read, for a folder that can be written.
     struct Observation: Sendable {
-        /// The snapshot as a file of this host.
-        var snapshot: LocalBackup
+        var snapshot: OpenedBackup
         /// How to start the member.
         var command: String
     }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
         let request = request
-        let snapshot = try await backup.open(from, at: moment, cluster)
-        let command = try await blocking { _ throws(SnapshotError) in
-            let cluster = try request.cluster(from: try EtcdDatabase(path: snapshot.path))
-            let folder = try request.folders(of: cluster)[0]
-            try folder.check()
-            return StartCommand.words(folder, of: cluster).joined(separator: " ")
+        let snapshot = try await backup.open(from, at: Moment(at: at, revision: revision), cluster)
+        let command = try await StepFailure.wrapping { () async throws(BackupProblem) in
+            try await snapshot.read(damage: .checkedByWork) { database throws(SnapshotError) in
+                let cluster = try request.cluster(from: database)
+                let folder = try request.folders(of: cluster)[0]
+                try folder.check()
+                return StartCommand.words(folder, of: cluster).joined(separator: " ")
+            }
         }
         return Observation(snapshot: snapshot, command: command)
     }
@@ -125,8 +126,8 @@ struct Restore: Action {
         outputs.command = seen.command
         let effect = Effect(
             Self.effectID, .file(path: dataDir, source: nil), after: "the data of \(from)",
-            value: ValueDigest(ofFile: seen.snapshot.path))
-        return Prediction(effects: [effect], outputs: outputs)
+            value: ValueDigest(ofFile: seen.snapshot.file))
+        return Prediction(effects: [effect], outputs: outputs, notes: seen.snapshot.notes)
     }
 
     func act(
@@ -134,11 +135,8 @@ struct Restore: Action {
     ) async throws(StepFailure) -> Outputs {
         guard let effect = prediction.effects.first else { return prediction.outputs }
         var outputs = prediction.outputs
-        var request = request
-        if seen.snapshot.isMoment { request.rise = request.rise ?? .automatic }
         let restored = try await performer.perform(effect) { _ in
-            try await blocking { [request] (isCancelled) throws(SnapshotError) in
-                try EtcdDatabase(path: seen.snapshot.path).restore(request, isCancelled: isCancelled)
+            try await StepFailure.wrapping { () async throws(BackupProblem) in try await seen.snapshot.restore(request)
             }
         }
         for note in restored.notes { performer.note(note) }
@@ -153,7 +151,7 @@ struct Restore: Action {
     func settle(_ earlier: [EarlierIntent], _ cluster: ClusterReader) async throws(StepFailure) -> Settlement {
         guard let last = earlier.last, last.isOpen || last.isMade else { return .lookAgain }
         let member = RestoredMember(folder: dataDir, wal: walDir)
-        guard let found = try? await blocking({ _ throws(SnapshotError) in try member.read() }) else {
+        guard let found = try? await BlockingThread.run({ try member.read() }) else {
             return .lookAgain
         }
         return .made([
@@ -163,27 +161,6 @@ struct Restore: Action {
     }
 
     private static let effectID = "restore"
-
-    private func blocking<Value: Sendable>(
-        _ work: @escaping @Sendable (_ isCancelled: () -> Bool) throws(SnapshotError) -> Value
-    ) async throws(StepFailure) -> Value {
-        let result = await BlockingThread.runCancellable { isCancelled in
-            Result { () throws(SnapshotError) in try work(isCancelled) }
-        }
-        do throws(SnapshotError) { return try result.get() } catch { throw StepFailure(error) }
-    }
-}
-
-extension StepFailure {
-    init(_ error: SnapshotError) {
-        let kind: Kind =
-            switch error.kind {
-            case .refused, .inUse: .refused
-            case .cancelled: .cancelled
-            case .unreadable, .damaged, .unwritable: .file
-            }
-        self.init(kind, error.message, help: error.advice)
-    }
 }
 
 /// `bump-revision`: a number, or `auto`.

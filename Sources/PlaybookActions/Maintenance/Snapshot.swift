@@ -1,8 +1,9 @@
 import BackupPlaces
+import ClusterBackup
 import Digests
-package import EtcdClient
+import EtcdClient
 import EtcdSnapshot
-package import PlaybookEngine
+import PlaybookEngine
 import PlaybookLanguage
 import PlaybookRecord
 import SystemTools
@@ -53,6 +54,7 @@ struct Snapshot: Action {
               timeout: 10m
             """),
     ]
+    static let isRehearsed = false
     static let isUnconditional = true
     static let changesCluster = false
 
@@ -73,7 +75,7 @@ struct Snapshot: Action {
     var reads: [Subject] { [.file(to)] }
     var secretReferences: [SecretReference] { format.secretReferences }
 
-    private var address: BackupAddress { BackupAddress(to) }
+    private var address: BackupAddress { BackupAddress(new: to) }
 
     func validate() -> [FieldProblem] {
         guard !to.isEmpty else { return [FieldProblem("to", "the file name is empty", code: .invalidText)] }
@@ -98,7 +100,7 @@ struct Snapshot: Action {
         var saved: SavedSnapshot?
         /// What the new backup says about itself.
         var notes: BackupNotes
-        var storage: BackupStorage
+        var places: Places
     }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
@@ -114,32 +116,33 @@ struct Snapshot: Action {
             throw StepFailure(
                 .refused, "cannot reach \(source.reference) at any of its client URLs: \(source.healthProblem)")
         }
-        let storage = try await format.storage(cluster)
+        let places = try await format.places(cluster)
         do throws(BackupProblem) {
-            let saved = await savedBefore(cluster, storage)
-            if saved == nil { try await storage.check(address, replacing: replaces(cluster)) }
+            let saved = await savedBefore(cluster, places)
+            if saved == nil { try await places.check(address, replacing: replaces(cluster)) }
             return Observation(
-                sources: sources, outdated: try await outdated(view, storage),
+                sources: sources, outdated: try await outdated(view, places),
                 // The size of a compressed file is not known.
-                room: format.compress ? nil : await storage.room(for: address), saved: saved,
-                notes: BackupNotes(members: view.memberIDs, revision: source.status?.revision ?? 0), storage: storage)
+                room: format.compress ? nil : await places.room(for: address), saved: saved,
+                notes: BackupNotes(members: view.memberIDs, revision: source.status?.revision ?? 0), places: places)
         } catch { throw StepFailure(error) }
     }
 
     private func outdated(
-        _ view: ClusterView, _ storage: BackupStorage
+        _ view: ClusterView, _ places: Places
     ) async throws(BackupProblem) -> [BackupSeries.Surplus] {
         guard let retention = kept.retention, let series = BackupSeries(address) else { return [] }
-        return try await series.surplus(keeping: retention, of: view.memberIDs, storage)
+        return try await series.surplus(keeping: retention, of: view.memberIDs, places)
     }
 
     func predict(_ seen: Observation) throws(StepFailure) -> Prediction<Outputs> {
         var outputs = Outputs()
-        outputs.path = to
+        outputs.path = "\(address)"
         let source = seen.sources[0]
         let size = ByteSize(source.status?.dbSize ?? 0)
         let effect = Effect(
-            Self.effectID, .file(path: to, source: source.reference), after: "about \(size), from \(source.reference)")
+            Self.effectID, .file(path: "\(address)", source: source.reference),
+            after: "about \(size), from \(source.reference)")
         let deletions = seen.outdated.filter { !$0.isLocked }.map { file in
             let path = "\(file.address)"
             return Effect("delete:\(path)", .file(path: path, source: nil), before: "\(ByteSize(file.bytes))")
@@ -172,7 +175,7 @@ struct Snapshot: Action {
         for effect in prediction.effects {
             guard effect.id == Self.effectID else {
                 // The new file is complete, even if an old one cannot be deleted.
-                do throws(StepFailure) { try await delete(effect, performer, seen.storage) } catch {
+                do throws(StepFailure) { try await delete(effect, performer, seen.places) } catch {
                     guard error.kind == .file else { throw error }
                     performer.note("the snapshot is saved, but an old one could not be deleted: \(error.message)")
                 }
@@ -184,9 +187,11 @@ struct Snapshot: Action {
                 let (source, saved) = try await performer.perform(effect, seen: revisions.min() ?? 0) { client in
                     try await SnapshotSources.askingEach(seen.sources, performer.note) { source, endpoint in
                         let download = SnapshotDownload(
-                            address: address, replaces: replaces, source: "\(source.reference)", notes: seen.notes,
-                            storage: seen.storage)
-                        return (source, try await download.run(client, endpoint, performer.progress))
+                            to: address, in: seen.places, replaces: replaces, as: format.encoding, notes: seen.notes)
+                        return (
+                            source,
+                            try await download.run(client, endpoint, source: "\(source.reference)", performer.progress)
+                        )
                     }
                 }
                 outputs.note(saved)
@@ -205,11 +210,11 @@ struct Snapshot: Action {
 
     /// A saved file is not saved again, but surplus old files are still deleted.
     func settle(_ earlier: [EarlierIntent], _ cluster: ClusterReader) async throws(StepFailure) -> Settlement {
-        let storage = try await format.storage(cluster)
-        guard let saved = await savedBefore(cluster, storage) else { return .lookAgain }
+        let places = try await format.places(cluster)
+        guard let saved = await savedBefore(cluster, places) else { return .lookAgain }
         let view = try await cluster.view()
         do throws(BackupProblem) {
-            guard try await outdated(view, storage).allSatisfy(\.isLocked) else { return .lookAgain }
+            guard try await outdated(view, places).allSatisfy(\.isLocked) else { return .lookAgain }
         } catch { throw StepFailure(error) }
         var outputs: [String: Value] = ["bytes": .size(ByteSize(saved.bytes))]
         if let digest = saved.digest { outputs["sha256"] = .string(digest) }
@@ -220,19 +225,18 @@ struct Snapshot: Action {
 
     /// The file that was saved before the run was interrupted; nil if there is none. It was created only after its
     /// verification and did not exist before, but the digest of a plain file must still match.
-    private func savedBefore(_ cluster: ClusterReader, _ storage: BackupStorage) async -> SavedSnapshot? {
+    private func savedBefore(_ cluster: ClusterReader, _ places: Places) async -> SavedSnapshot? {
         guard !overwrite, cluster.wasBegun(Self.effectID) else { return nil }
-        if case .file(let path) = address, !format.compress, format.encryptFor.isEmpty {
+        if let path = places.path(of: address), !format.compress, format.encryptFor.isEmpty {
             return await FileThread.shared.run { try? SavedSnapshot(path: path) }
         }
-        let bytes = try? await storage.size(of: address)
-        return (bytes ?? nil).map { SavedSnapshot(bytes: $0, digest: nil) }
+        return (try? await places.facts(of: address)).map { SavedSnapshot(bytes: $0.bytes, digest: nil) }
     }
 
-    private func delete(_ effect: Effect, _ performer: Performer, _ storage: BackupStorage) async throws(StepFailure) {
+    private func delete(_ effect: Effect, _ performer: Performer, _ places: Places) async throws(StepFailure) {
         guard case .file(let path, _) = effect.change else { return }
         try await performer.perform(effect) { _ in
-            do throws(BackupProblem) { try await storage.delete(BackupAddress(path)) } catch {
+            do throws(BackupProblem) { try await places.delete(BackupAddress(path)) } catch {
                 throw StepFailure(error)
             }
         }
@@ -257,45 +261,5 @@ extension Snapshot.Outputs {
     fileprivate mutating func note(_ saved: SavedSnapshot) {
         bytes = ByteSize(saved.bytes)
         sha256 = saved.digest
-    }
-}
-
-/// Which members are asked for a snapshot. The action `snapshot` and the commands that download one share it.
-package enum SnapshotSources {
-    /// The members that can send a snapshot, the best first: the follower with the smallest lag, and the leader last, to
-    /// spare it. Members with a CORRUPT alarm or without a leader are used only if there is no other.
-    package static func ranked(_ view: ClusterView) throws(StepFailure) -> [MemberView] {
-        let ranked = view.voters.filter(\.isReachable).sorted { rank($0, view) < rank($1, view) }
-        guard let best = ranked.first.map({ rank($0, view) }) else {
-            throw StepFailure(.unreachable, "no voter is available to send a snapshot")
-        }
-        return ranked.filter { rank($0, view).0 == best.0 && rank($0, view).1 == best.1 }
-    }
-
-    /// Calls `read` with the first member, and with the next one if a member fails while it sends its database.
-    ///
-    /// - Parameter note: reports which member failed.
-    package static func askingEach<Answer>(
-        _ sources: [MemberView], _ note: (String) -> Void,
-        _ read: (MemberView, EtcdEndpoint) async throws -> Answer
-    ) async throws(StepFailure) -> Answer {
-        var rest = sources.compactMap { member in member.endpoint.map { (member, $0) } }[...]
-        while let (member, endpoint) = rest.popFirst() {
-            do { return try await read(member, endpoint) } catch {
-                let failure = StepFailure(changing: error)
-                let isOfMember = [.unreachable, .timedOut, .failed].contains(failure.kind) && !Task.isCancelled
-                guard isOfMember, let next = rest.first else { throw failure }
-                note("\(member.reference) did not send its database: \(failure.message); asking \(next.0.reference)")
-            }
-        }
-        throw StepFailure(.unreachable, "no voter is available to send a snapshot")
-    }
-
-    /// Lower is better. The applied index shows which member has the latest data even without a leader.
-    private static func rank(_ member: MemberView, _ view: ClusterView) -> (Int, Int, Int, UInt64, UInt64) {
-        (
-            view.hasAlarm(.corrupt, member.id) ? 1 : 0, member.isServing ? 0 : 1, member.id == view.leader?.id ? 1 : 0,
-            .max - (member.status?.raftAppliedIndex ?? 0), member.id
-        )
     }
 }

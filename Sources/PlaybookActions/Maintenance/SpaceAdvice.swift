@@ -1,3 +1,4 @@
+import ClusterBackup
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -74,7 +75,7 @@ extension ClusterReader {
     /// - Returns: nil if they cannot be read in a few seconds.
     func keyBytes(upTo limit: Int64) async -> Int64? {
         let end = ContinuousClock.now + .seconds(5)
-        var pages = KeyPages(.all, revision: 0)
+        var pages = RangeReader(.all, revision: 0)
         var bytes: Int64 = 0
         while bytes < limit {
             guard ContinuousClock.now < end else { return nil }

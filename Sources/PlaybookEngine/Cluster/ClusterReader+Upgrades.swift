@@ -5,7 +5,7 @@ import PlaybookRecord
 extension ClusterReader {
     /// Receives the database of a member, in pieces.
     package func database(
-        of endpoint: EtcdEndpoint, _ write: @Sendable ([UInt8]) async throws -> Void
+        of endpoint: EtcdEndpoint, _ write: ([UInt8]) async throws -> Void
     ) async throws(StepFailure) {
         do {
             try await client.snapshot(from: endpoint) { stream in

@@ -33,6 +33,8 @@ package protocol Action: ArgumentSet {
     /// Whether it can change the cluster. It then needs a leader, and if its effects are unknown in a plan, all later
     /// steps are uncertain.
     static var changesCluster: Bool { get }
+    /// Whether a rehearsal runs it. One that writes files or contacts others than the cluster must say no.
+    static var isRehearsed: Bool { get }
     /// Whether it can make irreversible changes. If a plan cannot predict them, they must be confirmed in advance.
     static var canDestroy: Bool { get }
     /// Whether it can delete a user or a role, or disable authentication. From version 2, that is irreversible too.
@@ -107,6 +109,7 @@ extension Action {
     package static var findsKeysToDelete: Bool { false }
     package static var waitsForOthers: Bool { false }
     package static var changesCluster: Bool { true }
+    package static var isRehearsed: Bool { true }
     package static var isCheck: Bool { false }
     package static var mayAddVoter: Bool { false }
     package static var countsVotes: Bool { false }

@@ -90,19 +90,10 @@ package struct StateFolder: Sendable {
     }
 
     private func names() throws(SessionFailure) -> [String] {
-        guard let folder = opendir(runs) else {
-            guard errno == ENOENT else { throw .unreadable(FileProblem(runs, "cannot be read", errno)) }
+        do throws(FileProblem) { return try namesInFolder(runs) } catch {
+            guard error.isMissing else { throw .unreadable(FileProblem(runs, "cannot be read", error.code)) }
             return []
         }
-        defer { closedir(folder) }
-        var names: [String] = []
-        while let entry = readdir(folder) {
-            let name = withUnsafePointer(to: &entry.pointee.d_name) {
-                $0.withMemoryRebound(to: CChar.self, capacity: 256) { String(cString: $0) }
-            }
-            names.append(name)
-        }
-        return names
     }
 
     /// The run that matches `name`, which is an id or its beginning; the latest run if `name` is nil.

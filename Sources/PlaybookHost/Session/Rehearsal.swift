@@ -18,12 +18,9 @@ package struct Rehearsal: Sendable {
         self.record = record
     }
 
-    /// Steps with these actions are skipped: they write files for later use, or use something other than the cluster.
-    private static let skippedActions: Set<String> = ["snapshot", "export", "restore", "mirror", "notify"]
-
     /// The steps to skip, with the reason.
-    func skippedSteps(of playbook: Playbook) -> [Int: String] {
-        let steps = playbook.allSteps.filter { Self.skippedActions.contains($0.action) }
+    func skippedSteps(of playbook: Playbook, _ catalog: Catalog) -> [Int: String] {
+        let steps = playbook.allSteps.filter { catalog.action(named: $0.action)?.isRehearsed == false }
         return Dictionary(steps.map { ($0.number, "not part of a rehearsal") }) { first, _ in first }
     }
 }

@@ -84,20 +84,19 @@ private struct SessionOpening {
         self.redactor = redactor
     }
 
-    func identity(_ bytes: [UInt8], name: String, digest: String? = nil) -> PlaybookIdentity {
+    func identity(_ bytes: [UInt8], name: String) -> PlaybookIdentity {
         PlaybookIdentity(
-            name: name, path: PlaybookFiles.name(of: request.path), digest: digest ?? PlaybookFiles.digest(bytes))
+            name: name, path: PlaybookFiles.name(of: request.path), digest: PlaybookFiles.digest(bytes))
     }
 
     func open(_ bytes: [UInt8], _ log: RunLog) async throws(SessionFailure) -> Session {
-        let ahead = request.original == nil ? await PrecheckedPlaybook.of(bytes, request) : nil
-        let checked = ahead?.result ?? check(bytes)
+        let checked = check(bytes)
         // Included files are part of the playbook.
         let whole = bytes + checked.included.flatMap { Array($0.text.utf8) }
         try request.saved?.expectUsable(identity(whole, name: ""), at: started)
         try request.history?.expectSame(identity(whole, name: ""))
         guard var playbook = checked.playbook else { throw .invalid(checked.findings, checked.sources) }
-        let identity = identity(whole, name: playbook.name, digest: ahead?.digest)
+        let identity = identity(whole, name: playbook.name)
         let secrets = SecretStore(environment, redactor, allowsCommands: request.allowsCommands)
         var notice: RunNotice?
         keepFixedTexts(checked)
@@ -118,7 +117,7 @@ private struct SessionOpening {
             setting.clusters =
                 request.rehearsal == nil
                 ? OtherClusters(secrets, redactor, isFixed: request.fixedCluster != nil) : NoOtherClusters()
-            setting.warnings = (client?.warnings ?? []) + (request.rehearsal?.warnings ?? [])
+            setting.warnings = (client?.warnings ?? []) + (request.rehearsal?.warnings ?? []) + request.warnings
             if request.saved?.hasDigests == false { setting.warnings.append(planWithoutDigests) }
             // No other run uses the copy of a rehearsal, and its keys must be those of the snapshot.
             setting.isLocked = request.rehearsal == nil
@@ -127,7 +126,7 @@ private struct SessionOpening {
             setting.redact = { [redactor] in redactor.redact($0) }
             setting.leftOut = try leftOut(of: playbook)
             if let rehearsal = request.rehearsal {
-                let skipped = rehearsal.skippedSteps(of: playbook)
+                let skipped = rehearsal.skippedSteps(of: playbook, catalog)
                 setting.assumed = Set(skipped.keys).subtracting(setting.leftOut.keys)
                 setting.leftOut.merge(skipped) { first, _ in first }
             }
@@ -296,6 +295,8 @@ package struct SessionRequest: Sendable {
     package var clusterFile: String?
     /// The context whose cluster is used if the playbook does not name one.
     package var context: ContextChoice?
+    /// What the command has found out before the run, for its plan and its report.
+    package var warnings: [String] = []
     package var allowsCommands = false
     package var allowsLiteralSecrets = false
     /// Whether the plan is only shown or saved, and not run.

@@ -34,10 +34,14 @@ package struct LostKeysRecord: Sendable, Codable {
         package var revision: Int64?
         /// When the change arrived at a follower.
         package var time: Timestamp?
+        /// Why it comes back only if it is named; nil if it is proposed.
+        package var leftOut: String?
 
         package init(
-            key: KeyText, object: String?, change: Change, exists: Bool, revision: Int64?, time: Timestamp?
+            key: KeyText, object: String?, change: Change, exists: Bool, revision: Int64?, time: Timestamp?,
+            leftOut: String? = nil
         ) {
+            self.leftOut = leftOut
             (self.key, self.object, self.change) = (key, object, change)
             (self.exists, self.revision, self.time) = (exists, revision, time)
         }

@@ -1,4 +1,4 @@
-/// The result of `snapshot list`: what followers have stored, and which moments can be restored.
+/// The result of `snapshot list`: the backups of a place, and which moments can be restored.
 package struct MomentsRecord: Sendable, Codable {
     /// Raised when a field changes its meaning or is removed.
     package private(set) var schemaVersion = 1
@@ -7,10 +7,21 @@ package struct MomentsRecord: Sendable, Codable {
     package private(set) var exitCode: Int32 = 0
     package var place: String
     package var histories: [History]
+    /// The snapshots that no follower has written, the oldest first.
+    package var backups: [Snapshot]
 
-    package init(place: String, histories: [History]) {
-        self.place = place
-        self.histories = histories
+    package init(place: String, histories: [History], backups: [Snapshot] = []) {
+        (self.place, self.histories, self.backups) = (place, histories, backups)
+    }
+
+    /// Revisions that cannot be restored, although later ones are stored.
+    package struct Gap: Sendable, Codable {
+        package var firstRevision: Int64
+        package var lastRevision: Int64
+
+        package init(_ revisions: ClosedRange<Int64>) {
+            (firstRevision, lastRevision) = (revisions.lowerBound, revisions.upperBound)
+        }
     }
 
     /// What one follower has stored since it began, or since the cluster was restored.
@@ -18,6 +29,7 @@ package struct MomentsRecord: Sendable, Codable {
         package var name: String
         /// Revisions that can be restored, without a gap. Between two spans, some are missing.
         package var spans: [Span]
+        package var gaps: [Gap] = []
         package var snapshots: [Snapshot]
         /// The number of files with changes, and their size in bytes.
         package var segments: Int
@@ -44,7 +56,7 @@ package struct MomentsRecord: Sendable, Codable {
     package struct Snapshot: Sendable, Codable {
         package var path: String
         package var taken: Timestamp
-        /// The revision that it has at least.
+        /// The revision that it has at least; 0 if that is not known before it is read.
         package var revision: Int64
         package var bytes: Int64
 
@@ -66,6 +78,14 @@ package struct KeyChangesRecord: Sendable, Codable {
     package var changes: [Change]
     /// How many older ones are left out.
     package var omitted: Int
+    /// The revision before the last change, or before the last burst of deletions.
+    package var revisionBefore: Int64?
+    package private(set) var error: FailureRecord?
+
+    /// Says that changes which matter are missing.
+    package mutating func fail(_ failure: FailureRecord) {
+        (verdict, exitCode, error) = (.failed, Verdict.failed.exitCode, failure)
+    }
 
     package init(place: String, changes: [Change], omitted: Int) {
         (self.place, self.changes, self.omitted) = (place, changes, omitted)

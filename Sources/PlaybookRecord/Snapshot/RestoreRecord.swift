@@ -16,6 +16,8 @@ package struct RestoreRecord: Sendable, Codable {
     package var members: [Member]
     /// What the new cluster has from the old one, and what to do about it.
     package var notes: [String]
+    /// What was restored, if the address has several backups.
+    package var chosen: ChoiceRecord?
 
     package init(
         path: String, cluster: String, token: String, revision: Int64, keys: Int, members: [Member], notes: [String]

@@ -38,6 +38,8 @@ package struct SnapshotRecord: Sendable, Codable {
     package var logEntries: Int?
     /// What can be missing; nil if nothing is known to be.
     package var notes: [String]?
+    /// What was read, if the address has several backups.
+    package var chosen: ChoiceRecord?
 
     /// Whether the digest at the end of the file matches.
     package enum Digest: String, Sendable, Codable {

@@ -4,7 +4,7 @@ package struct FollowerFigures: Sendable {
     private let rows: [(name: String, help: String, value: String?)]
 
     /// - Parameters:
-    ///   - storedUntil: all changes until this time are at the place; in milliseconds since 1970.
+    ///   - storedUntil: the state of this time can be restored; in milliseconds since 1970.
     ///   - snapshot: when the last snapshot was begun, in milliseconds since 1970.
     ///   - behind: how many revisions are not stored yet.
     ///   - waiting: the bytes that wait on this host.
@@ -16,7 +16,7 @@ package struct FollowerFigures: Sendable {
         let seconds = { (time: Int64?) in time.map { "\($0 / 1000)" } }
         rows = [
             // An alert needs a value before the first success, too.
-            ("stored_until_timestamp_seconds", "All changes until then are stored.", seconds(storedUntil) ?? "0"),
+            ("stored_until_timestamp_seconds", "A restore is possible until then.", seconds(storedUntil) ?? "0"),
             ("snapshot_timestamp_seconds", "When the last snapshot was taken.", seconds(snapshot)),
             ("behind_revisions", "How many revisions of the cluster are not stored yet.", "\(behind)"),
             ("waiting_bytes", "What waits on this host until the place can be written.", "\(waiting)"),

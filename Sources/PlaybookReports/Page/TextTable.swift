@@ -16,6 +16,8 @@ struct TextTable {
 
     var titles: [String]
     var rows: [[Cell]] = []
+    /// Whether a program that reads the text gets each row whole, in one line.
+    var isWholeInPipes = false
     /// The columns with numbers, some of which may be missing.
     var numbers: Set<Int> {
         Set(
@@ -35,6 +37,8 @@ struct TextTable {
 
     /// The lines of the table, each indented by `indent` spaces.
     func lines(_ style: ReportStyle, indent: Int) -> [String] {
+        var style = style
+        if isWholeInPipes, !style.wrapsResult { style.tableWidth = .max / 2 }
         let room = style.tableWidth - indent
         var table = self
         var moved: [Int] = []

@@ -11,15 +11,21 @@ extension Page {
     package init(_ checks: SnapshotChecks) {
         self.init("Snapshots")
         for file in checks.files {
-            let (word, tone) = file.isGood ? ("good  ", ReportStyle.Tone.good) : ("BAD   ", .badHead)
+            let (word, tone) =
+                file.isGood
+                ? ("good  ", ReportStyle.Tone.good) : (file.verdict == .failed ? "BAD   " : "?     ", .badHead)
             let summary = file.snapshot.map { "\(file.path): \(Self.summary($0))" }
             prose(file.error?.message ?? summary ?? file.path, label: word, tone: tone)
             for note in file.snapshot?.notes ?? [] { prose(note, label: "note: ", tone: .doubtfulHead, indent: 6) }
         }
-        let bad = checks.files.count { !$0.isGood }
+        let (bad, damaged) = (checks.files.count { !$0.isGood }, checks.files.count { $0.verdict == .failed })
         let total = HumanValue.count(checks.files.count, "file")
         result = Result(
-            subject: "Verify", word: bad == 0 ? "\(total), all good" : "\(bad) of \(total) BAD",
+            subject: "Verify",
+            word: bad == 0
+                ? "\(total), all good"
+                : "\(bad) of \(total) "
+                    + (damaged == bad ? "BAD" : damaged == 0 ? "not checked" : "BAD or not checked"),
             tone: bad == 0 ? .good : .badHead)
     }
 

@@ -5,7 +5,7 @@ extension Page {
     package init(_ record: LostKeysRecord) {
         self.init("Deleted and overwritten keys")
         let start = [
-            record.firstRevision.map { "since revision \($0)" }, record.backup.map { "since \($0) was taken" },
+            record.firstRevision.map { "since revision \($0)" }, record.backup.map { "in \($0)" },
         ].compactMap(\.self).joined(separator: ", or ")
         guard !record.keys.isEmpty else {
             prose("No such key was deleted or overwritten \(start).")
@@ -13,6 +13,7 @@ extension Page {
         }
         let hasTimes = record.keys.contains { $0.time != nil }
         var table = TextTable(titles: ["", "key", "change", "revision"] + (hasTimes ? ["time"] : []))
+        table.isWholeInPipes = true
         for (index, key) in record.keys.enumerated() {
             table.rows.append(
                 [
@@ -25,7 +26,23 @@ extension Page {
             prose("\(HumanValue.count(record.omitted, "more key")); show them with --limit, or choose with --prefix")
         }
         gap()
+        let numbered = Array(zip(1..., record.keys)).filter { $0.1.change == .deleted || $0.1.leftOut == nil }
+        var reasons: [String?] = [nil]
+        for (_, key) in numbered where !reasons.contains(key.leftOut) { reasons.append(key.leftOut) }
+        for reason in reasons {
+            let numbers = numbered.filter { $0.1.leftOut == reason }.map(\.0)
+            if !numbers.isEmpty {
+                prose(Self.ranges(numbers), label: reason.map { "Left out (\($0)): " } ?? "Proposed: ")
+            }
+        }
         prose("Deleted or overwritten \(start).")
+    }
+
+    /// As `1-3,7`.
+    private static func ranges(_ numbers: [Int]) -> String {
+        let all = Set(numbers)
+        return zip(numbers.filter { !all.contains($0 - 1) }, numbers.filter { !all.contains($0 + 1) })
+            .map { $0 == $1 ? "\($0)" : "\($0)-\($1)" }.joined(separator: ",")
     }
 
     private static func words(_ key: LostKeysRecord.Key) -> String {

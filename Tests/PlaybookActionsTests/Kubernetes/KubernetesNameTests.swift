@@ -1,3 +1,4 @@
+import ClusterBackup
 import KubernetesObjects
 import PlaybookLanguage
 import Testing

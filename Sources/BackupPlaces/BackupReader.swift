@@ -1,0 +1,108 @@
+package import EtcdSnapshot
+import PlaybookRecord
+import SystemTools
+
+/// Fetches stored files, and decrypts them.
+package struct BackupReader: Sendable {
+    package let places: Places
+    /// The keys that can read encrypted files.
+    package let identities: [AgeIdentity]
+
+    package init(_ places: Places, identities: [AgeIdentity] = []) {
+        (self.places, self.identities) = (places, identities)
+    }
+
+    /// A single file as one of this host.
+    package func fetch(
+        _ address: BackupAddress, _ progress: SnapshotProgress? = nil
+    ) async throws(BackupProblem) -> LocalBackup {
+        if let path = places.path(of: address), await places.ageHeader(of: address) == nil {
+            return LocalBackup(path: path)
+        }
+        let copy: UnnamedFile
+        do throws(FileProblem) { copy = try UnnamedFile() } catch { throw BackupProblem(error) }
+        let modified = try await read(address, progress) { piece async throws(BackupProblem) in
+            do throws(FileProblem) { try await copy.write(piece) } catch { throw BackupProblem(error) }
+        }
+        if let modified { copy.setModified(Int(modified.milliseconds / 1000)) }
+        return LocalBackup(copy)
+    }
+
+    /// Reads a file with changes, and checks its digest.
+    package func read(_ segment: FollowedPlace.Segment) async throws(BackupProblem) -> ChangeSegment {
+        var bytes: [UInt8] = []
+        do throws(BackupProblem) { _ = try await read(segment.address, nil) { bytes += $0 } } catch {
+            throw error.kind == .damaged
+                ? BackupProblem(.damaged, error.message, advice: ChangeSegment.adviceIfDamaged) : error
+        }
+        do throws(SnapshotError) {
+            return try await BlockingThread.run { [bytes] () throws(SnapshotError) in
+                try ChangeSegment(stored: bytes, name: "\(segment.address)")
+            }
+        } catch { throw BackupProblem(error.kind == .damaged ? .damaged : .place, error.message, advice: error.advice) }
+    }
+
+    /// Reads many files with changes, some at a time, and gives each to `take` in their order.
+    package func read<Failure>(
+        _ segments: [FollowedPlace.Segment],
+        _ take: (FollowedPlace.Segment, Result<ChangeSegment, BackupProblem>) async throws(Failure) -> Void
+    ) async throws(Failure) {
+        var reading: [Task<Result<ChangeSegment, BackupProblem>, Never>] = []
+        defer { for task in reading { task.cancel() } }
+        var rest = segments[...]
+        for segment in segments {
+            // Each takes a request if it is in a bucket.
+            while reading.count < 8, let next = rest.popFirst() {
+                reading.append(
+                    Task {
+                        do throws(BackupProblem) { return .success(try await read(next)) } catch {
+                            return .failure(error)
+                        }
+                    })
+            }
+            let stopped = BackupProblem(.cancelled, "reading the changes was cancelled")
+            try await take(segment, Task.isCancelled ? .failure(stopped) : await reading.removeFirst().value)
+        }
+    }
+
+    /// Calls `take` with the decrypted pieces of a file. Returns its date.
+    private func read(
+        _ address: BackupAddress, _ progress: SnapshotProgress?, _ take: ([UInt8]) async throws(BackupProblem) -> Void
+    ) async throws(BackupProblem) -> Timestamp? {
+        var (decryption, first): (AgeDecryption?, StoredFacts?) = (nil, nil)
+        try await places.of(address).read(address.name) { piece, facts async throws(BackupProblem) in
+            if first == nil {
+                first = facts
+                progress?.expect(Int(facts.bytes))
+                if piece.starts(with: AgeEncryption.version.utf8) { decryption = AgeDecryption(with: identities) }
+            }
+            let content: [UInt8]
+            do throws(AgeProblem) { content = try decryption?.add(piece) ?? piece } catch {
+                throw problem(error, address)
+            }
+            try await take(content)
+            progress?.advance(piece.count)
+        }
+        let rest: [UInt8]
+        do throws(AgeProblem) { rest = try decryption?.finish() ?? [] } catch { throw problem(error, address) }
+        try await take(rest)
+        return first?.modified
+    }
+
+    private func problem(_ problem: AgeProblem, _ name: BackupAddress) -> BackupProblem {
+        switch problem {
+        case .wrongKey where identities.isEmpty:
+            BackupProblem(
+                .configuration, "\(name) is encrypted, and no key is given",
+                advice: "name the file with the secret key that age-keygen made, with --decrypt-with or decrypt-with:")
+        case .wrongKey:
+            BackupProblem(
+                .configuration, "\(name) is encrypted for other keys than the given ones",
+                advice: "use the secret key that belongs to one of its recipients")
+        case .damaged, .notEncrypted:
+            BackupProblem(
+                .damaged, "\(name) is damaged: a part of it was changed, or its end is missing",
+                advice: "use another backup")
+        }
+    }
+}

@@ -1,0 +1,149 @@
+import EtcdSnapshot
+package import PlaybookRecord
+
+/// A moment in the life of a cluster that was followed.
+package enum Moment: Sendable, Hashable {
+    /// The newest one that is stored.
+    case newest
+    case time(Timestamp)
+    /// After this revision.
+    case revision(Int64)
+}
+
+/// A reason why a chosen backup may not be the one that the operator wants.
+package struct Doubt: Sendable, Hashable {
+    /// What is doubtful, and how to name the other candidates.
+    package var text: String
+    /// Whether newer data is stored, and cannot be restored.
+    package var isLoss: Bool
+
+    package init(_ text: String, isLoss: Bool = false) { (self.text, self.isLoss) = (text, isLoss) }
+}
+
+/// Finds the revision that a moment means, and the histories that have it.
+package struct MomentSearch: Sendable {
+    let place: FollowedPlace
+    let reader: BackupReader
+    let lineages: [Lineage]
+    let now: Timestamp
+
+    package init(_ place: FollowedPlace, _ reader: BackupReader, now: Timestamp = .now()) async throws(BackupProblem) {
+        (self.place, self.reader, self.now) = (place, reader, now)
+        lineages = try await place.lineages(reader)
+    }
+
+    /// The ways to restore a moment, the best first; at least one.
+    ///
+    /// - Throws: why it cannot be restored, and what can.
+    package func find(_ moment: Moment) async throws(BackupProblem) -> [StoredMoment] {
+        guard let newest = newest() else {
+            throw BackupProblem(
+                .place, "\(place.address) has no snapshot, so no moment can be restored",
+                advice: "wait until etcd-playbook follow has stored one, or look in a copy of the place")
+        }
+        switch moment {
+        case .newest: return newest
+        case .revision(let revision): return try await find(revision: revision)
+        case .time(let time): return try await find(time: time)
+        }
+    }
+
+    /// One way for each history of a lineage that has the revision.
+    func ways(to revision: Int64, at time: Timestamp, in index: Int, _ doubts: [Doubt]) -> [StoredMoment] {
+        let lineage = lineages[index]
+        let others = lineages.indices.filter { $0 != index && lineages[$0].overlaps(lineage) }.map { other in
+            Doubt("another cluster was followed to this place at the same time; \(alternative(other))")
+        }
+        return lineage.histories.filter { $0.has(revision) }.sorted { $0.ended > $1.ended }.map { history in
+            StoredMoment(
+                history: history, cluster: lineage.cluster, revision: revision, time: time, doubts: doubts + others,
+                source: lineages.count == 1 ? place.address : history.address)
+        }
+    }
+
+    /// How to restore from another lineage.
+    func alternative(_ index: Int) -> String {
+        let lineage = lineages[index]
+        let cluster = lineage.cluster.map { "cluster \(String($0, radix: 16)), " } ?? ""
+        return "for that one (\(cluster)until \(lineage.ended), revision \(lineage.lastRevision)), name "
+            + "\((lineage.newest?.history ?? lineage.histories[0]).address)"
+    }
+
+    // MARK: The newest
+
+    private func newest() -> [StoredMoment]? {
+        let ends = lineages.indices.compactMap { index in lineages[index].newest.map { (index, $0.span) } }
+        guard let (index, span) = ends.max(by: { ($0.1.times.upperBound, $0.0) < ($1.1.times.upperBound, $1.0) })
+        else { return nil }
+        let (revision, time) = (span.revisions.upperBound, span.times.upperBound)
+        var doubts = lineages.indices.compactMap { unusable(in: $0, after: time, isChosen: $0 == index) }
+        if time > now.adding(.seconds(300)) {
+            let others = ends.filter { $0.0 != index }.suffix(1).map {
+                "; another history may be newer: \(alternative($0.0))"
+            }
+            doubts.append(Doubt("\(time) is in the future, so a clock has jumped or is wrong\(others.joined())"))
+        }
+        var ways = ways(to: revision, at: time, in: index, doubts)
+        if let before = ends.last(where: { $0.0 < index && !lineages[$0.0].overlaps(lineages[index]) })?.0 {
+            let earlier = StoredMoment.Earlier(
+                keys: lineages[before].keys, revision: lineages[before].lastRevision, advice: alternative(before))
+            for way in ways.indices { ways[way].earlier = earlier }
+        }
+        return ways
+    }
+
+    /// Says that a lineage has changes after the chosen moment, which cannot be restored.
+    private func unusable(in index: Int, after time: Timestamp, isChosen: Bool) -> Doubt? {
+        let lineage = lineages[index]
+        let reached = lineage.newest?.span.revisions.upperBound
+        guard lineage.lastRevision > reached ?? -1, isChosen || lineage.ended >= time,
+            let history = lineage.histories.max(by: { $0.lastRevision < $1.lastRevision })
+        else { return nil }
+        let next = reached.flatMap { reached in history.segments.first { $0.first > reached + 1 } }
+        let cause = reached.flatMap { reached in
+            next.map { "the changes of \(HumanValue.revisions((reached + 1)...($0.first - 1))) are missing" }
+        }
+        return Doubt(
+            "\(history.address) goes on until \(history.ended), revision \(history.lastRevision), but these later changes "
+                + "cannot be restored: \(cause ?? "their snapshot is missing"). Look for the files in a copy of the place",
+            isLoss: true)
+    }
+
+    // MARK: A revision
+
+    private func find(revision: Int64) async throws(BackupProblem) -> [StoredMoment] {
+        // After a restore, a cluster can have the same revisions again. The later life comes first.
+        let found = lineages.indices.reversed().filter { lineages[$0].histories.contains { $0.has(revision) } }
+        guard !found.isEmpty else { throw missing("revision \(revision)") }
+        var all: [StoredMoment] = []
+        for index in found {
+            let doubts = found.filter { $0 != index && !lineages[$0].overlaps(lineages[index]) }.map { other in
+                Doubt("another history has revision \(revision) too, as after a restore; \(alternative(other))")
+            }
+            all += ways(to: revision, at: try await time(of: revision, in: lineages[index]), in: index, doubts)
+        }
+        return all
+    }
+
+    private func time(of revision: Int64, in lineage: Lineage) async throws(BackupProblem) -> Timestamp {
+        let segments = lineage.histories.flatMap(\.segments).filter { $0.first <= revision && revision <= $0.last }
+        guard let segment = segments.min(by: { $0.time < $1.time }) else {
+            return lineage.histories.flatMap(\.snapshots).first { $0.revision == revision }?.time ?? lineage.began
+        }
+        return try await reader.readIfWhole(segment)?.time(of: revision).map(Timestamp.init) ?? segment.time
+    }
+
+    /// Says that a moment is not stored, and which ones are.
+    func missing(_ moment: String) -> BackupProblem {
+        let spans = place.histories.flatMap(\.spans).sorted { $0.times.lowerBound < $1.times.lowerBound }.suffix(3).map
+        {
+            "\($0.times.lowerBound) to \($0.times.upperBound) "
+                + "(revisions \($0.revisions.lowerBound) to \($0.revisions.upperBound))"
+        }
+        return BackupProblem(
+            .place,
+            "\(moment) is not stored in \(place.address); the newest that can be restored: "
+                + spans.joined(separator: ", "),
+            advice: "choose one of these; etcd-playbook snapshot list \(place.address) shows all")
+    }
+}

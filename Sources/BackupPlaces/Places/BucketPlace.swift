@@ -1,0 +1,126 @@
+import ObjectStorage
+import Synchronization
+
+/// The objects of one bucket. It keeps its connections and its keys.
+final class BucketPlace: Place {
+    private struct State {
+        var bucket: Bucket?
+        var opened = ContinuousClock.now
+        var isChecked = false
+    }
+
+    private let name: String
+    private let choices: StoreChoices
+    private let environment: [String: String]
+    private let state = Mutex(State())
+    /// Keys are read again after this time. Amazon offers new ones five minutes before the old ones expire.
+    private static let keysLast = Duration.seconds(240)
+
+    init(_ name: String, _ choices: StoreChoices, environment: [String: String]) {
+        (self.name, self.choices, self.environment) = (name, choices, environment)
+    }
+
+    func list(_ prefix: String, entering enters: @escaping @Sendable (String) -> Bool) async throws(BackupProblem)
+        -> [StoredFile]
+    {
+        // Web consoles make a folder as an empty object.
+        try await using { bucket async throws(StoreError) in try await bucket.list(prefix) }
+            .filter { !$0.name.hasSuffix("/") }.map { StoredFile(name: $0.name, bytes: $0.bytes) }
+    }
+
+    func facts(of name: String) async throws(BackupProblem) -> StoredFacts? {
+        try await using { bucket async throws(StoreError) in
+            do throws(StoreError) {
+                let found = try await bucket.facts(of: name)
+                var facts = StoredFacts(bytes: found.bytes, modified: found.modified)
+                (facts.metadata, facts.isLocked) = (found.metadata, found.isLocked)
+                return facts
+            } catch {
+                guard error.kind == .missing else { throw error }
+                return nil
+            }
+        }
+    }
+
+    func start(of name: String, count: Int) async throws(BackupProblem) -> [UInt8] {
+        try await using { bucket async throws(StoreError) in try await bucket.start(of: name, count: count) }
+    }
+
+    func read(
+        _ name: String, _ take: ([UInt8], StoredFacts) async throws(BackupProblem) -> Void
+    ) async throws(BackupProblem) {
+        let download = try await using { bucket async throws(StoreError) in try await ObjectDownload(bucket, name) }
+        let facts = StoredFacts(bytes: download.bytes, modified: download.modified)
+        while let piece = try await inStore({ () async throws(StoreError) in try await download.next() }) {
+            try await take(piece, facts)
+        }
+    }
+
+    func check(_ name: String, replacing: Bool) async throws(BackupProblem) {
+        try await using { bucket async throws(StoreError) in try await bucket.check() }
+        state.withLock { $0.isChecked = true }
+        guard !replacing, try await facts(of: name) != nil else { return }
+        throw BackupProblem(
+            .place, "\(BackupAddress.object(bucket: self.name, name: name)) already exists and is not overwritten")
+    }
+
+    func create(
+        _ name: String, replacing: Bool, metadata: [String: String]
+    ) async throws(BackupProblem) -> any UnfinishedFile {
+        let bucket = try await using { $0 }
+        // Some stores create a missing bucket.
+        if !state.withLock(\.isChecked) { try await check(name, replacing: true) }
+        return NewObject(bucket, name, ObjectUpload(bucket, name, metadata: metadata, replaces: replacing))
+    }
+
+    func delete(_ name: String) async throws(BackupProblem) {
+        try await using { bucket async throws(StoreError) in try await bucket.delete(name) }
+    }
+
+    func path(of name: String) -> String? { nil }
+
+    private func using<Value>(_ work: (Bucket) async throws(StoreError) -> Value) async throws(BackupProblem) -> Value {
+        try await inStore { () async throws(StoreError) in
+            if let bucket = state.withLock({ $0.opened + Self.keysLast > .now ? $0.bucket : nil }) {
+                return try await work(bucket)
+            }
+            let bucket = Bucket(try await choices.settings(for: name, environment: environment))
+            state.withLock { $0 = State(bucket: bucket) }
+            return try await work(bucket)
+        }
+    }
+}
+
+private final class NewObject: UnfinishedFile {
+    private let bucket: Bucket
+    private let name: String
+    private let upload: ObjectUpload
+    private var written: Int64 = 0
+
+    init(_ bucket: Bucket, _ name: String, _ upload: ObjectUpload) {
+        (self.bucket, self.name, self.upload) = (bucket, name, upload)
+    }
+
+    func write(_ bytes: [UInt8]) async throws(BackupProblem) {
+        written += Int64(bytes.count)
+        try await inStore { () async throws(StoreError) in try await upload.write(bytes) }
+    }
+
+    /// Also checks that the store has all of it.
+    func commit() async throws(BackupProblem) {
+        try await inStore { () async throws(StoreError) in
+            try await upload.finish()
+            let stored = try await bucket.facts(of: name).bytes
+            guard stored != written else { return }
+            throw StoreError(
+                .damaged, "\(name) has \(stored) bytes in \(bucket.settings.name), and \(written) were written",
+                advice: "run the step again; the earlier backups are unchanged")
+        }
+    }
+
+    func discard() async { await upload.discard() }
+}
+
+private func inStore<Value>(_ work: () async throws(StoreError) -> Value) async throws(BackupProblem) -> Value {
+    do throws(StoreError) { return try await work() } catch { throw BackupProblem(error) }
+}

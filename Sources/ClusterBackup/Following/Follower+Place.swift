@@ -1,0 +1,134 @@
+package import BackupPlaces
+package import PlaybookEngine
+import PlaybookRecord
+
+/// The steps from this host to the place: changes, the snapshots that they are restored on, and retention.
+extension Follower {
+    /// Moves the files that wait to the place.
+    package func uploadAll() async throws(BackupProblem) {
+        let (complete, base) = (board.value.complete, folder.state?.base)
+        let waiting = try await folder.waiting()
+        board.change { $0.status.waiting = waiting.reduce(0) { $0 + $1.segment.bytes } }
+        for (name, segment) in waiting {
+            try await folder.upload(segment, to: place.appending(name))
+            board.change { board in
+                board.status.revision = segment.last
+                board.status.segments += 1
+                board.status.bytes += segment.bytes
+                board.status.waiting -= segment.bytes
+            }
+        }
+        guard let complete, let base, let state = folder.state, base == state.base else { return }
+        // Changes from before the first snapshot cannot be restored.
+        guard complete.milliseconds >= state.snapshot ?? 0 else { return }
+        board.change { if $0.isChecked { $0.status.restorableUntil = complete } }
+    }
+
+    /// Checks that the place has what the newest changes need, and takes a snapshot if one is due.
+    package func keepBase() async throws(StepFailure) {
+        guard board.value.isConfirmed else { return }
+        try await StepFailure.wrapping { () async throws(BackupProblem) in try await checkPlace() }
+        guard let state = folder.state else { return }
+        let offer = try await cluster.offerSnapshot(atLeast: state.start)
+        if state.needs(offer, now: settings.now()) { try await takeSnapshot(offer, for: state) }
+    }
+
+    /// Deletes what retention no longer keeps: after a snapshot, and each hour.
+    package func deleteSurplus() async throws(StepFailure) {
+        let now = settings.now()
+        guard let retention = settings.retention, let state = folder.state, state.base != nil, board.value.isChecked,
+            Self.isHourOver(since: board.value.thinned, now)
+        else { return }
+        board.change { $0.thinned = now }
+        var locked = 0
+        do throws(BackupProblem) {
+            // Changes without their snapshot are of no use, and a snapshot without changes is.
+            for address in try await FollowedPlace(place, places)?.surplus(
+                keeping: retention, of: state.histories, now: now) ?? []
+            {
+                if try await places.facts(of: address)?.isLocked == true {
+                    locked += 1
+                } else {
+                    try await places.delete(address)
+                }
+            }
+        } catch { throw StepFailure(error) }
+        if locked > 0 {
+            report("the store still locks \(HumanValue.count(locked, "older file")), so they remain", false)
+        }
+    }
+
+    /// Stores the rest, and says until when a restore is possible.
+    package func finish() async {
+        try? await checkPlace()
+        try? await uploadAll()
+        let waiting = (try? await folder.waiting())?.count ?? 0
+        let hasBase = folder.state?.base != nil
+        let words = [
+            "stopped after revision \(folder.state?.revision ?? 0)",
+            status.restorableUntil.map { "a restore is possible until \($0)" },
+            hasBase ? nil : "the newest changes cannot be restored, because they have no snapshot",
+            waiting > 0 ? "\(HumanValue.count(waiting, "file")) wait in \(folder.address)" : nil,
+        ]
+        report(words.compactMap(\.self).joined(separator: "; "), waiting > 0 || !hasBase)
+    }
+
+    /// Looks for the last snapshot, and each hour for all changes since.
+    private func checkPlace() async throws(BackupProblem) {
+        guard let state = folder.state, let base = state.base else { return }
+        let now = settings.now()
+        var problem: String?
+        if base.recipients != recipients {
+            problem = "the keys to encrypt for are other ones than before"
+        } else if try await places.facts(of: place.appending(base.name))?.bytes != base.bytes {
+            problem = "\(place) no longer has the snapshot \(base.name)"
+        } else if Self.isHourOver(since: board.value.listed, now) {
+            let waiting = try await folder.waiting().first { $0.name.hasPrefix(state.history + "/") }
+            let found = try await FollowedPlace(place.appending(state.history), places)
+            let last = found?.histories.first?.spans.last?.revisions.upperBound ?? 0
+            if last < min(state.revision, (waiting?.segment.first ?? .max) - 1) {
+                problem = "\(place) no longer has all changes of history \(state.history)"
+            }
+            board.change { $0.listed = now }
+        }
+        guard let problem else { return board.change { $0.isChecked = true } }
+        report("\(problem); a new snapshot follows", true)
+        await changeState { if $0?.base == base { $0?.loseBase() } }
+        board.change { $0.status.restorableUntil = nil }
+        let left = try await FollowedPlace(place, places)?.histories.filter { state.histories.contains($0.name) }
+        board.change { $0.status.restorableUntil = left?.compactMap { $0.spans.last?.times.upperBound }.max() }
+    }
+
+    private func takeSnapshot(_ offer: SnapshotOffer, for state: FollowerState) async throws(StepFailure) {
+        let time = settings.now()
+        let name = FollowedPlace.name(state.history, snapshot: offer.revision, time: time)
+        var download = SnapshotDownload(
+            to: place.appending(name), in: places, replaces: true, as: settings.encoding,
+            notes: BackupNotes(members: offer.members, revision: offer.revision))
+        // If the cluster was restored meanwhile, the changes of this history would be applied to other keys.
+        download.confirm = { () async throws(StepFailure) in
+            guard let look = try? await cluster.look(countingKeys: false), let now = folder.state,
+                now.history == state.history,
+                now.contradiction(in: look) == nil, board.value.isConfirmed
+            else { throw StepFailure(.failed, "the cluster was not followed when the snapshot had arrived") }
+        }
+        let bytes = try await offer.send(download) { report($0, true) }
+        let base = FollowerState.Base(name: name, bytes: bytes, recipients: recipients)
+        await changeState { now in
+            // After a loss in the meantime, it does not lead to the newest changes.
+            guard var next = now, next.history == state.history, next.start <= offer.revision else { return }
+            (next.base, next.snapshot, next.logged) = (base, time.milliseconds, 0)
+            (next.release, next.access) = (offer.release, offer.access)
+            now = next
+        }
+        board.change { ($0.status.snapshot, $0.isChecked, $0.thinned) = (time, true, nil) }
+        board.ring()
+        report("snapshot of revision \(offer.revision) stored, \(HumanValue.size(bytes))", false)
+    }
+
+    private var recipients: [String] { settings.encoding.recipients.map(\.fingerprint).sorted() }
+
+    private static func isHourOver(since time: Timestamp?, _ now: Timestamp) -> Bool {
+        time.map { !(.zero ..< .seconds(3600)).contains(now.since($0)) } ?? true
+    }
+}

@@ -1,0 +1,36 @@
+import EtcdClient
+package import PlaybookEngine
+package import PlaybookRecord
+
+extension DiffRecord {
+    /// Compares two states.
+    ///
+    /// - Parameter limit: how many keys to name.
+    package init(
+        _ comparison: KeyComparison, names: (from: String, to: String), limit: Int, showsValues: Bool
+    ) async throws(StepFailure) {
+        var (comparison, total, keys) = (comparison, Counts(prefix: KeyText([])), [Key]())
+        var prefixes: [[UInt8]: Counts] = [:]
+        while let (key, before, after) = try await comparison.next() {
+            guard before?.value != after?.value else { continue }
+            let (change, prefix): (Key.Change, _) = (
+                before == nil ? .added : after == nil ? .deleted : .changed, Self.prefix(of: key)
+            )
+            total.add(change)
+            prefixes[prefix, default: Counts(prefix: KeyText(prefix))].add(change)
+            guard keys.count < limit else { continue }
+            let values = [before, after].map { pair in showsValues ? pair.map { KeyText($0.value) } : nil }
+            keys.append(Key(key: KeyText(key), change: change, before: values[0], after: values[1]))
+        }
+        let most = prefixes.sorted { ($1.value.sum, $0.key.count) < ($0.value.sum, $1.key.count) }.prefix(20)
+        self.init(
+            from: names.from, to: names.to, total: total, prefixes: most.map(\.value), keys: keys,
+            omitted: total.sum - keys.count)
+    }
+
+    /// The first two parts of a key, as `/registry/secrets/`.
+    private static func prefix(of key: [UInt8]) -> [UInt8] {
+        let slashes = key.indices.dropFirst().filter { key[$0] == UInt8(ascii: "/") }.prefix(2)
+        return slashes.last.map { Array(key[...$0]) } ?? key
+    }
+}

@@ -1,0 +1,145 @@
+package import BackupPlaces
+package import PlaybookEngine
+package import PlaybookLanguage
+package import PlaybookRecord
+import SystemTools
+
+/// The keys of a file, an object or a folder of files. No key appears twice.
+package struct KeyFileSource: Sendable {
+    package let from: String
+    /// Keeps the copy of an object.
+    private let local: LocalBackup?
+    private var file: KeyFileReader
+    /// The files of a folder that are not read yet; nil for a single file.
+    private var folder: [String]?
+    /// What is put in front of each key.
+    package var addedPrefix: [UInt8] = []
+    /// Stands for all pairs in a saved plan; known after the last of them.
+    package private(set) var digest: ValueDigest
+    /// Whether the file says that the cluster had more keys than it has; known after the last pairs.
+    package private(set) var isCut = false
+
+    package init(_ from: String, _ reader: BackupReader) async throws(StepFailure) {
+        let address = BackupAddress(from)
+        let path = reader.places.path(of: address)
+        if let path, isFolder(path) {
+            self.init(from, nil, KeyFileReader(path: path), ValueDigest(of: []))
+            folder = try await FileThread.shared.run { () throws(StepFailure) in try Self.files(in: path) }
+            return
+        }
+        let fetched = try await StepFailure.wrapping { () async throws(BackupProblem) in try await reader.fetch(address)
+        }
+        try await self.init(fetched, name: from)
+        // Saved plans have the digest of a file as it is stored.
+        if let path { digest = ValueDigest(ofFile: LocalBackup(path: path)) }
+    }
+
+    /// A file that is on this host already.
+    package init(_ fetched: LocalBackup, name: String) async throws(StepFailure) {
+        let copy = try await StepFailure.wrapping { () async throws(BackupProblem) in try await fetched.decompressed() }
+        self.init(name, copy, KeyFileReader(path: copy.path, name: name), ValueDigest(ofFile: copy))
+    }
+
+    private init(_ from: String, _ local: LocalBackup?, _ file: KeyFileReader, _ digest: ValueDigest) {
+        (self.from, self.local, self.file, self.digest) = (from, local, file, digest)
+    }
+
+    /// The next pairs; nil after the last ones.
+    package mutating func next() async throws(StepFailure) -> KeyPairs? {
+        let (pairs, rest) = try await FileThread.shared.run { [self] () throws(StepFailure) in
+            var source = self
+            return (try source.read(), source)
+        }
+        self = rest
+        return pairs
+    }
+
+    private mutating func read() throws(StepFailure) -> KeyPairs? {
+        let found: KeyPairs?
+        if let files = folder {
+            folder = []
+            found = files.isEmpty ? nil : try Self.read(files, from)
+            if let found { digest = ValueDigest(ofPairs: found) }
+        } else {
+            found = try Self.read(&file, from)
+        }
+        isCut = isCut || found?.isCut == true
+        guard let found, !addedPrefix.isEmpty else { return found }
+        return KeyPairs(found.lazy.map { [addedPrefix] in KeyFile.Pair(key: addedPrefix + $0.key, value: $0.value) })
+    }
+
+    /// The next part of a file; nil after the last one.
+    private static func read(_ file: inout KeyFileReader, _ path: String) throws(StepFailure) -> KeyPairs? {
+        let pairs: KeyPairs
+        do throws(UnreadableKeys) {
+            guard let part = try file.next() else { return nil }
+            pairs = part
+        } catch { throw StepFailure(.file, "\(path) cannot be imported: \(error.reason)") }
+        // A file that export wrote is sorted, which shows it without a set of all keys.
+        if pairs.isSorted { return pairs }
+        var seen: Set<[UInt8]> = []
+        if let twice = pairs.first(where: { !seen.insert($0.key).inserted }) {
+            throw StepFailure(.file, "\(path) contains \(KeyText(twice.key)) twice")
+        }
+        return pairs
+    }
+
+    // MARK: Folders
+
+    /// The pairs of several files, which fit into memory.
+    private static func read(_ files: [String], _ folder: String) throws(StepFailure) -> KeyPairs {
+        var all = KeyPairs()
+        var places: [[UInt8]: String] = [:]
+        var size = 0
+        for path in files {
+            var file = KeyFileReader(path: path)
+            while let pairs = try read(&file, path) {
+                for index in pairs.indices {
+                    let pair = pairs[index]
+                    if let other = places.updateValue(path, forKey: pair.key) {
+                        throw StepFailure(.file, "\(other) and \(path) both contain \(KeyText(pair.key))")
+                    }
+                    size += pairs.size(at: index)
+                    all.append(pair)
+                }
+                all.isCut = all.isCut || pairs.isCut
+                guard size <= KeyFile.largest else {
+                    throw StepFailure(.file, "the files in \(folder) hold more than \(KeyFile.largest >> 20) MiB")
+                }
+            }
+        }
+        return all
+    }
+
+    /// The files below a folder, except hidden ones and documentation.
+    private static func files(in folder: String, depth: Int = 0) throws(StepFailure) -> [String] {
+        guard depth < 32, let all = try? namesInFolder(folder) else {
+            throw StepFailure(
+                .file, "the folder \(folder) cannot be read", help: depth < 32 ? nil : "remove links to it")
+        }
+        let names = all.filter { !$0.hasPrefix(".") && !$0.lowercased().hasSuffix(".md") }
+        var files: [String] = []
+        for name in names.sorted() {
+            let path = folder.hasSuffix("/") ? folder + name : "\(folder)/\(name)"
+            if isFolder(path) {
+                files += try self.files(in: path, depth: depth + 1)
+            } else if KeyFile.endings.contains(where: name.lowercased().hasSuffix) {
+                files.append(path)
+            } else {
+                throw StepFailure(
+                    .file, "\(path) is not a file of keys",
+                    help:
+                        "its name must end in \(KeyFile.endings.joined(separator: ", ")); move other files out of the folder"
+                )
+            }
+        }
+        return files
+    }
+}
+
+extension KeyPairs {
+    /// Whether each key comes after the one before, so that none appears twice.
+    package var isSorted: Bool {
+        indices.dropFirst().allSatisfy { key(at: $0 - 1).lexicographicallyPrecedes(key(at: $0)) }
+    }
+}

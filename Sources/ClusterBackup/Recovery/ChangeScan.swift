@@ -1,0 +1,126 @@
+package import BackupPlaces
+import EtcdSnapshot
+package import PlaybookRecord
+
+/// Reads all changes that a place has: those of every history, and each revision of a cluster once.
+struct ChangeScan {
+    /// What the scan meets, in the order of a lineage's revisions.
+    enum Event {
+        /// The revisions from this one on follow each other without a gap.
+        case begins(Int64)
+        case change(ChangeSegment.Change, revision: Int64, time: Timestamp)
+        /// Everything up to this revision and this time was read.
+        case reached(Int64, Timestamp)
+    }
+
+    /// Without the files that turned out to be damaged.
+    private(set) var lineages: [Lineage]
+    /// A damaged file without which the newest moment cannot be restored.
+    private(set) var neededDamage: BackupProblem?
+
+    /// - Parameter take: gets each event with the index of its lineage.
+    init(
+        _ place: FollowedPlace, _ reader: BackupReader, of selection: KeySelection, _ display: any WorkDisplay,
+        _ take: (Int, Event) -> Void
+    ) async throws(BackupProblem) {
+        lineages = try await place.lineages(reader)
+        let progress = SnapshotProgress()
+        progress.expect(place.histories.flatMap(\.segments).reduce(0) { $0 + Int($1.bytes) })
+        var (problems, isAnyRead): ([BackupProblem], Bool) = ([], false)
+        try await display.showing("Reading the changes in \(place.address)", progress) {
+            () async throws(BackupProblem) in
+            for index in lineages.indices {
+                var reached: Int64?
+                problems += try await read(index, reader, selection.data, progress) { event in
+                    isAnyRead = true
+                    if case .reached(let revision, _) = event { reached = revision }
+                    if case .begins(let first) = event, let reached {
+                        display.warn(
+                            "the changes of \(HumanValue.revisions((reached + 1)...(first - 1))) are not stored in \(place.address)"
+                        )
+                    }
+                    take(index, event)
+                }
+            }
+        }
+        let closed = problems.filter { $0.kind == .configuration }
+        if let first = closed.first, !isAnyRead { throw first }
+        if let first = closed.first {
+            display.warn("\(first.message); the changes of \(HumanValue.count(closed.count, "such file")) are left out")
+        }
+        for problem in problems where problem.kind != .configuration {
+            display.warn("\(problem.message); its changes are left out")
+        }
+    }
+
+    /// - Returns: what is wrong with the files that cannot be read.
+    private mutating func read(
+        _ index: Int, _ reader: BackupReader, _ isWanted: (UnsafeRawBufferPointer) -> Bool,
+        _ progress: SnapshotProgress,
+        _ take: (Event) -> Void
+    ) async throws(BackupProblem) -> [BackupProblem] {
+        var (lineage, problems, reached): (Lineage, [BackupProblem], Int64?) = (lineages[index], [], nil)
+        let segments = lineage.histories.flatMap(\.segments).sorted { ($0.first, $0.time) < ($1.first, $1.time) }
+        try await reader.read(segments) { segment, result throws(BackupProblem) in
+            progress.advance(Int(segment.bytes))
+            let content: ChangeSegment
+            do throws(BackupProblem) { content = try result.get() } catch {
+                guard error.isOfOneFile else { throw error }
+                for history in lineage.histories.indices { lineage.histories[history].remove(segment.address) }
+                return problems.append(error)
+            }
+            if reached.map({ content.first > $0 + 1 }) ?? true { take(.begins(content.first)) }
+            content.forEachChange(where: isWanted) { revision, change in
+                guard revision > reached ?? 0 else { return }
+                take(
+                    .change(
+                        change, revision: revision, time: content.time(of: revision).map(Timestamp.init) ?? segment.time
+                    ))
+            }
+            guard content.last >= reached ?? 0 else { return }
+            reached = content.last
+            take(.reached(content.last, content.marks.last.map { Timestamp(milliseconds: $0.time) } ?? segment.time))
+        }
+        let ends = [lineage, lineages[index]].map { $0.newest?.span.revisions.upperBound }
+        if index == lineages.count - 1, ends[0] != ends[1] {
+            neededDamage = problems.last { $0.kind != .configuration }
+        }
+        lineages[index] = lineage
+        return problems
+    }
+}
+
+extension KeyChangesRecord {
+    /// Finds out when keys of a followed cluster changed.
+    ///
+    /// - Parameter limit: how many of the newest changes to keep.
+    package init(
+        _ place: FollowedPlace, _ reader: BackupReader, of selection: KeySelection, onlyDeletions: Bool, limit: Int,
+        _ display: any WorkDisplay
+    ) async throws(BackupProblem) {
+        var (changes, count): ([Change], Int) = ([], 0)
+        // The first of the last changes that belong together.
+        var (first, lineage): (Change?, Int?) = (nil, nil)
+        let scan = try await ChangeScan(place, reader, of: selection, display) { index, event in
+            guard case .change(let found, let revision, let time) = event, found.written == nil || !onlyDeletions else {
+                return
+            }
+            let change = Change(
+                time: time, revision: revision, key: KeyText(found.key), isDeletion: found.written == nil)
+            let last = index == lineage ? changes.last : nil
+            let isTogether = last.map {
+                $0.revision == revision || $0.isDeletion && change.isDeletion && time.since($0.time) <= Burst.pause
+            }
+            if isTogether != true { first = change }
+            (lineage, count) = (index, count + 1)
+            changes.append(change)
+            // Few are kept, however many there are.
+            if changes.count > 2 * limit { changes.removeFirst(changes.count - limit) }
+        }
+        self.init(place: "\(place.address)", changes: changes.suffix(limit), omitted: max(count - limit, 0))
+        revisionBefore = first?.before
+        if let damage = scan.neededDamage {
+            fail(FailureRecord(kind: "failed", message: damage.message, help: damage.advice))
+        }
+    }
+}

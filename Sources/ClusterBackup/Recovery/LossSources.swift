@@ -1,0 +1,188 @@
+import BackupPlaces
+import EtcdClient
+import EtcdSnapshot
+import PlaybookEngine
+import PlaybookRecord
+
+/// Something that can show that keys were lost.
+enum LossSource: Sendable {
+    /// Changes without a gap, with the losses in them.
+    case changes(Stretch)
+    /// A state whose keys the cluster may no longer have: a snapshot, or the last moment before a gap or a restore.
+    case state(State)
+
+    struct Stretch: Sendable {
+        var history: KeyHistory
+        /// When the changes of a revision arrived.
+        var times: [Int64: Timestamp] = [:]
+        /// The last revision and time that a follower has stored; later changes are from the cluster's own history.
+        var stored: (revision: Int64, time: Timestamp)?
+        /// The revisions that can be restored, and from which address.
+        var spans: [(revisions: ClosedRange<Int64>, backup: String)] = []
+        /// Whether its revisions are those of the live cluster.
+        var isOfCluster = false
+
+        /// Its losses, the one that was over last first.
+        var entries: [LostKey] {
+            let ending = history.ending.map { LostKey(loss: $0, origin: .init(), leftOut: .wasEnding) }
+            return history.losses.map(entry).sorted { $0.loss.completed > $1.loss.completed } + ending
+        }
+
+        private func entry(_ loss: KeyHistory.Loss) -> LostKey {
+            var entry = LostKey(loss: loss, origin: .init(), notBefore: stored?.time)
+            if let time = times[loss.revision] {
+                entry.times = time...max(time, times[loss.completed] ?? stored?.time ?? time)
+            }
+            guard let stored, loss.revision <= stored.revision else { return entry }
+            entry.origin.backup = spans.first { $0.revisions.contains(loss.revisions.upperBound) }?.backup
+            if entry.origin.backup == nil { entry.leftOut = .notStored }
+            return entry
+        }
+    }
+
+    struct State: Sendable {
+        var origin: LostKey.Origin
+        /// Nil if they are not known before it is read.
+        var time: Timestamp?
+        var revision: Int64?
+    }
+
+    /// For the order of sources. What a state shows happened after the changes that lead to it.
+    fileprivate var end: Timestamp {
+        switch self {
+        case .changes(let stretch): stretch.stored?.time ?? Timestamp(milliseconds: 0)
+        case .state(let state):
+            (state.time ?? Timestamp(milliseconds: 0)).adding(.seconds(state.origin.revision == nil ? 0 : 1))
+        }
+    }
+}
+
+extension LostKeysSearch {
+    /// Where to look, the newest first.
+    func sources() async throws(StepFailure) -> [LossSource] {
+        guard let from else { return [.changes(try await ownHistory(continuing: nil))] }
+        let folder = try await StepFailure.wrapping { () async throws(BackupProblem) in try await from.folder() }
+        guard let folder, from.moment == nil else {
+            return [.state(.init(origin: .init(backup: from.name, isState: true)))]
+        }
+        let identities = try await StepFailure.wrapping { () async throws(BackupProblem) in
+            try await from.reader.places.identities(of: folder.backups)
+        }
+        // Other clusters can have backups in the same folder.
+        let members = Set((try? await client.memberList().members.map(\.id)) ?? [])
+        let ours = BackupIdentity.series(identities).first { $0.contains { !$0.members.isDisjoint(with: members) } }
+        let others = ours.map { ours in
+            NewestBackups(identities).backups.contains(where: ours.contains) ? identities : ours
+        }
+        let snapshots = NewestBackups(others ?? identities).backups.map { backup in
+            LossSource.state(
+                .init(
+                    origin: .init(backup: backup.path, isState: true), time: Timestamp(milliseconds: backup.taken),
+                    revision: backup.members.isEmpty ? nil : backup.revision))
+        }
+        guard let place = folder.followed else {
+            // For a key that is named, a backup alone is enough.
+            return namesKeys ? snapshots : [.changes(try await ownHistory(continuing: nil))] + snapshots
+        }
+        var (stretches, states) = try await stored(in: place, from.reader)
+        let current = stretches.lastIndex(where: \.isOfCluster)
+        var own: [LossSource] = []
+        do throws(StepFailure) {
+            var stretch = try await ownHistory(continuing: current.map { stretches[$0] })
+            // The cluster may still have what the place has lost.
+            if stretch.stored != nil,
+                stretches.count(where: \.isOfCluster) > 1
+                    || stretch.entries.contains(where: { $0.leftOut == .notStored })
+            {
+                let alone = try await ownHistory(continuing: nil)
+                if alone.history.first < stretch.history.first { stretch = alone }
+            }
+            if let current, let last = stretch.stored?.revision {
+                stretches.remove(at: current)
+                states.removeAll { $0.isOfCluster && $0.state.revision == last }
+            }
+            own = [.changes(stretch)]
+        } catch {
+            guard error.kind == .denied else { throw error }
+            display.warn("the cluster's own history is left out, because this user may not read all keys")
+        }
+        return own
+            + (stretches.map(LossSource.changes) + states.map { .state($0.state) } + snapshots).sorted {
+                $0.end > $1.end
+            }
+    }
+
+    /// The changes that the cluster still has; with those of a follower before them, if there is no gap in between.
+    private func ownHistory(continuing stored: LossSource.Stretch?) async throws(StepFailure) -> LossSource.Stretch {
+        let history = try await display.showing("Reading the history of the cluster", SnapshotProgress()) {
+            () async throws(StepFailure) in
+            try await KeyHistory.read(
+                client, of: selection, after: stored.map { ($0.history, $0.stored?.revision ?? 0) })
+        }
+        var stretch = stored.flatMap { $0.history.first == history.first ? $0 : nil } ?? .init(history: history)
+        (stretch.history, stretch.isOfCluster) = (history, true)
+        return stretch
+    }
+
+    /// What followers have stored: the changes, and each state after which some are missing.
+    private func stored(
+        in place: FollowedPlace, _ reader: BackupReader
+    ) async throws(StepFailure) -> ([LossSource.Stretch], [(state: LossSource.State, isOfCluster: Bool)]) {
+        var (stretches, owners): ([LossSource.Stretch], [Int]) = ([], [])
+        let scan = try await StepFailure.wrapping { () async throws(BackupProblem) in
+            try await ChangeScan(place, reader, of: selection, display) { lineage, event in
+                switch event {
+                case .begins(let first):
+                    stretches.append(.init(history: KeyHistory(from: first)))
+                    owners.append(lineage)
+                case .change(let change, let revision, let time):
+                    stretches[owners.count - 1].times[revision] = time
+                    stretches[owners.count - 1].history.add(
+                        change.key, revision, value: change.written?.value, isNew: change.written?.version == 1,
+                        lease: change.written?.lease ?? 0)
+                case .reached(let revision, let time): stretches[owners.count - 1].stored = (revision, time)
+                }
+            }
+        }
+        let live = try await header()
+        let lineages = scan.lineages
+        let own = lineages.lastIndex { $0.cluster == live.clusterID && $0.lastRevision <= live.revision }
+        var (found, states): ([LossSource.Stretch], [(LossSource.State, Bool)]) = ([], [])
+        for (index, lineage) in lineages.enumerated() {
+            if let own, own != index, lineage.overlaps(lineages[own]) {
+                display.warn("\(lineage.histories[0].address) is left out: it is of another cluster")
+                continue
+            }
+            let spans = lineage.histories.flatMap { history in
+                history.spans.map { (span: $0, backup: "\(lineages.count == 1 ? place.address : history.address)") }
+            }
+            for (var stretch, owner) in zip(stretches, owners) where owner == index {
+                (stretch.spans, stretch.isOfCluster) = (spans.map { ($0.span.revisions, $0.backup) }, index == own)
+                found.append(stretch)
+            }
+            var ends: Set<Int64> = []
+            for (span, backup) in spans {
+                let last = span.revisions.upperBound
+                guard
+                    !spans.contains(where: { $0.span.revisions.contains(last) && $0.span.revisions.upperBound > last }),
+                    ends.insert(last).inserted
+                else { continue }
+                let origin = LostKey.Origin(backup: backup, isState: true, revision: last)
+                states.append((.init(origin: origin, time: span.times.upperBound, revision: last), index == own))
+            }
+        }
+        return (found, states)
+    }
+
+    /// The id of the live cluster, and its revision.
+    func header() async throws(StepFailure) -> ResponseHeader {
+        var request = GetRequest(.key(selection.readableKey))
+        request.countOnly = true
+        return try await cluster.get(request).header
+    }
+}
+
+extension KeySelection {
+    /// A key that a user may read who may read these.
+    fileprivate var readableKey: [UInt8] { if case .keys(let keys) = self { keys.first ?? [0] } else { range.key } }
+}

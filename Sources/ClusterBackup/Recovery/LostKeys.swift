@@ -1,0 +1,172 @@
+import KubernetesObjects
+package import PlaybookRecord
+
+/// A key whose earlier value can be brought back.
+package struct LostKey: Sendable {
+    /// Where the value is.
+    package struct Origin: Sendable, Hashable {
+        /// The backup; nil for the cluster's own history.
+        package var backup: String?
+        /// Whether it is one state, and not a list of changes.
+        package var isState = false
+        /// The revision of that state in a followed place.
+        package var revision: Int64?
+    }
+
+    /// Why a key does not come back unless it is named.
+    package enum Reason: Sendable, Hashable, CaseIterable {
+        case earlier, exists, lock, endedLease, fleeting, notStored, wasEnding
+
+        package var words: String {
+            switch self {
+            case .earlier: "not in the last burst"
+            case .exists: "exists; add --overwrite"
+            case .lock: "a released lock or election"
+            case .endedLease: "its lease has ended; name the key to get it without one"
+            case .fleeting: "Kubernetes makes it by itself"
+            case .notStored: "no snapshot leads to its value"
+            case .wasEnding: "its deletion began before the history; use --from"
+            }
+        }
+    }
+
+    package var loss: KeyHistory.Loss
+    package var origin: Origin
+    /// When the change arrived at a follower, and when the deletion was over.
+    package var times: ClosedRange<Timestamp>?
+    /// What is known of a time that is not: the change came later.
+    var notBefore: Timestamp?
+    package var leftOut: Reason?
+
+    /// Whether there is a value to write.
+    package var isAvailable: Bool { leftOut != .notStored && leftOut != .wasEnding }
+
+    package var name: String { KubernetesName(key: loss.key)?.description ?? "\(KeyText(loss.key))" }
+
+    var isFleeting: Bool {
+        ["events", "leases", "masterleases", "ranges"].contains { loss.key.starts(with: "/registry/\($0)/".utf8) }
+    }
+
+    /// etcd's locks and elections name their keys after the lease.
+    var isLock: Bool {
+        guard let lease = loss.lease, lease != 0 else { return false }
+        return loss.key.reversed().starts(with: "/\(String(lease, radix: 16))".utf8.reversed())
+    }
+
+    fileprivate var rank: Int {
+        let isRoutine = isFleeting || loss.key.starts(with: "/registry/pods/".utf8)
+        return isRoutine ? 3 : loss.exists ? 2 : leftOut == nil ? 0 : 1
+    }
+}
+
+/// The keys that can be brought back, and those among them that are proposed.
+package struct LostKeys: Sendable {
+    /// Proposed keys first, and of these the newest.
+    package let entries: [LostKey]
+    /// The first revision whose changes are known.
+    package let first: Int64?
+    /// The backup that was read last.
+    package let backup: String?
+    /// How many were left out while they were read.
+    let omitted: Int
+
+    init(_ entries: [LostKey], first: Int64?, backup: String?, omitted: Int = 0) {
+        // The order within a rank stays.
+        let ranks = Dictionary(grouping: entries, by: \.rank)
+        self.entries = (0...3).flatMap { ranks[$0] ?? [] }
+        (self.first, self.backup, self.omitted) = (first, backup, omitted)
+    }
+
+    /// What comes back if nobody chooses.
+    package var proposed: [LostKey] { entries.filter { $0.leftOut == nil } }
+
+    package func record(limit: Int) -> LostKeysRecord {
+        LostKeysRecord(
+            firstRevision: first, backup: backup,
+            keys: entries.prefix(limit).map { entry in
+                LostKeysRecord.Key(
+                    key: KeyText(entry.loss.key), object: KubernetesName(key: entry.loss.key)?.description,
+                    change: entry.loss.isDeletion ? .deleted : .overwritten, exists: entry.loss.exists,
+                    revision: entry.origin.isState ? nil : entry.loss.revision, time: entry.times?.lowerBound,
+                    leftOut: entry.leftOut?.words)
+            }, omitted: max(entries.count - limit, 0) + omitted)
+    }
+
+    /// The entries that an answer such as `1,3-5` or `all` names; nil if it names others than the shown ones.
+    package func chosen(by answer: String, shown: Int) -> [LostKey]? {
+        let words = answer.split { $0 == "," || $0 == " " }
+        if words == ["all"] { return proposed.isEmpty ? nil : proposed }
+        var places: Set<Int> = []
+        for word in words {
+            let ends = word.split(separator: "-", omittingEmptySubsequences: false).map { Int($0) }
+            guard let first = ends.first ?? nil, let last = ends.last ?? nil, ends.count <= 2, first >= 1,
+                first <= last, last <= shown
+            else { return nil }
+            places.formUnion(first...last)
+        }
+        return places.isEmpty ? nil : places.sorted().map { entries[$0 - 1] }
+    }
+
+    /// When the proposed keys were lost; nil if they are only missing since a backup.
+    package var burst: String? {
+        let changes = proposed.filter { !$0.origin.isState }
+        guard let first = changes.map(\.loss.revision).min(), let last = changes.map(\.loss.completed).max() else {
+            return nil
+        }
+        let times = changes.compactMap(\.times)
+        let when = times.map(\.lowerBound).min().map { first in
+            let last = times.map(\.upperBound).max() ?? first
+            return first == last ? ", at \(first)" : ", from \(first) to \(last)"
+        }
+        return "\(HumanValue.count(changes.count, "key")) lost at \(HumanValue.revisions(first...last))" + (when ?? "")
+            + (changes.count < proposed.count ? ", and \(proposed.count - changes.count) more at an unknown time" : "")
+    }
+
+    /// One line for each reason, with the keys that are left out for it.
+    ///
+    /// - Parameter limit: how many keys a line names.
+    package func omissions(limit: Int) -> [String] {
+        let groups = Dictionary(
+            grouping: entries.filter { $0.loss.isDeletion || $0.leftOut == .earlier }, by: \.leftOut)
+        let lines = LostKey.Reason.allCases.compactMap { reason -> String? in
+            guard let keys = groups[reason], let next = keys.first else { return nil }
+            let more = keys.count > limit ? ", and \(keys.count - limit) more, which --limit shows" : ""
+            let since =
+                next.times.map { "\($0.lowerBound)" } ?? (next.origin.isState ? next.notBefore?.description : nil)
+            let advice = reason == .earlier ? "; --since \(since ?? "\(next.loss.revision)") adds the next ones" : ""
+            return
+                "left out (\(reason.words)\(advice)): \(keys.prefix(limit).map(\.name).joined(separator: ", "))\(more)"
+        }
+        return lines
+            + (omitted > 0
+                ? ["\(omitted) changes were not looked at, because too many keys changed; choose with --prefix"] : [])
+    }
+}
+
+/// How far back deletions count.
+package enum Since: Sendable, Hashable {
+    case time(Timestamp)
+    case revision(Int64)
+}
+
+/// Losses that follow each other closely, and so count as one accident. It grows from the newest one to earlier ones.
+struct Burst {
+    /// The longest pause in a burst; in revisions where no times are known.
+    static let pause = Duration.seconds(60)
+    static let revisions: Int64 = 1000
+
+    private var earliest: LostKey
+
+    init(endingWith last: LostKey) { earliest = last }
+
+    /// Adds an earlier loss of the same list of changes, if it is close enough.
+    mutating func add(_ older: LostKey) -> Bool {
+        let time = earliest.times?.lowerBound ?? earliest.notBefore
+        if let time, let end = older.times?.upperBound, time.since(end) > Self.pause { return false }
+        guard earliest.times != nil || earliest.loss.revision - older.loss.completed <= Self.revisions else {
+            return false
+        }
+        if older.loss.revision < earliest.loss.revision { earliest = older }
+        return true
+    }
+}

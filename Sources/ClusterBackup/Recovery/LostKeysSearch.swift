@@ -1,0 +1,245 @@
+import BackupPlaces
+package import EtcdClient
+import EtcdSnapshot
+package import PlaybookEngine
+import PlaybookLanguage
+import PlaybookRecord
+
+/// Finds keys that the cluster has lost: in its own history, in those of followers, or by comparing it with backups.
+///
+/// A named moment or snapshot decides the values. Otherwise each key gets the value that it lost last, and only the last
+/// burst of losses is proposed.
+package struct LostKeysSearch: Sendable {
+    let client: EtcdClient
+    let selection: KeySelection
+    let from: BackupSource?
+    let display: any WorkDisplay
+    /// Whether the operator has named each key.
+    package var namesKeys = false
+    /// Whether keys that exist get their earlier value, too.
+    package var overwrites = false
+    /// Whether keys get their leases back, so that those with an ended lease expire again.
+    package var keepsLeases = false
+    /// Nil for the last burst.
+    package var since: Since?
+
+    package init(_ client: EtcdClient, for selection: KeySelection, in from: BackupSource?, _ display: any WorkDisplay)
+    {
+        (self.client, self.selection, self.from, self.display) = (client, selection, from, display)
+    }
+
+    var cluster: ClusterReader { ClusterReader(outsideOfRuns: client) }
+
+    /// What the search has found so far, from the newest source on.
+    private struct Findings {
+        var entries: [LostKey] = []
+        var known: Set<[UInt8]> = []
+        /// Whether all that is proposed has been found.
+        var isComplete = false
+        /// Whether leases are alive.
+        var leases: [Int64: Bool] = [:]
+        var (first, backup, omitted): (Int64?, String?, Int) = (nil, nil, 0)
+        /// The revisions that the cluster's own history has.
+        var own: ClosedRange<Int64>?
+    }
+
+    package func run() async throws(StepFailure) -> LostKeys {
+        var found = Findings()
+        let sources = try await sources()
+        for (index, source) in sources.enumerated() {
+            switch source {
+            case .changes(let stretch): try await add(stretch, to: &found)
+            case .state(let state):
+                // Beside the cluster's own history, the backup before it still shows what is left out.
+                let isListed = found.backup == nil && found.own != nil && state.origin.revision == nil && !namesKeys
+                let isKnown =
+                    !namesKeys && state.origin.revision == nil && index < sources.count - 1
+                    && state.revision.map { found.own?.contains($0) == true } == true
+                guard !found.isComplete || isListed, !isKnown else { continue }
+                try await add(state, isOnly: sources.count == 1, to: &found)
+            }
+        }
+        var seen: Set<[UInt8]> = []
+        let usable = Set(found.entries.filter(\.isAvailable).map(\.loss.key))
+        let entries = found.entries.filter {
+            ($0.isAvailable || !usable.contains($0.loss.key)) && seen.insert($0.loss.key).inserted
+        }
+        return LostKeys(entries, first: found.first, backup: found.backup ?? from?.name, omitted: found.omitted)
+    }
+
+    // MARK: Changes
+
+    private func add(_ stretch: LossSource.Stretch, to found: inout Findings) async throws(StepFailure) {
+        if stretch.isOfCluster, found.first == nil {
+            found.first = stretch.history.first
+            if stretch.stored == nil {
+                found.own = stretch.history.first...max(stretch.history.first, try await header().revision)
+            }
+        }
+        found.omitted += stretch.history.omitted
+        var entries = stretch.entries.filter { !found.known.contains($0.loss.key) }
+        if stretch.stored != nil {
+            // A follower can be behind.
+            let live = try await pairs(of: entries.map(\.loss.key), at: 0)
+            for index in entries.indices { entries[index].loss.exists = live[entries[index].loss.key] != nil }
+            // A later value was lost, too, where no change shows it.
+            entries.removeAll { !$0.loss.isDeletion && !$0.loss.exists }
+        }
+        if !namesKeys, !found.isComplete { try await addLeases(to: &entries) }
+        var (burst, isOver): (Burst?, Bool) = (nil, found.isComplete)
+        for var entry in entries {
+            if !namesKeys, entry.loss.isDeletion || overwrites, entry.leftOut != .wasEnding {
+                if !isOver, let routine = try await routine(entry, &found) {
+                    entry.leftOut = routine
+                } else {
+                    if burst == nil { burst = Burst(endingWith: entry) }
+                    isOver = isOver || !(isAfterSince(entry, in: stretch) ?? burst?.add(entry) ?? false)
+                    if isOver { entry.leftOut = entry.leftOut ?? (entry.isFleeting ? .fleeting : .earlier) }
+                }
+            }
+            if entry.loss.exists, !overwrites { entry.leftOut = .exists }
+            found.entries.append(entry)
+            if entry.isAvailable { found.known.insert(entry.loss.key) }
+        }
+        found.isComplete = found.isComplete || isComplete(after: stretch, hasBurst: burst != nil, isOver: isOver, found)
+    }
+
+    private func isComplete(after stretch: LossSource.Stretch, hasBurst: Bool, isOver: Bool, _ found: Findings) -> Bool
+    {
+        if namesKeys { return hasAllNamed(found) }
+        if case .revision(let revision)? = since, stretch.isOfCluster, stretch.history.first <= revision { return true }
+        // If a deletion had begun before the history, the burst goes on in the backup before it.
+        return isOver || since == nil && hasBurst && stretch.history.ending.isEmpty
+    }
+
+    /// Nil if no limit is given.
+    private func isAfterSince(_ entry: LostKey, in stretch: LossSource.Stretch) -> Bool? {
+        switch since {
+        case .time(let time): entry.times.map { $0.upperBound >= time } ?? true
+        case .revision(let revision): stretch.isOfCluster && entry.loss.completed >= revision
+        case nil: nil
+        }
+    }
+
+    /// Reads the leases of values that were written before the changes begin.
+    private func addLeases(to entries: inout [LostKey]) async throws(StepFailure) {
+        let unknown = entries.indices.filter { index in
+            let entry = entries[index]
+            return entry.loss.lease == nil && entry.isAvailable && !entry.isFleeting
+                && (entry.loss.isDeletion || overwrites)
+        }
+        // All of them had their value until the first one lost it.
+        guard let first = unknown.map({ entries[$0] }).min(by: { $0.loss.revision < $1.loss.revision }) else { return }
+        let (keys, revision) = (unknown.map { entries[$0].loss.key }, first.loss.revisions.upperBound)
+        let leases: [[UInt8]: Int64]
+        if first.origin.backup == nil {
+            leases = try await pairs(of: keys, at: revision)
+        } else {
+            let origin = LostKey.Origin(backup: first.origin.backup, isState: true, revision: revision)
+            let state = try await StepFailure.wrapping { () async throws(BackupProblem) in try await read(origin).keys }
+            leases = Dictionary(state.leases.map { ($0.key, $0.id) }) { $1 }
+        }
+        for index in unknown { entries[index].loss.lease = leases[entries[index].loss.key] ?? 0 }
+    }
+
+    /// Those of the keys that the cluster has at a revision, with their leases.
+    private func pairs(of keys: [[UInt8]], at revision: Int64) async throws(StepFailure) -> [[UInt8]: Int64] {
+        let list = KeyPairs(
+            keys.sorted { $0.lexicographicallyPrecedes($1) }.lazy.map { KeyFile.Pair(key: $0, value: []) })
+        var found: [[UInt8]: Int64] = [:]
+        try await cluster.look(for: list, most: 128, at: revision) { _, pairs in
+            for case let pair? in pairs { found[pair.key] = pair.lease }
+        }
+        return found
+    }
+
+    /// Why such a loss is no accident; nil if it can be one.
+    private func routine(_ entry: LostKey, _ found: inout Findings) async throws(StepFailure) -> LostKey.Reason? {
+        if entry.isFleeting { return .fleeting }
+        if entry.isLock { return .lock }
+        guard let lease = entry.loss.lease, lease != 0, !keepsLeases else { return nil }
+        if found.leases[lease] == nil {
+            do throws(StepFailure) { found.leases[lease] = try await cluster.hasLease(lease) } catch {
+                guard error.kind == .denied else { throw error }
+                found.leases[lease] = true
+            }
+        }
+        return found.leases[lease] == true ? nil : .endedLease
+    }
+
+    // MARK: States
+
+    private func add(_ state: LossSource.State, isOnly: Bool, to found: inout Findings) async throws(StepFailure) {
+        let (keys, origin): (ExtractedKeys, LostKey.Origin)
+        do throws(BackupProblem) { (keys, origin) = try await read(state.origin) } catch {
+            guard !isOnly, [.damaged, .database(.damaged)].contains(error.kind) else { throw StepFailure(error) }
+            return display.warn("\(error.message); it is left out")
+        }
+        var (hasLoss, next) = (false, 0)
+        while next < keys.count {
+            let part = try await keys.part(from: next, size: 4 << 20)
+            next += part.count
+            for var entry in try await losses(of: part.filter { !found.known.contains($0.key) }, origin) {
+                entry.notBefore = state.time
+                if !namesKeys {
+                    let counts = entry.loss.isDeletion || overwrites
+                    if counts {
+                        entry.leftOut = try await routine(entry, &found) ?? (found.isComplete ? .earlier : nil)
+                    }
+                    hasLoss = hasLoss || counts && entry.leftOut == nil
+                    if entry.loss.exists, !overwrites { entry.leftOut = .exists }
+                }
+                found.entries.append(entry)
+                // An earlier backup can show that a key with another value was deleted in between.
+                if entry.loss.isDeletion || entry.leftOut == nil { found.known.insert(entry.loss.key) }
+            }
+        }
+        found.backup = from?.moment == nil ? origin.backup : from?.name
+        found.isComplete = found.isComplete || isComplete(after: state, hasLoss: hasLoss, found)
+    }
+
+    private func isComplete(after state: LossSource.State, hasLoss: Bool, _ found: Findings) -> Bool {
+        switch since {
+        case _ where namesKeys: hasAllNamed(found)
+        case .time(let time): state.time.map { $0 <= time } ?? true
+        case .revision(let revision): state.revision.map { $0 <= revision } ?? true
+        case nil: hasLoss
+        }
+    }
+
+    private func hasAllNamed(_ found: Findings) -> Bool {
+        if case .keys(let keys) = selection { found.known.isSuperset(of: keys) } else { false }
+    }
+
+    /// The pairs that the cluster does not have as they are; all of them if the keys are named.
+    private func losses(of old: [KeyValue], _ origin: LostKey.Origin) async throws(StepFailure) -> [LostKey] {
+        var losses: [LostKey] = []
+        try await cluster.look(for: KeyPairs(old.lazy.map { KeyFile.Pair(key: $0.key, value: $0.value) }), most: 128) {
+            places, live in
+            for (pair, live) in zip(places.map { old[$0] }, live) {
+                let isDeleted = live?.createRevision != pair.createRevision
+                guard namesKeys || isDeleted || live?.value != pair.value else { continue }
+                var loss = KeyHistory.Loss(key: pair.key, revisions: 0...0, isDeletion: isDeleted, exists: live != nil)
+                loss.lease = pair.lease
+                losses.append(LostKey(loss: loss, origin: origin))
+            }
+        }
+        return losses
+    }
+
+    /// The chosen keys of a state, and how to name exactly this state again.
+    private func read(_ origin: LostKey.Origin) async throws(BackupProblem) -> (
+        keys: ExtractedKeys, origin: LostKey.Origin
+    ) {
+        guard var source = from, let name = origin.backup else { throw BackupProblem(.missing, "there is no backup") }
+        let isNamed = source.moment != nil
+        (source.name, source.moment) = (name, source.moment ?? origin.revision.map(Moment.revision))
+        let backup = try await OpenedBackup.open(source, display)
+        var origin = origin
+        if let choice = backup.choice, let moment = choice.moment, isNamed {
+            (origin.backup, origin.revision) = ("\(moment.source)", moment.revision)
+            display.tell(choice)
+        }
+        return (try await ExtractedKeys(selection, of: backup), origin)
+    }
+}

@@ -1,0 +1,80 @@
+package import BackupPlaces
+import EtcdSnapshot
+import PlaybookRecord
+
+/// A backup as a person names it: a snapshot, a data folder, a folder of snapshots, or a followed place.
+package struct BackupSource: Sendable {
+    package var name: String
+    /// Which state of a followed cluster; nil for the newest backup of any kind.
+    package var moment: Moment?
+    package var reader: BackupReader
+
+    package init(_ name: String, at moment: Moment? = nil, _ reader: BackupReader) {
+        (self.name, self.moment, self.reader) = (name, moment, reader)
+    }
+
+    package var address: BackupAddress { BackupAddress(name) }
+
+    /// The backups at the address; nil if it is a single one.
+    ///
+    /// - Throws: if it is a folder without any, or does not have moments although one is named.
+    package func folder() async throws(BackupProblem) -> BackupFolder? {
+        let folder = try await reader.places.folder(at: address)
+        guard moment == nil || folder?.followed != nil else {
+            throw BackupProblem(
+                .configuration, "\(name) is not the place of a followed cluster, so it has only one moment",
+                advice: "name the place that etcd-playbook follow writes to, or omit the time and the revision")
+        }
+        guard folder?.isEmpty != true else {
+            throw BackupProblem(
+                .missing, "\(name) has no file whose name ends in .db, and no other snapshot",
+                advice:
+                    "name a snapshot, the folder with the snapshots, the data folder of a member, or the place that follow writes to"
+            )
+        }
+        return folder
+    }
+}
+
+/// The ordinary backups of a folder, in the order in which they are tried.
+struct NewestBackups {
+    /// Those of the cluster with the newest one, the newest first. Files that say nothing about themselves are among them.
+    let backups: [BackupIdentity]
+    /// The newest one of each other cluster that was still backed up after this one's first backup, or that may
+    /// be, because this one has only one.
+    let rivals: [BackupIdentity]
+
+    init(_ all: [BackupIdentity]) {
+        let clusters = BackupIdentity.series(all).map { series in
+            // If nothing was written between two backups, both have the newest data, and the later one counts.
+            let newest = series.filter { $0.revision == series[0].revision }.max { $0.taken < $1.taken } ?? series[0]
+            return [newest] + series.filter { $0 != newest }
+        }.sorted { $0[0].taken < $1[0].taken }
+        var backups = clusters.last ?? []
+        let first = backups.map(\.taken).min() ?? 0
+        rivals = clusters.dropLast().map { $0[0] }.filter { $0.taken >= first || backups.count == 1 }
+        for unknown in all where unknown.members.isEmpty {
+            backups.insert(unknown, at: backups.firstIndex { $0.taken <= unknown.taken } ?? backups.count)
+        }
+        self.backups = backups
+    }
+
+    /// Why the backup with this index may not be the wanted one.
+    func doubts(about index: Int) -> [Doubt] {
+        let chosen = backups[index]
+        var doubts = rivals.map {
+            Doubt(
+                "the folder also has backups of another cluster, or of this one before a restore; the newest is \($0.path)"
+            )
+        }
+        if let before = backups[(index + 1)...].first(where: { !$0.members.isEmpty }), !chosen.members.isEmpty,
+            before.revision > chosen.revision
+        {
+            doubts.append(
+                Doubt(
+                    "the earlier backup \(before.path) has a higher revision, \(before.revision): the cluster was restored "
+                        + "since, or started empty. To use that backup, name it"))
+        }
+        return doubts
+    }
+}

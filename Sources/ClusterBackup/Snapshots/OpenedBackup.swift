@@ -1,0 +1,167 @@
+package import BackupPlaces
+package import EtcdSnapshot
+package import PlaybookRecord
+import Synchronization
+import SystemTools
+
+/// Shows people what takes long, and what they should know.
+package protocol WorkDisplay: Sendable {
+    /// - Parameter what: what `body` does: "Checking backup.db".
+    func showing<Value, Failure>(
+        _ what: String, _ progress: SnapshotProgress, _ body: () async throws(Failure) -> Value
+    ) async throws(Failure) -> Value
+    func warn(_ message: String)
+    /// Says what was chosen, and what is doubtful about it.
+    func tell(_ choice: OpenedBackup.Choice)
+}
+
+/// For steps, whose reports say what there is to say.
+package struct NoDisplay: WorkDisplay {
+    package init() {}
+
+    package func showing<Value, Failure>(
+        _ what: String, _ progress: SnapshotProgress, _ body: () async throws(Failure) -> Value
+    ) async throws(Failure) -> Value { try await body() }
+
+    package func warn(_ message: String) {}
+    package func tell(_ choice: OpenedBackup.Choice) {}
+}
+
+/// A backup that can be read. It is the only way in which commands and actions get at a database.
+package final class OpenedBackup: Sendable {
+    /// What was chosen, if the address has several backups.
+    package struct Choice: Sendable {
+        package var path: String
+        package var time: Timestamp
+        package var revision: Int64?
+        package var doubts: [Doubt] = []
+        /// Nil unless it is a moment of a followed cluster, whose clients have seen later revisions.
+        package var moment: StoredMoment?
+        /// The earlier backups of the same cluster, the newest first.
+        package var earlier: [BackupIdentity] = []
+    }
+
+    /// What to do if the digest of a snapshot does not match.
+    package enum Damage: Sendable {
+        case refuse
+        /// Read it nevertheless, with a warning.
+        case warn
+        /// The work compares the digest itself, as `verify()` and a restore do.
+        case checkedByWork
+    }
+
+    /// What people call it.
+    package let name: String
+    /// The file of this host, which need not be a database.
+    package let file: LocalBackup
+    /// Nil if it was named.
+    package let choice: Choice?
+    private let display: any WorkDisplay
+    private let progress = SnapshotProgress()
+    private let database = Mutex<EtcdDatabase?>(nil)
+    /// Whether the digest matches; nil before it is compared.
+    private let isWhole = Mutex<Bool?>(nil)
+
+    package init(_ file: LocalBackup, name: String, choice: Choice? = nil, _ display: any WorkDisplay = NoDisplay()) {
+        (self.file, self.name, self.choice, self.display) = (file, name, choice, display)
+    }
+
+    /// Whether the file is a database, and not, for example, a file of keys.
+    package var isDatabase: Bool { EtcdDatabase.isSnapshot(file.path) || EtcdDatabase.isDataFolder(file.path) }
+
+    /// Calls `work` with the database on a thread of its own, and compares the digest meanwhile.
+    ///
+    /// - Parameter verb: what the work does, for the display.
+    package func read<Value: Sendable>(
+        _ verb: String = "Reading", damage: Damage = .refuse,
+        _ work: @escaping @Sendable (EtcdDatabase) throws(SnapshotError) -> Value
+    ) async throws(BackupProblem) -> Value {
+        try await working(verb) { () async throws(SnapshotError) in
+            let database = try await BlockingThread.run { () throws(SnapshotError) in try self.open() }
+            async let digest = damage == .checkedByWork ? .success(true) : compareDigest(of: database)
+            let value = await BlockingThread.run { Result { () throws(SnapshotError) in try work(database) } }
+            // Those who check the database report its log themselves.
+            if damage != .checkedByWork { for note in database.log?.notes ?? [] { display.warn(note) } }
+            let isWhole: Result<Bool, SnapshotError> = await digest
+            if try !isWhole.get() {
+                guard damage == .warn else { throw .badDigest(name) }
+                display.warn("\(SnapshotError.badDigest(name).message), so some values can be wrong")
+            }
+            return try value.get()
+        }
+    }
+
+    /// Writes data folders, after the whole file was checked.
+    ///
+    /// - Parameter salvages: whether to restore what is left of a damaged file.
+    package func restore(_ request: RestoreRequest, salvages: Bool = false) async throws(BackupProblem) -> RestoredData
+    {
+        var request = request
+        if let choice { request.chosen = choice.moment.map { "\($0.source) --revision \($0.revision)" } ?? choice.path }
+        if choice?.moment != nil { request.rise = request.rise ?? .automatic }
+        var data = try await working("Restoring") { [request] () async throws(SnapshotError) in
+            try await BlockingThread.runCancellable { isCancelled throws(SnapshotError) in
+                let database = try salvages ? EtcdDatabase.salvaged(path: self.file.path, self.progress) : self.open()
+                return try database.restore(request, isCancelled: isCancelled)
+            }
+        }
+        if let count = choice?.moment?.guessedLeases, count > 0 {
+            data.notes.append(
+                "The time to live of \(HumanValue.count(count, "lease")) is not known, because it ended before the follower "
+                    + "could ask. The guess is \(LaterChanges.guessedDuration)s: then its keys are deleted, unless a client keeps it alive."
+            )
+        }
+        return data
+    }
+
+    private func open() throws(SnapshotError) -> EtcdDatabase {
+        try database.withLock { database throws(SnapshotError) in
+            if let database { return database }
+            let opened = try EtcdDatabase(path: file.path, progress)
+            database = opened
+            return opened
+        }
+    }
+
+    private func compareDigest(of database: EtcdDatabase) async -> Result<Bool, SnapshotError> {
+        // The snapshot of a moment was written just now.
+        if let known = choice?.moment != nil ? true : isWhole.withLock({ $0 }) { return .success(known) }
+        let found = await BlockingThread.run {
+            Result { () throws(SnapshotError) in try database.readDigest() != .bad }
+        }
+        isWhole.withLock { $0 = try? found.get() }
+        return found
+    }
+
+    private func working<Value>(
+        _ verb: String, _ body: () async throws(SnapshotError) -> Value
+    ) async throws(BackupProblem) -> Value {
+        do throws(SnapshotError) { return try await display.showing("\(verb) \(name)", progress, body) } catch {
+            // The name of a temporary copy tells people nothing.
+            var problem = BackupProblem(error)
+            guard !name.hasPrefix(file.path) else { throw problem }
+            problem.message = problem.message.replacing(file.path, with: name)
+            problem.advice = problem.advice.replacing(file.path, with: name)
+            throw problem
+        }
+    }
+}
+
+extension OpenedBackup.Choice {
+    /// The same for reports.
+    package var record: ChoiceRecord {
+        ChoiceRecord(
+            path: path, cluster: moment?.cluster.map { String($0, radix: 16) }, time: time, revision: revision,
+            doubts: doubts.map(\.text))
+    }
+}
+
+extension SnapshotError {
+    /// The digest at the end of a snapshot does not match.
+    package static func badDigest(_ name: String) -> SnapshotError {
+        SnapshotError(
+            .damaged, "\(name) does not match the digest at its end: it was changed or damaged after it was saved",
+            advice: "use another snapshot, or take a new one; if there is none, restore what is left of this one with "
+                + "etcd-playbook snapshot restore --salvage")
+    }
+}

@@ -1,0 +1,155 @@
+package import BackupPlaces
+import Digests
+package import EtcdClient
+package import PlaybookEngine
+package import PlaybookRecord
+package import SystemTools
+
+/// Downloads a snapshot to a file that is created only if its digest matches.
+///
+/// The stream is the database followed by its SHA-256 digest (etcd's `Maintenance.Snapshot`). The file contains both,
+/// like those of `etcdctl snapshot save`. Only a few chunks are in memory at any time.
+package struct SnapshotDownload: Sendable {
+    package var address: BackupAddress
+    package var replaces: Bool
+    package var notes: BackupNotes
+    package var encoding: BackupEncoding
+    package var places: Places
+    /// Is called when all has arrived; if it throws, the file is not created.
+    var confirm: @Sendable () async throws(StepFailure) -> Void = {}
+
+    package init(
+        to address: BackupAddress, in places: Places, replaces: Bool, as encoding: BackupEncoding, notes: BackupNotes
+    ) {
+        (self.address, self.replaces, self.places) = (address, replaces, places)
+        (self.notes, self.encoding) = (notes, encoding)
+    }
+
+    /// - Parameters:
+    ///   - source: the member that sends it, for messages.
+    ///   - progress: is called while the snapshot arrives.
+    package func run(
+        _ client: EtcdClient, _ endpoint: EtcdEndpoint, source: String, _ progress: (RunEvent.Progress) -> Void
+    ) async throws(StepFailure) -> SavedSnapshot {
+        let (digest, bytes) = try await store { file async throws(StepFailure) in
+            do {
+                return try await client.snapshot(from: endpoint) { try await receive($0, from: source, file, progress) }
+            } catch let error as EtcdError {
+                // Reading changes nothing, so a broken stream is a failure and not an unknown outcome.
+                throw StepFailure(reading: error)
+            } catch let problem as BackupProblem { throw StepFailure(problem) } catch {
+                throw StepFailure(changing: error)
+            }
+        }
+        return SavedSnapshot(bytes: bytes, digest: digest)
+    }
+
+    /// Creates the file with the bytes that `fill` writes.
+    package func store<Value>(
+        _ fill: (BackupWriter) async throws(StepFailure) -> Value
+    ) async throws(StepFailure) -> (value: Value, bytes: Int64) {
+        await BackupSeries(address)?.sweep(places)
+        return try await places.write(address, replacing: replaces, as: encoding, notes: notes) {
+            file async throws(StepFailure) in
+            let value = try await fill(file)
+            try await confirm()
+            return value
+        }
+    }
+
+    // While one chunk is written, the next one is received and hashed.
+    private func receive(
+        _ stream: SnapshotStream, from source: String, _ file: BackupWriter, _ progress: (RunEvent.Progress) -> Void
+    ) async throws -> String {
+        try await withThrowingTaskGroup(of: Void.self) { writing in
+            var check = TrailingDigest()
+            var received: Int64 = 0
+            var total: Int64?
+            var piece: [UInt8] = []
+            while let chunk = try await stream.next() {
+                received += Int64(chunk.bytes.count)
+                total = total ?? Int64(clamping: chunk.remainingBytes).addingReportingOverflow(received).partialValue
+                piece += chunk.bytes
+                guard piece.count >= Self.pieceSize else { continue }
+                check.update(piece)
+                try await writing.next()
+                writing.addTask { [piece] in try await file.write(piece) }
+                piece = []
+                piece.reserveCapacity(Self.pieceSize + (32 << 10))
+                progress(.init(what: "snapshot of \(source)", done: received, total: total, isBytes: true))
+            }
+            check.update(piece)
+            try await writing.next()
+            try await file.write(piece)
+            return try verified(&check, received, source)
+        }
+    }
+
+    // The server sends 32 KiB at a time; collect several, because each write needs a switch of threads.
+    private static let pieceSize = 128 << 10
+
+    // A truncated stream can still end at a page boundary.
+    private func verified(_ check: inout TrailingDigest, _ received: Int64, _ source: String) throws(StepFailure)
+        -> String
+    {
+        guard SavedSnapshot.mayBeWhole(received) else {
+            throw StepFailure(.failed, "the snapshot of \(source) is incomplete: \(received) bytes")
+        }
+        guard let digest = check.finish() else {
+            throw StepFailure(
+                .failed, "the snapshot of \(source) is corrupt: its digest does not match the data",
+                help: "no file was written; run the step again, or choose another member")
+        }
+        return digest
+    }
+}
+
+/// A snapshot that was received completely.
+package struct SavedSnapshot: Sendable {
+    /// The size of the file.
+    package var bytes: Int64
+    /// The digest of the database, in hexadecimal; nil if it cannot be read.
+    package var digest: String?
+
+    package init(bytes: Int64, digest: String?) {
+        self.bytes = bytes
+        self.digest = digest
+    }
+
+    /// The content of a plain file; blocks. Nil if it is not a snapshot, which its type or size may already show, or if its
+    /// digest does not match.
+    package init?(path: String) throws(FileProblem) {
+        guard let bytes = FileFacts(path)?.bytes, Self.mayBeWhole(bytes) else { return nil }
+        var check = TrailingDigest()
+        try OpenFile(path).forEachPiece { check.update($0) }
+        guard let digest = check.finish() else { return nil }
+        self.init(bytes: bytes, digest: digest)
+    }
+
+    /// A database consists of whole pages, so its size is a multiple of 512, followed by a digest of 32 bytes.
+    static func mayBeWhole(_ bytes: Int64) -> Bool { bytes > 32 && bytes % 512 == 32 }
+}
+
+/// Hashes a stream whose last 32 bytes are the digest of all bytes before them.
+struct TrailingDigest {
+    private var hasher = SHA256Hasher()
+    // The last bytes, which may be the digest; never more than its length.
+    private var tail: [UInt8] = []
+
+    mutating func update(_ bytes: [UInt8]) {
+        let surplus = max(tail.count + bytes.count - Self.length, 0)
+        let old = min(surplus, tail.count)
+        hasher.update(tail.prefix(old))
+        hasher.update(bytes.prefix(surplus - old))
+        tail = Array(tail.dropFirst(old) + bytes.dropFirst(surplus - old))
+    }
+
+    /// The digest in hexadecimal; nil if the one in the stream does not match.
+    mutating func finish() -> String? {
+        let digest = hasher.finalize()
+        guard digest == tail else { return nil }
+        return digest.hexadecimal
+    }
+
+    private static let length = 32
+}

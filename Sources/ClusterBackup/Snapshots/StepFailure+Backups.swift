@@ -1,0 +1,22 @@
+package import BackupPlaces
+package import EtcdSnapshot
+package import PlaybookEngine
+
+extension StepFailure: BackupFailure {
+    package init(_ problem: BackupProblem) {
+        let kind: Kind =
+            switch problem.kind {
+            case .place, .missing, .database(.unreadable), .database(.damaged), .database(.unwritable): .file
+            case .unreachable: .unreachable
+            case .denied: .denied
+            case .configuration: .configuration
+            case .damaged: .failed
+            case .database(.refused), .database(.inUse): .refused
+            case .cancelled, .database(.cancelled): .cancelled
+            }
+        self.init(kind, problem.message, help: problem.advice.isEmpty ? nil : problem.advice)
+        isOutsideCluster = true
+    }
+
+    package init(_ error: SnapshotError) { self.init(BackupProblem(error)) }
+}

@@ -1,0 +1,287 @@
+import BackupPlaces
+package import ClusterBackup
+import EtcdClient
+import EtcdSandbox
+import EtcdSnapshot
+import PlaybookActions
+import PlaybookEngine
+import PlaybookHost
+import PlaybookLanguage
+import PlaybookRecord
+import SystemTools
+
+/// The data for the copy in a rehearsal.
+package struct CopySource: Sendable {
+    /// Nil for a snapshot of the live cluster.
+    var backup: BackupSource?
+    /// The number of members; nil for as many as the cluster has.
+    var members: Int?
+    /// The etcd program; nil for the one on PATH.
+    var etcd: String?
+
+    package init(_ backup: BackupSource?, members: Int?, etcd: String?) {
+        (self.backup, self.members, self.etcd) = (backup, members, etcd)
+    }
+
+    var name: String { backup?.name ?? "the cluster" }
+}
+
+/// A rehearsal draws its own progress.
+private struct WarningDisplay: WorkDisplay {
+    let output: CommandOutput
+
+    func showing<Value, Failure>(
+        _ what: String, _ progress: SnapshotProgress, _ body: () async throws(Failure) -> Value
+    ) async throws(Failure) -> Value { try await body() }
+
+    func warn(_ message: String) { output.warn(message) }
+    func tell(_ choice: OpenedBackup.Choice) { output.tell(choice) }
+}
+
+/// A temporary cluster with the data of a snapshot.
+struct ClusterCopy: Sendable {
+    let rehearsal: Rehearsal
+    fileprivate let cluster: EtcdCluster
+
+    func stop() async { await cluster.stop() }
+
+    /// Starts the copy, and checks that its members have the data of the snapshot.
+    ///
+    /// - Parameters:
+    ///   - request: the playbook, and how to reach the live cluster, which sends the snapshot if there is no file.
+    ///   - progress: shows what is being done.
+    static func start(
+        _ request: SessionRequest, from source: CopySource, _ output: CommandOutput, _ progress: ProgressDisplay
+    ) async -> Result<ClusterCopy, SessionFailure> {
+        do throws(SessionFailure) {
+            let session = try await Session.open(request, Catalog.all, output.environment, output.redactor)
+            defer { session.close() }
+            output.announce(session.announcement)
+            var making = CopyMaking(
+                request: request, live: session, source: source, output: output, progress: progress,
+                record: RehearsalRecord(snapshot: source.name))
+            do throws(SessionFailure) { return .success(try await making.make()) } catch {
+                var failure = error
+                failure.playbook = session.setting.identity
+                failure.notice = session.notice
+                failure.rehearsal = making.record
+                throw failure
+            }
+        } catch { return .failure(error) }
+    }
+}
+
+/// The steps from a snapshot to a copy of its cluster.
+private struct CopyMaking {
+    let request: SessionRequest
+    let live: Session
+    var source: CopySource
+    let output: CommandOutput
+    let progress: ProgressDisplay
+    /// What is known so far.
+    var record: RehearsalRecord
+    /// What is wrong with the backup, and does not fail the rehearsal.
+    var warnings: [String] = []
+    /// How old the backup may be, in seconds, if the playbook does not check that itself.
+    var longestAge = BackupSchedule.longestAge(after: [])
+
+    private var display: WarningDisplay { WarningDisplay(output: output) }
+
+    mutating func make() async throws(SessionFailure) -> ClusterCopy {
+        guard let place = source.backup else { return try await copy(try await download()) }
+        begin("fetching \(place.name)")
+        // A damaged newest backup is what a rehearsal must find.
+        let (backup, taken) = try await SessionFailure.wrapping { [display] () async throws(BackupProblem) in
+            let backup = try await OpenedBackup.open(place, skipsDamaged: false, display)
+            if let choice = backup.choice { return (backup, choice.time) }
+            return (
+                backup,
+                Timestamp(milliseconds: try await place.reader.places.identity(of: place.address.withoutSlash).taken)
+            )
+        }
+        (record.snapshot, record.written) = (backup.name, taken)
+        record.age = max(0, (Timestamp.now().milliseconds - taken.milliseconds) / 1000)
+        if let choice = backup.choice {
+            if choice.moment == nil {
+                longestAge = BackupSchedule.longestAge(after: [taken.milliseconds] + choice.earlier.map(\.taken))
+            }
+            if place.moment == nil, !live.setting.playbook.mentionsBackupAge { try expectRecent() }
+            for doubt in choice.doubts {
+                if doubt.isLoss {
+                    try object(doubt.text, help: "etcd-playbook snapshot list \(place.name) shows what is stored")
+                } else {
+                    warnings.append(doubt.text)
+                }
+            }
+        }
+        return try await copy(backup)
+    }
+
+    private mutating func download() async throws(SessionFailure) -> OpenedBackup {
+        guard let client = live.setting.client else { throw SessionFailure(.bug, "there is no client") }
+        begin("taking a snapshot of the cluster")
+        do throws(StepFailure) {
+            let (backup, voters) = try await OpenedBackup.download(client, display) { [progress] in
+                progress.take(.progress(step: 0, $0))
+            }
+            (source.members, record.snapshot) = (source.members ?? voters, backup.name)
+            return backup
+        } catch { throw SessionFailure(writing: error) }
+    }
+
+    private mutating func copy(_ backup: OpenedBackup) async throws(SessionFailure) -> ClusterCopy {
+        let begun = ContinuousClock.now
+        begin("checking \(record.snapshot)")
+        let (database, found) = try await read(backup) { database throws(SnapshotError) in
+            (database, try database.verify())
+        }
+        guard found.digest != .bad else { throw SessionFailure(.badDigest(record.snapshot)) }
+        if let damage = database.log?.damage {
+            try object(damage, help: "use the data folder of another member, or a snapshot")
+        }
+        record.revision = found.summary.revision
+        record.keys = found.summary.keys
+        let cluster = try await start(database, found.summary)
+        record.members = cluster.members.count
+        record.recoverySeconds = (ContinuousClock.now - begun) / .seconds(1)
+        do throws(SessionFailure) {
+            try await expectKeys(found.summary.keys, asIn: backup.choice?.earlier.map(\.path) ?? [])
+            begin("comparing the copy with \(record.snapshot)")
+            let hash = try await read(backup) { database throws(SnapshotError) in try database.hashKV() }
+            // Etcd 3.4 has no hash of a compacted revision. Nothing was written to the copy, so it is also the newest.
+            let isCompacted = found.summary.compactRevision >= found.summary.revision
+            record.isComplete = try await hasHash(hash, at: isCompacted ? 0 : found.summary.revision, cluster)
+            guard record.isComplete != false else {
+                throw SessionFailure(
+                    .failed, "a member of the copy has other data than \(record.snapshot)",
+                    help: "check the snapshot with etcd-playbook snapshot verify, and report this")
+            }
+            return ClusterCopy(rehearsal: rehearsal(cluster), cluster: cluster)
+        } catch {
+            await cluster.stop()
+            throw error
+        }
+    }
+
+    private func start(_ database: EtcdDatabase, _ data: DatabaseSummary) async throws(SessionFailure) -> EtcdCluster {
+        let voters = data.members.count { !$0.isLearner }
+        var options = ClusterOptions(members: source.members ?? min(max(voters, 1), 9))
+        // The copy has every secret of the cluster, and neither its certificates nor always its logins.
+        options.isPrivate = true
+        options.startTimeout = .seconds(600)
+        options.quotaBackendBytes = max(Self.usualQuota, Int(data.sizeAfterRewrite) * 2)
+        if let etcd = source.etcd { options.etcd = .path(etcd) }
+        try expectRoom(for: options.members, Int64(data.sizeAfterRewrite))
+        let disablesAuthentication = data.isAuthEnabled && !live.hasLogin
+        if disablesAuthentication {
+            output.warn("the copy runs without authentication, because there is no user with a password to log in")
+        }
+        options.prepareData = { members in
+            let cluster = try RestoredCluster(members.map { .init(name: $0.name, peerURLs: [$0.peerURL]) })
+            let folders = members.map { RestoredFolder(member: $0.name, data: $0.dataDirectory) }
+            var options = RestoreOptions()
+            options.skipsHashCheck = true
+            options.disablesAuthentication = disablesAuthentication
+            try database.restore(cluster, to: folders, options: options)
+        }
+        begin("restoring \(record.snapshot) to a temporary cluster of \(options.members)")
+        do throws(SandboxError) { return try await EtcdCluster.start(options) } catch {
+            throw SessionFailure(.failed, "the copy of the cluster cannot be started: \(error)")
+        }
+    }
+
+    /// etcd's default quota.
+    private static let usualQuota = 2 << 30
+
+    private func begin(_ title: String) {
+        progress.take(.stepStarted(number: 0, count: 0, title: title, action: ""))
+    }
+
+    private func rehearsal(_ cluster: EtcdCluster) -> Rehearsal {
+        var rehearsal = Rehearsal(endpoints: cluster.endpoints, record: record)
+        (rehearsal.warnings, rehearsal.longestAge) = (warnings, longestAge)
+        return rehearsal
+    }
+
+    /// Whether every member has the same hash at the snapshot's revision; nil if the user may not read it.
+    private func hasHash(
+        _ hash: UInt32, at revision: Int64, _ cluster: EtcdCluster
+    ) async throws(SessionFailure) -> Bool? {
+        var request = request
+        request.rehearsal = rehearsal(cluster)
+        let session = try await Session.open(request, Catalog.all, output.environment, output.redactor)
+        defer { session.close() }
+        guard let client = session.setting.client else { return nil }
+        do throws(EtcdError) {
+            for endpoint in client.endpoints {
+                // A member reads all of its keys for this, however many there are.
+                let found = try await client.hashKV(
+                    of: endpoint, revision: revision, options: .timeout(.seconds(86_400)))
+                if found.hash != hash { return false }
+            }
+            return true
+        } catch {
+            guard error.code == .permissionDenied else { throw SessionFailure(StepFailure(asking: error)) }
+            output.warn("the copy was not compared with the snapshot: \(error.message)")
+            return nil
+        }
+    }
+
+    private func read<Value: Sendable>(
+        _ backup: OpenedBackup, _ work: @escaping @Sendable (EtcdDatabase) throws(SnapshotError) -> Value
+    ) async throws(SessionFailure) -> Value {
+        try await SessionFailure.wrapping { () async throws(BackupProblem) in
+            try await backup.read(damage: .checkedByWork, work)
+        }
+    }
+}
+
+// MARK: What would make a rehearsal worthless
+
+extension CopyMaking {
+    /// Fails the rehearsal; for a playbook of version 1, only warns.
+    private mutating func object(_ problem: String, help: String) throws(SessionFailure) {
+        guard live.setting.scope.version == .one else { throw SessionFailure(.failed, problem, help: help) }
+        warnings.append("\(problem); with version: 2, the rehearsal fails")
+    }
+
+    private mutating func expectRecent() throws(SessionFailure) {
+        guard let age = record.age, age > longestAge else { return }
+        try object(
+            "the newest backup, \(record.snapshot), is \(HumanValue.age(age)), and was due after \(longestAge / 3600) hours",
+            help: "check the job that takes the backups. To allow an older one, compare run.backup_age in the "
+                + "playbook, as rehearse-backup does; to rehearse an old backup, name the file")
+    }
+
+    /// Compares the number of keys with that of the previous backup that can be read.
+    private mutating func expectKeys(_ keys: Int, asIn earlier: [String]) async throws(SessionFailure) {
+        for path in earlier {
+            begin("counting the keys of \(path)")
+            guard let reader = source.backup?.reader,
+                let backup = try? await OpenedBackup.open(file: BackupAddress(path), reader, display),
+                let before = try? await read(
+                    backup, { database throws(SnapshotError) in try database.summarize().keys })
+            else {
+                output.warn("\(path), an earlier backup, is damaged")
+                continue
+            }
+            record.previousKeys = before
+            guard keys < before / 2 else { return }
+            return try object(
+                "\(record.snapshot) has \(HumanValue.count(keys, "key")), and the previous backup, \(path), has \(before)",
+                help: "find out what deleted the keys. If that was intended, name the file to rehearse it now")
+        }
+    }
+
+    private func expectRoom(for members: Int, _ size: Int64) throws(SessionFailure) {
+        let folder = output.environment["TMPDIR"] ?? "/tmp"
+        // Each member also reserves the first file of its write-ahead log.
+        let needed = Int64(members) * (size + (64 << 20))
+        guard let room = AtomicFile.room(for: folder + "/copy"), room < needed else { return }
+        throw SessionFailure(
+            .outputUnwritable,
+            "\(folder) has \(HumanValue.size(room)) free, and a copy with \(HumanValue.count(members, "member")) needs about "
+                + HumanValue.size(needed),
+            help: "set TMPDIR to a folder with more space, or use --members 1")
+    }
+}

@@ -1,0 +1,66 @@
+import PlaybookEngine
+import PlaybookHost
+import PlaybookRecord
+import PlaybookReports
+
+/// What the operator has confirmed for a run, with flags or at the terminal.
+package struct Confirmations: Sendable {
+    /// `--yes`.
+    var yes: Bool
+    /// `--confirm NAME`.
+    var name: String?
+
+    package init(yes: Bool, name: String?) { (self.yes, self.name) = (yes, name) }
+
+    /// Why the plan must not run; nil if it may.
+    ///
+    /// - Parameter terminal: where to ask the operator; nil if there is no terminal.
+    func objection(to plan: Plan, of playbook: PlaybookIdentity, at terminal: Console?) -> FailureRecord? {
+        if let name, name != playbook.name { return .wrongName(name, playbook.name) }
+        if let terminal, asks(about: plan) {
+            return plan.mayDestroy ? askName(playbook.name, plan, terminal) : ask(terminal)
+        }
+        let isMissing = plan.blocker == nil && plan.hasChanges && plan.mayDestroy && name == nil
+        return isMissing ? .unconfirmed(playbook.name, plan) : nil
+    }
+
+    /// Whether the plan needs a confirmation that no flag gives.
+    func asks(about plan: Plan) -> Bool {
+        plan.blocker == nil && plan.hasChanges && name == nil && (!yes || plan.mayDestroy)
+    }
+
+    private func ask(_ terminal: Console) -> FailureRecord? {
+        let answer = TerminalQuestion.ask(question, terminal)?.lowercased()
+        return answer == "y" || answer == "yes" ? nil : .declined
+    }
+
+    private func askName(_ name: String, _ plan: Plan, _ terminal: Console) -> FailureRecord? {
+        let answer = TerminalQuestion.ask(nameQuestion(name, plan), terminal)
+        return answer == name ? nil : .declined
+    }
+}
+
+private let question = "Apply this plan? [y/N]"
+private func nameQuestion(_ name: String, _ plan: Plan) -> String {
+    let what =
+        plan.strongestEffect == .destructive
+        ? "This cannot be undone" : "Some of these changes are known only at run time"
+    return "\(what). Type the playbook's name, \(VisibleText.of(name)), to apply this plan:"
+}
+
+extension FailureRecord {
+    fileprivate static let declined = FailureRecord(kind: "refused", message: "not confirmed; nothing was changed")
+
+    fileprivate static func unconfirmed(_ name: String, _ plan: Plan) -> FailureRecord {
+        let what =
+            plan.strongestEffect == .destructive
+            ? "the plan has changes that cannot be undone" : "some of the changes are known only at run time"
+        return FailureRecord(kind: "refused", message: what, help: "confirm it with --confirm \(name)")
+    }
+
+    fileprivate static func wrongName(_ given: String, _ name: String) -> FailureRecord {
+        FailureRecord(
+            kind: "refused", message: "--confirm says \"\(given)\", and the playbook is called \"\(name)\"",
+            help: "check that this is the right playbook, then confirm its name")
+    }
+}

@@ -1,0 +1,109 @@
+import Glibc
+import PlaybookEngine
+package import PlaybookHost
+package import PlaybookRecord
+import PlaybookReports
+import SystemTools
+
+/// The folder with the journals of runs.
+package struct JobState: Sendable {
+    /// Nil for the usual one.
+    private let stateDir: String?
+
+    package init(_ stateDir: String? = nil) { self.stateDir = stateDir }
+
+    package func folder(_ output: CommandOutput) throws(SessionFailure) -> StateFolder {
+        try StateFolder(stateDir, output.environment)
+    }
+
+    /// The command that resumes a run.
+    package func resumption(of run: String) -> String {
+        "etcd-playbook resume \(run)" + (stateDir.map { " --state-dir \(CommandWords.quoted(absolutePath($0)))" } ?? "")
+    }
+
+    /// Creates the journal of a run that may start; an unused one is deleted.
+    func begin(_ run: String, _ output: CommandOutput) async -> Result<JournalFile, SessionFailure> {
+        let folder: StateFolder
+        do throws(SessionFailure) { folder = try self.folder(output) } catch { return .failure(error) }
+        do throws(FileProblem) {
+            return .success(try await JournalFile.create(run, in: folder, output.redactor))
+        } catch {
+            return .failure(
+                SessionFailure(
+                    .outputUnwritable, "the journal \(error)", help: "set another folder with --state-dir"))
+        }
+    }
+
+    /// Writes a journal for a run that never started, so that `history` can display it.
+    func note(attempt record: RunRecord, _ output: CommandOutput) async {
+        guard let folder = try? folder(output),
+            let journal = try? await JournalFile.create(record.run.id, in: folder, output.redactor)
+        else { return }
+        var origin = RunOrigin()
+        origin.person = .current
+        var header = JournalHeader(playbook: record.playbook, run: record.run, origin: origin)
+        header.cluster = record.cluster
+        header.quorum = record.quorum
+        header.warnings = record.warnings
+        var end = JournalEnd(record)
+        end.hasBegun = false
+        do throws(FileProblem) {
+            try await journal.write(.begun(header), durably: false)
+            for (index, step) in record.steps.enumerated() {
+                // In a loop, several records have the same number.
+                try await journal.write(.step(JournalStep(StepPath(step.number, [index]), step)), durably: false)
+            }
+            try await journal.write(.ended(end), durably: true)
+        } catch { output.console.say("warning: the journal \(error)") }
+        _ = await journal.finish()
+    }
+}
+
+extension RunOrigin {
+    /// What is needed to resume a run.
+    init(
+        _ request: SessionRequest, _ inputs: GivenInputs, by person: JournalPerson, isConfirmed: Bool, mayDestroy: Bool
+    ) {
+        self.init()
+        self.inputs = inputs
+        folder = absolutePath(".")
+        self.person = person
+        connection = Connection(request)
+        allowsCommands = request.allowsCommands
+        allowsLiteralSecrets = request.allowsLiteralSecrets
+        self.isConfirmed = isConfirmed
+        self.mayDestroy = mayDestroy
+        saved = request.saved
+    }
+}
+
+extension RunOrigin.Connection {
+    fileprivate init(_ request: SessionRequest) {
+        self.init()
+        endpoints = request.flags.endpoints
+        (discoverySRV, discoverySRVName) = (request.flags.discovery?.domain, request.flags.discovery?.name)
+        clusterFile = request.clusterFile.map(absolutePath)
+        (context, contextIsFixed) = (request.context?.name, request.context?.isFixed)
+        trustedCAFile = request.flags.trustedCAFile.map(absolutePath)
+        certFile = request.flags.certificate?.certFile.map(absolutePath)
+        keyFile = request.flags.certificate?.keyFile.map(absolutePath)
+        serverName = request.flags.serverName
+        insecureSkipTLSVerify = request.flags.insecureSkipTLSVerify
+        // The text after a colon may be a password.
+        if case .user(let name, _)? = request.flags.login, !name.contains(":") { user = name }
+    }
+}
+
+extension JournalPerson {
+    /// This process. Looking up the user's name may take a while.
+    package static var current: JournalPerson {
+        var person = JournalPerson()
+        person.process = getpid()
+        if let entry = getpwuid(geteuid()), let name = entry.pointee.pw_name { person.user = String(cString: name) }
+        var name = [CChar](repeating: 0, count: 256)
+        if gethostname(&name, name.count - 1) == 0 {
+            person.host = String(decoding: name.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
+        }
+        return person
+    }
+}

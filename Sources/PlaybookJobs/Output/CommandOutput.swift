@@ -1,0 +1,158 @@
+import Glibc
+package import PlaybookHost
+import PlaybookLanguage
+package import PlaybookRecord
+package import PlaybookReports
+import Synchronization
+import YAMLSyntax
+
+/// The output of a command: results go to standard output, messages to standard error. Secrets are removed from both.
+package struct CommandOutput: Sendable {
+    package let environment = HostEnvironment.current()
+    package let redactor = Redactor()
+    package let console: Console
+    package let format: ReportFormat
+    /// Whether nothing is printed if the exit code is 0.
+    package let isQuiet: Bool
+    /// Whether another process reads the result, and needs it in any case.
+    private let hasReader: Bool
+    private let colours: ColourChoice
+    /// Nil unless the command has written the playbook itself.
+    let origin: PlaybookOrigin?
+    private let result = Written()
+
+    /// Whether standard output has something already.
+    private final class Written: Sendable {
+        let isShown = Atomic(false)
+    }
+
+    /// - Parameter words: changes the commands in messages to what the user types.
+    package init(
+        _ colours: ColourChoice, format: ReportFormat, isQuiet: Bool, hasReader: Bool, origin: PlaybookOrigin?,
+        words: @escaping @Sendable (String) -> String
+    ) {
+        Signals.ignoreThoseOfWriting()
+        Signals.leaveNoCore()
+        console = Console(redactor, feedsRunner: RunnerCommands.areRead(in: environment), words: words)
+        (self.colours, self.format, self.isQuiet, self.hasReader, self.origin) = (
+            colours, format, isQuiet, hasReader, origin
+        )
+    }
+
+    /// Whether the result of a command with this exit code is shown.
+    package func shows(resultWith code: Int32) -> Bool { !isQuiet || code != 0 || hasReader }
+
+    /// For standard output.
+    package var style: ReportStyle { style(onTerminal: environment.outputIsTerminal) }
+    /// For standard error.
+    var messageStyle: ReportStyle { style(onTerminal: environment.errorIsTerminal) }
+
+    private func style(onTerminal isTerminal: Bool) -> ReportStyle {
+        ReportStyle(
+            usesColour: colours.usesColour(onTerminal: isTerminal, in: environment), isASCII: environment.isASCII,
+            width: min(console.columns ?? 100, 100), tableWidth: min(console.columns ?? 80, 100),
+            wrapsResult: isTerminal)
+    }
+
+    /// Shows a warning, unless only failures are of interest.
+    package func warn(_ message: String) {
+        guard !isQuiet else { return }
+        console.show(MessageText.warning(redactor.redact(message), style: messageStyle))
+    }
+
+    /// Says which cluster was found on this host, unless only failures are of interest.
+    package func announce(_ cluster: String?) {
+        if let cluster, !isQuiet { console.say(console.fitted(cluster, isProse: true)) }
+    }
+
+    /// Shows a line of a service, which has its own time.
+    package func log(_ line: String, isProblem: Bool) {
+        console.show(redactor.redact(isProblem ? "\(line) (attention)\n" : "\(line)\n"))
+    }
+
+    // Redact before wrapping, because a wrapped secret is not recognised. The console redacts the text again.
+    private func show(_ failure: FailureRecord) {
+        console.show(MessageText.error((try? redactor.redact(failure)) ?? failure, style: messageStyle))
+    }
+
+    /// Shows a plan or a run.
+    ///
+    /// - Parameter plan: the plan that the operator has just confirmed. What it says is not repeated below it.
+    func show(_ record: RunRecord, after plan: RunRecord? = nil) throws(SessionFailure) {
+        // If standard output is redirected, the reason for the failure is also shown on standard error.
+        if let error = record.error, format != .text || !(environment.outputIsTerminal || console.hasOneDestination) {
+            show(error)
+        }
+        let plan = environment.outputIsTerminal ? plan : nil
+        let record = format == .text ? forText(record) : record
+        try show(text: { () throws in try format.render(record, redactor, style: style, after: plan) })
+    }
+
+    /// The record without the path of a playbook that the command has written, and deletes after the run.
+    func forText(_ record: RunRecord) -> RunRecord {
+        var record = record
+        if origin != nil { record.playbook.path = "" }
+        return record
+    }
+
+    /// Shows a record in the selected format.
+    package func show<Record: Codable>(_ record: Record, page: (Record) -> Page) throws(SessionFailure) {
+        try show(text: { () throws in try format.render(record, redactor, style: style, page: page) })
+    }
+
+    /// Shows findings as messages.
+    func show(_ findings: [Diagnostic], _ sources: [SourceText]) {
+        guard !findings.isEmpty else { return }
+        let secrets = SourceSecrets(sources)
+        let findings = findings.map(secrets.clean).map { origin?.located($0) ?? $0 }
+        let clean = (try? redactor.redact(findings)) ?? findings
+        console.show(DiagnosticText.render(clean, sources: secrets.sources, style: messageStyle))
+    }
+
+    /// Explains why nothing was done.
+    package func show(_ failure: SessionFailure) {
+        show(failure.findings, failure.sources)
+        if origin == nil || failure.verdict != .invalid || failure.findings.isEmpty { show(failure.failure) }
+    }
+
+    /// The same at the end of a command. With JSON, the error is its result, unless it has shown one.
+    ///
+    /// - Returns: the exit code.
+    package func fail(_ failure: SessionFailure) -> Int32 {
+        show(failure)
+        if format == .json, !result.isShown.load(ordering: .relaxed) {
+            try? show(text: { () throws in
+                try JSONReport.render(ErrorRecord(failure.verdict, failure.failure), redactor)
+            })
+        }
+        return failure.verdict.exitCode
+    }
+
+    /// Runs `body`, which the first SIGINT or SIGTERM cancels. The second ends the process immediately.
+    ///
+    /// - Throws: `interrupted` or `terminated` if `body` failed after a signal.
+    package func untilStopped<Value: Sendable>(
+        _ body: @escaping @Sendable () async throws(SessionFailure) -> Value
+    ) async throws(SessionFailure) -> Value {
+        let (result, signal) = await Signals.cancelling(first: { _ in }, second: { _ in }) {
+            () async -> Result<Value, SessionFailure> in
+            do throws(SessionFailure) { return .success(try await body()) } catch { return .failure(error) }
+        }
+        do throws(SessionFailure) { return try result.get() } catch {
+            guard let signal else { throw error }
+            throw SessionFailure(signal == SIGTERM ? .terminated : .interrupted, error.failure.message)
+        }
+    }
+
+    /// Shows the output of `render`, which must not contain secrets.
+    ///
+    /// - Parameter form: the format of the text; nil for the one that the format flag selects.
+    package func show(text render: () throws -> String, as form: RunnerCommands.Form? = nil) throws(SessionFailure) {
+        let form = form ?? (format == .json ? .json : .prose)
+        let problem: String?
+        result.isShown.store(true, ordering: .relaxed)
+        do { problem = console.writeRedacted(try render(), as: form) } catch { problem = "\(error)" }
+        guard let problem else { return }
+        throw SessionFailure(.outputUnwritable, "the result cannot be written to standard output: \(problem)")
+    }
+}

@@ -1,0 +1,158 @@
+import Glibc
+import PlaybookEngine
+package import PlaybookHost
+package import PlaybookRecord
+package import PlaybookReports
+import SystemTools
+import YAMLSyntax
+
+/// A report file: `FORMAT=PATH`.
+package struct ReportTarget: Sendable {
+    package var format: ReportFormat
+    package var path: String
+
+    package init(format: ReportFormat, path: String) { (self.format, self.path) = (format, path) }
+}
+
+/// The files of `--report`. They are opened with temporary names before any change, and get their final names at the
+/// end.
+package struct OpenReports: Sendable {
+    private var files: [(target: ReportTarget, file: AtomicFile)]
+
+    /// - Parameter playbooks: the paths of the playbooks, which reports must not replace.
+    package static func open(_ targets: [ReportTarget], playbooks: [String]) async throws(SessionFailure) -> Self {
+        var files: [(ReportTarget, AtomicFile)] = []
+        for target in targets {
+            guard !playbooks.contains(where: { FileIdentity.isSame(target.path, $0) }) else {
+                for (_, file) in files { file.discard() }
+                throw .replacesPlaybook(target.path)
+            }
+            do throws(FileProblem) {
+                let access: AtomicFile.Access = target.format.isPublic ? .everyone : .owner
+                files.append((target, try await AtomicFile.create(target.path, replacing: true, access)))
+            } catch {
+                for (_, file) in files { file.discard() }
+                throw .unwritable(error)
+            }
+        }
+        return OpenReports(files: files)
+    }
+
+    private init(files: [(ReportTarget, AtomicFile)]) { self.files = files }
+
+    /// Drops reports that would replace a protected file.
+    ///
+    /// - Returns: the paths of the dropped reports.
+    mutating func giveWay(to kept: [String]) -> [String] {
+        let dropped = files.filter { Self.stands($0.target, among: kept) }
+        for (_, file) in dropped { file.discard() }
+        files.removeAll { Self.stands($0.target, among: kept) }
+        return dropped.map(\.target.path)
+    }
+
+    private static func stands(_ target: ReportTarget, among kept: [String]) -> Bool {
+        kept.contains { FileIdentity.isSamePlace(target.path, $0) }
+    }
+
+    package func write(_ render: (ReportTarget) async throws -> String) async throws(SessionFailure) {
+        for (target, file) in files {
+            do {
+                try await file.write(Array(try await render(target).utf8))
+                try await file.commit()
+            } catch let problem as FileProblem {
+                throw .unwritable(problem)
+            } catch {
+                throw SessionFailure(.outputUnwritable, "the report \(target.path) cannot be written: \(error)")
+            }
+        }
+    }
+
+    /// Deletes the temporary files.
+    package func discard() { for (_, file) in files { file.discard() } }
+}
+
+/// The reports of a plan or a run.
+extension ReportTarget {
+    /// Refuses to continue a file that this project did not write.
+    func checkPrevious() throws(SessionFailure) {
+        guard let previous, !PrometheusReport.mayReplace(previous) else { return }
+        throw .isNotOurs(path)
+    }
+
+    package func render(_ record: RunRecord, _ redactor: Redactor) async throws -> String {
+        try format.render(record, redactor, previous: previous, folder: await metricsFolder())
+    }
+
+    /// The content of the file that the report will replace; nil if there is none or the format does not continue it.
+    private var previous: String? { format.continuesPrevious ? Self.text(of: path) : nil }
+
+    /// The other files that a metrics collector reads; nil for other formats.
+    private func metricsFolder() async -> MetricsFolder? {
+        guard format == .prometheus else { return nil }
+        let parts = FileIdentity.parts(path)
+        let (folder, name) = (parts.folder, String(parts.name))
+        // The collector reports files that cannot be read.
+        let others = await FileThread.shared.run {
+            ((try? namesInFolder(folder)) ?? []).filter { $0.hasSuffix(".prom") && $0 != name }.sorted()
+                .compactMap { Self.text(of: "\(folder)/\($0)") }
+        }
+        return MetricsFolder(file: name, others: others)
+    }
+
+    private static func text(of path: String) -> String? {
+        (try? YAMLFile.read(path, limit: largestPrevious)).map { String(decoding: $0, as: UTF8.self) }
+    }
+}
+
+/// Whether two paths lead to the same file.
+enum FileIdentity {
+    /// Compares paths whose files may not exist yet.
+    static func isSamePlace(_ left: String, _ right: String) -> Bool {
+        if left == right || isSame(left, right) { return true }
+        let (one, other) = (parts(left), parts(right))
+        return one.name == other.name && isSame(one.folder, other.folder)
+    }
+
+    /// The folder that a path leads to, and the file name.
+    static func parts(_ path: String) -> (folder: String, name: Substring) {
+        guard let slash = path.lastIndex(of: "/") else { return (".", path[...]) }
+        return (slash == path.startIndex ? "/" : String(path[..<slash]), path[path.index(after: slash)...])
+    }
+
+    static func isSame(_ left: String, _ right: String) -> Bool {
+        var (first, second) = (stat(), stat())
+        guard stat(left, &first) == 0, stat(right, &second) == 0 else { return false }
+        return first.st_dev == second.st_dev && first.st_ino == second.st_ino
+    }
+}
+
+extension RunRecord {
+    /// The files that the steps write.
+    var filesOfSteps: [String] {
+        steps.flatMap(\.effects).compactMap { effect in
+            guard case .file(let path, _) = effect.change else { return nil }
+            return path
+        }
+    }
+}
+
+private let largestPrevious = 4 << 20
+
+extension SessionFailure {
+    /// The message if a report would be written to the file of a step.
+    static func replacesStepFile(_ path: String) -> SessionFailure {
+        SessionFailure(
+            .outputUnwritable, "a step writes the file \(path), and the report would replace it",
+            help: "choose another path")
+    }
+
+    fileprivate static func isNotOurs(_ path: String) -> SessionFailure {
+        SessionFailure(
+            .outputUnwritable, "\(path) holds other metrics, which the report would replace",
+            help: "use a separate file for each playbook")
+    }
+
+    fileprivate static func unwritable(_ problem: FileProblem) -> SessionFailure {
+        SessionFailure(.outputUnwritable, "the report \(problem)", help: "set another path with --report")
+    }
+}

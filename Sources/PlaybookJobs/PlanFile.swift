@@ -1,0 +1,64 @@
+import PlaybookEngine
+import PlaybookHost
+package import PlaybookLanguage
+import PlaybookRecord
+import PlaybookReports
+import SystemTools
+
+/// `--out FILE`: where to save a plan, and when it expires.
+package struct PlanFile: Sendable {
+    var path: String
+    var validFor: PlaybookDuration
+
+    package init(path: String, validFor: PlaybookDuration) { (self.path, self.validFor) = (path, validFor) }
+
+    /// Rejects a path that the plan must not replace.
+    func check(_ request: SessionRequest) throws(SessionFailure) {
+        guard request.path != "-" else {
+            throw SessionFailure(
+                .usage, "the plan of a playbook on standard input cannot be saved: a run reads the playbook again",
+                help: "give the playbook as a file")
+        }
+        guard !FileIdentity.isSame(path, request.path) else { throw .replacesPlaybook(path) }
+    }
+
+    /// Refuses to save a plan with a secret input, which would be redacted and therefore useless.
+    func check(_ inputs: GivenInputs, _ output: CommandOutput) throws(SessionFailure) {
+        let redact = output.redactor.redact
+        let texts = inputs.settings.map(\.text) + inputs.environment.values + [inputs.file?.text ?? ""]
+        guard texts.contains(where: { redact($0) != $0 }) else { return }
+        throw SessionFailure(
+            .configuration, "an input holds a secret, which cannot be stored in a saved plan",
+            help: "run the playbook without saving its plan")
+    }
+
+    /// Saves a plan, and shows how to run it.
+    func save(_ plan: RunRecord, _ inputs: GivenInputs, _ output: CommandOutput) async throws(SessionFailure) {
+        let milliseconds = validFor.nanoseconds / 1_000_000
+        let expires = Timestamp(
+            milliseconds: plan.run.started.milliseconds.addingReportingOverflow(milliseconds).partialValue)
+        do {
+            let text = try JSONReport.render(
+                SavedPlan(
+                    expires: expires, inputs: inputs, inputsDigest: SavedPlanFile.digest(of: inputs), plan: plan),
+                output.redactor)
+            let file = try await AtomicFile.create(path, replacing: true)
+            try await file.write(Array(text.utf8))
+            try await file.commit()
+        } catch let problem as FileProblem {
+            throw SessionFailure(.outputUnwritable, "the plan \(problem)", help: "set another path with --out")
+        } catch {
+            throw SessionFailure(.outputUnwritable, "the plan \(path) cannot be saved: \(error)")
+        }
+        output.console.say("Saved to \(path). Valid until \(expires).\nTo apply it: etcd-playbook run \(path)")
+    }
+}
+
+extension FailureRecord {
+    /// Why a saved plan does not match the current state of the cluster.
+    static func stale(_ differences: [SavedPlan.Difference]) -> FailureRecord {
+        FailureRecord(
+            kind: "refused", message: "the saved plan is out of date: \(DifferenceText.of(differences))",
+            help: "make a new plan with plan --out, and review the differences")
+    }
+}

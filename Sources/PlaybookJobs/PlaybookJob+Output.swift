@@ -1,0 +1,247 @@
+import Glibc
+import PlaybookActions
+import PlaybookEngine
+import PlaybookHost
+import PlaybookLanguage
+import PlaybookRecord
+import PlaybookReports
+import Synchronization
+import SystemTools
+
+/// What surrounds the work of a job: reports, events, signals, the journal of a failed start, and the exit code.
+extension PlaybookJob {
+    /// How a job ended, and what is still to be written.
+    struct Outcome: Sendable {
+        var record: RunRecord
+        /// Set if the message is enough.
+        var failure: SessionFailure?
+        var saves: Saving?
+        /// The plan that the operator confirmed at the terminal.
+        var shownPlan: RunRecord?
+        /// How to get the work done; nil if the run has finished, or never began.
+        var next: NextStep?
+        /// Files of steps that reports must not replace, in addition to those in the record.
+        var keeps: [String] = []
+        /// The webhook for the result of the run.
+        var notice: RunNotice?
+    }
+
+    struct Saving: Sendable {
+        var file: PlanFile
+        var inputs: GivenInputs
+    }
+
+    /// Opens the reports and the events, runs `body`, and writes the results everywhere.
+    ///
+    /// - Returns: the exit code.
+    func perform(
+        _ kind: RunRecord.Kind, _ body: @escaping @Sendable (Session) async throws(SessionFailure) -> Outcome
+    ) async -> Int32 {
+        let reports: OpenReports
+        let events: EventStream?
+        do throws(SessionFailure) {
+            for target in options.reports { try target.checkPrevious() }
+            reports = try await OpenReports.open(options.reports, playbooks: [request.path])
+            events = try EventStream.open(options.events, playbook: request.path, output.redactor)
+        } catch {
+            return output.fail(error)
+        }
+        // Close it explicitly, because the process may end before the last reference is released.
+        defer { reports.discard() }
+        if kind == .run { Signals.outliveTheTerminal() }
+        let (outcome, signal) = await Signals.cancelling(
+            first: { [journal] signal in
+                journal.signal = signal
+                guard !TerminalQuestion.isOpen else {
+                    reports.discard()
+                    exit(128 + signal)
+                }
+                announceStop()
+            },
+            second: { _ in
+                reports.discard()
+                // Release the lock, so that other runs need not wait until it expires.
+                Signals.wait(within: lastWait) { [journal] in await journal.lock.abandon(within: lastWait) }
+                if let resume = journal.resume { output.console.say("To resume: \(resume)") }
+            },
+            { await attempt(kind, events, body) })
+        var record = outcome.record.ended(by: signal)
+        record.resume = outcome.next?.resume
+        if record.playbook.name.isEmpty, let name = output.origin?.name { record.playbook.name = name }
+        if record.run.host == nil { record.run.note(.current) }
+        if kind == .run { await noteAttempt(record) }
+        events?.tell(.ended(record))
+        let missingEvents = await events?.finish()
+        var kept = reports
+        var code = record.exitCode
+        let dropped = kept.giveWay(to: outcome.keeps + (record.kind == .run ? record.filesOfSteps : []))
+        do throws(SessionFailure) {
+            if let failure = outcome.failure { output.show(failure) }
+            var unshown: SessionFailure?
+            if outcome.failure == nil || output.format != .text, output.shows(resultWith: record.exitCode) {
+                unshown = failure { () throws(SessionFailure) in try output.show(record, after: outcome.shownPlan) }
+            }
+            ContinuousIntegration(options.ci, output).tell(record)
+            try await kept.write { try await $0.render(record, output.redactor) }
+            for line in outcome.next?.lines ?? [] { output.console.say(line) }
+            if let saves = outcome.saves { try await saves.file.save(record, saves.inputs, output) }
+            if let missing = unshown ?? missingEvents { throw missing }
+            if let place = dropped.first, outcome.failure == nil { throw .replacesStepFile(place) }
+        } catch {
+            output.show(error)
+            code = Self.exitCode(of: record, unwritten: error)
+        }
+        if kind == .run { await outcome.notice?.tell(record, output) }
+        return code
+    }
+
+    /// Writes a journal for a run that has none, so that `resume` does not take an earlier run for it.
+    private func noteAttempt(_ record: RunRecord) async {
+        guard let folder = try? state.folder(output), access(folder.path(of: record.run.id), F_OK) != 0 else { return }
+        // A wrong path does not create the folder.
+        guard !record.playbook.digest.isEmpty || access(folder.runs, F_OK) == 0 else { return }
+        await state.note(attempt: record, output)
+    }
+
+    /// An error in one output must not prevent the others.
+    private func failure(of write: () throws(SessionFailure) -> Void) -> SessionFailure? {
+        do throws(SessionFailure) {
+            try write()
+            return nil
+        } catch { return error }
+    }
+
+    private func attempt(
+        _ kind: RunRecord.Kind, _ events: EventStream?,
+        _ body: @Sendable (Session) async throws(SessionFailure) -> Outcome
+    ) async -> Outcome {
+        var request = request
+        request.isOnlyPlanned = kind == .plan
+        guard let copied else { return await attempt(kind, request, events, body) }
+        let copy: ClusterCopy
+        let started = await progress.during { [request, output, progress] in
+            await ClusterCopy.start(request, from: copied, output, progress)
+        }
+        do throws(SessionFailure) { copy = try started.get() } catch {
+            var record = Self.record(of: error, kind, request)
+            record.rehearsal = error.rehearsal ?? RehearsalRecord(snapshot: copied.name)
+            return Outcome(record: record, failure: error, notice: error.notice)
+        }
+        request.rehearsal = copy.rehearsal
+        var outcome = await attempt(kind, request, events, body)
+        outcome.record.rehearsal = outcome.record.rehearsal ?? copy.rehearsal.record
+        await copy.stop()
+        return outcome
+    }
+
+    private func attempt(
+        _ kind: RunRecord.Kind, _ request: SessionRequest, _ events: EventStream?,
+        _ body: @Sendable (Session) async throws(SessionFailure) -> Outcome
+    ) async -> Outcome {
+        var notice: RunNotice?
+        do throws(SessionFailure) {
+            let log = RunLog { [progress, output] event in
+                if let event = try? output.redactor.redact(event) { progress.take(event) }
+                events?.take(event)
+            }
+            var session = try await Session.open(
+                request, Catalog.all, output.environment, output.redactor, log: log)
+            defer { session.close() }
+            session.setting.reportsAllOutputs =
+                options.events != nil || ([output.format] + options.reports.map(\.format)).contains(.json)
+            session.setting.isFromCommandLine = output.origin != nil
+            notice = session.notice
+            output.announce(session.announcement)
+            if let warning = session.changeWarning { output.warn(warning) }
+            if !output.isQuiet { output.show(session.findings, session.sources) }
+            events?.tell(.begun(kind, session.setting.identity, run: session.setting.runID))
+            var outcome = try await body(session)
+            outcome.record.diagnostics = SourceSecrets.clean(session.findings, in: session.sources)
+            outcome.record.warnings += session.secretWarnings
+            if let help = session.loginHelp, outcome.record.verdict == .denied { outcome.record.error?.help = help }
+            outcome.notice = notice
+            return outcome
+        } catch {
+            return Outcome(
+                record: Self.record(of: error, kind, request), failure: error, notice: notice ?? error.notice)
+        }
+    }
+
+    static func record(
+        of failure: SessionFailure, _ kind: RunRecord.Kind, _ request: SessionRequest
+    ) -> RunRecord {
+        let now = Timestamp.now()
+        let unread = PlaybookIdentity(name: "", path: PlaybookFiles.name(of: request.path), digest: "")
+        return RunRecord(
+            kind: kind, verdict: failure.verdict, playbook: failure.playbook ?? unread,
+            run: RunIdentity(id: kind == .run ? now.runID : now.stamp, started: now, ended: now),
+            error: failure.failure,
+            diagnostics: SourceSecrets.clean(failure.findings, in: failure.sources))
+    }
+
+    private func announceStop() {
+        progress.finish()
+        output.console.say(stopping)
+    }
+
+    // Exit code 73 promises that nothing was changed.
+    private static func exitCode(of record: RunRecord, unwritten failure: SessionFailure) -> Int32 {
+        let changed = record.kind == .run && record.steps.contains { $0.changed || $0.status == .unknown }
+        guard record.exitCode == 0 || !changed else { return record.exitCode }
+        return changed ? Verdict.failed.exitCode : failure.verdict.exitCode
+    }
+}
+
+/// The time limit for releasing the lock if the process must end immediately.
+private let lastWait = Duration.seconds(1)
+private let stopping = "Stopping after the current call. Interrupt again to stop immediately."
+
+/// What must be known about the current run if the process has to end immediately.
+final class OpenJournal: Sendable {
+    private let command = Mutex<String?>(nil)
+    private let number = Mutex<Int32?>(nil)
+    /// The run lock.
+    let lock = CurrentLock()
+
+    /// The command that resumes the run; nil while there is no run.
+    var resume: String? {
+        get { command.withLock { $0 } }
+        set { command.withLock { $0 = newValue } }
+    }
+
+    /// The signal that told the run to stop; nil if there was none.
+    var signal: Int32? {
+        get { number.withLock { $0 } }
+        set { number.withLock { $0 = newValue } }
+    }
+}
+
+extension RunNotice {
+    /// Sends the result of a run to the webhook, if the playbook requests it for this result. A failure does not change
+    /// the result.
+    func tell(_ record: RunRecord, _ output: CommandOutput) async {
+        guard !record.endings.isDisjoint(with: settings.on) else { return }
+        let notification = Notification(record) { [redactor = output.redactor] in redactor.redact($0) }
+        do throws(StepFailure) { _ = try await Webhook(settings.webhook, secrets).send(notification.json) } catch {
+            output.console.say("warning: notify: \(error.message)")
+        }
+    }
+}
+
+extension RunRecord {
+    /// Describes the result of a run.
+    fileprivate var endings: Set<NotifySettings.Ending> {
+        let hasChanged = steps.contains { $0.changed || $0.status == .unknown }
+        return hasChanged ? [ending, .changed] : [ending]
+    }
+
+    private var ending: NotifySettings.Ending {
+        switch verdict {
+        case .done, .changesPending: .done
+        case .refused: .refused
+        case .unreachable: .unreachable
+        case .locked: .locked
+        default: .failed
+        }
+    }
+}

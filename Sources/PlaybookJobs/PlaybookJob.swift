@@ -1,0 +1,253 @@
+import Glibc
+package import PlaybookEngine
+package import PlaybookHost
+package import PlaybookLanguage
+import PlaybookRecord
+import PlaybookReports
+import SystemTools
+
+/// Plans or runs a playbook, from the request to the exit code.
+package struct PlaybookJob: Sendable {
+    /// What a job writes beside its result.
+    package struct Outputs: Sendable {
+        var reports: [ReportTarget]
+        /// The path of the event stream.
+        var events: String?
+        var ci: CIChoice
+        var progress: ProgressMode
+
+        package init(reports: [ReportTarget], events: String?, ci: CIChoice, progress: ProgressMode) {
+            (self.reports, self.events, self.ci, self.progress) = (reports, events, ci, progress)
+        }
+    }
+
+    let request: SessionRequest
+    let options: Outputs
+    let output: CommandOutput
+    let progress: ProgressDisplay
+    let state: JobState
+    let journal = OpenJournal()
+    private let end: RunEnd?
+    private let lockTimeout: PlaybookDuration?
+    /// The temporary copy for the playbook; nil if this is not a rehearsal.
+    let copied: CopySource?
+    /// Says why a run whose steps have succeeded has not done what was asked for.
+    var shortcoming: (@Sendable () async -> FailureRecord?)?
+
+    package init(
+        _ request: SessionRequest, _ options: Outputs, _ output: CommandOutput,
+        state: JobState = JobState(), end: RunEnd? = nil, lockTimeout: PlaybookDuration? = nil,
+        on copied: CopySource? = nil
+    ) {
+        self.copied = copied
+        self.end = end
+        self.lockTimeout = lockTimeout
+        self.request = request
+        self.state = state
+        self.options = options
+        self.output = output
+        let mode = output.isQuiet && options.progress == .auto ? ProgressMode.none : options.progress
+        progress = ProgressDisplay(output.console, mode.resolved(in: output.environment))
+    }
+
+    /// Makes and shows the plan.
+    ///
+    /// - Parameters:
+    ///   - detailed: whether pending changes have a separate exit code.
+    ///   - file: where to save the plan, if it can be run.
+    package func plan(detailed: Bool, saving file: PlanFile? = nil) async -> Int32 {
+        do throws(SessionFailure) { try file?.check(request) } catch {
+            return output.fail(error)
+        }
+        return await perform(.plan) { session async throws(SessionFailure) in
+            let plan = await progress.during { await Planner.plan(session.setting) }
+            if let clash = clash(plan, session, saving: file?.path) { return clash }
+            if let file { try file.check(session.inputs, output) }
+            let isPending = detailed && plan.verdict == .done && plan.hasChanges
+            var record = Runner.record(of: plan, session.setting, verdict: isPending ? .changesPending : nil)
+            if let stale = staleness(of: record) {
+                record.verdict = .refused
+                record.exitCode = Verdict.refused.exitCode
+                record.error = stale
+                return Outcome(record: record)
+            }
+            let isSaved = plan.blocker == nil
+            return Outcome(record: record, saves: isSaved ? file.map { Saving(file: $0, inputs: session.inputs) } : nil)
+        }
+    }
+
+    /// Why a saved plan must not run any more; nil if it may, or if there is none.
+    private func staleness(of plan: RunRecord) -> FailureRecord? {
+        guard plan.error == nil, let differences = request.saved?.differences(from: plan), !differences.isEmpty else {
+            return nil
+        }
+        return .stale(differences)
+    }
+
+    /// Rejects reports and event files that would replace a file of a step, and steps that would replace the playbook;
+    /// nil if there is no conflict.
+    private func clash(_ plan: Plan, _ session: Session, saving: String? = nil) -> Outcome? {
+        let record = Runner.record(of: plan, session.setting)
+        let files = record.filesOfSteps
+        let ours = options.reports.map(\.path) + [options.events, saving, request.path].compactMap { $0 }
+        let clash = ours.first { path in files.contains { FileIdentity.isSamePlace(path, $0) } }
+        guard let clash else { return nil }
+        var failure: SessionFailure = clash == request.path ? .replacesPlaybook(clash) : .replacesStepFile(clash)
+        failure.playbook = session.setting.identity
+        return Outcome(record: Self.record(of: failure, record.kind, request), failure: failure, keeps: files)
+    }
+
+    /// Plans, asks for a confirmation if necessary, and runs.
+    package func run(_ confirmations: Confirmations) async -> Int32 {
+        await perform(.run) { session async throws(SessionFailure) in
+            // At the same time as the observation of the cluster.
+            async let begun = state.begin(session.setting.runID, output)
+            async let person = JournalPerson.current
+            var plan = await progress.during { await Planner.plan(session.setting) }
+            if let clash = clash(plan, session) { return clash }
+            if let stale = staleness(of: Runner.record(of: plan, session.setting)) {
+                return Outcome(record: Runner.refuse(plan, session.setting, because: stale))
+            }
+            // The changes of a rehearsal are temporary.
+            let confirmations =
+                copied != nil ? Confirmations(yes: true, name: session.setting.identity.name) : confirmations
+            let terminal = operatorTerminal()
+            let isShown = terminal != nil && confirmations.asks(about: plan)
+            if isShown {
+                let record = output.forText(Runner.record(of: plan, session.setting))
+                let render = { try ReportFormat.text.render(record, output.redactor, style: output.messageStyle) }
+                guard let text = try? render() else {
+                    throw SessionFailure(.outputUnwritable, "the plan cannot be shown without the secrets in it")
+                }
+                terminal?.show(text)
+            }
+            let objection = confirmations.objection(to: plan, of: session.setting.identity, at: terminal)
+            let isUnconfirmed = objection != nil && terminal == nil && confirmations.name == nil
+            if let objection, isUnconfirmed, plan.beginsWithFiles {
+                plan.refusal = plan.refusal ?? StepFailure(.refused, objection.message, help: objection.help)
+            } else if let objection {
+                let record = Runner.refuse(plan, session.setting, because: objection)
+                // The operator has just seen the plan.
+                return Outcome(record: record, failure: isShown ? SessionFailure(.refused, objection.message) : nil)
+            }
+            var setting = attended(session.setting, plan, confirmations, at: terminal)
+            guard plan.blocker == nil else { return Outcome(record: await Runner.run(plan, setting)) }
+            setting.origin = RunOrigin(
+                request, session.inputs, by: await person, isConfirmed: setting.isConfirmed,
+                mayDestroy: plan.mayDestroy && !isUnconfirmed || confirmations.name != nil)
+            if isUnconfirmed {
+                setting.origin.lacksConfirmation = true
+                // The run may take another course than its plan.
+                setting.approved = .allThatCanBeUndone(setting.identity.name)
+            }
+            let planned = Runner.record(of: plan, session.setting)
+            let journal = try await begun.get()
+            keepPlaybook(of: session)
+            var outcome = await journalled(setting, journal) { [plan] setting in
+                var record = await progress.during { await Runner.run(plan, setting) }
+                var rehearsal = session.rehearsal
+                rehearsal?.compare(planned, with: record)
+                record.rehearsal = rehearsal
+                return record
+            }
+            if outcome.record.verdict == .done, let failure = await shortcoming?() {
+                (outcome.record.verdict, outcome.record.exitCode) = (.failed, Verdict.failed.exitCode)
+                outcome.record.error = failure
+            }
+            outcome.shownPlan = isShown ? planned : nil
+            return outcome
+        }
+    }
+
+    /// Resumes an interrupted run.
+    ///
+    /// - Parameter assumption: how to treat a change with an unknown outcome, as the operator said.
+    package func resume(_ journal: JournalFile, confirmed name: String?, assuming assumption: Assumption?) async
+        -> Int32
+    {
+        await perform(.run) { session async throws(SessionFailure) in
+            var setting = session.setting
+            guard let origin = setting.history?.header.origin else {
+                return await journalled(setting, journal, Runner.resume)
+            }
+            setting.origin = origin
+            setting.origin.person = .current
+            setting.assumption = assumption
+            let isConfirmed = name == setting.identity.name
+            if let saved = origin.saved {
+                setting.approved = ApprovedEffects(saved.plan)
+            } else if !origin.mayDestroy, !isConfirmed {
+                setting.approved = .allThatCanBeUndone(setting.identity.name)
+            }
+            setting.isConfirmed = origin.isConfirmed || isConfirmed
+            if output.environment.inputIsTerminal { setting.operatorPrompt = TerminalPrompt(output.console) }
+            return await journalled(setting, journal) { setting in
+                await progress.during { await Runner.resume(setting) }
+            }
+        }
+    }
+
+    /// Runs with a journal, and shows how to resume the run if it did not finish.
+    private func journalled(
+        _ setting: RunSetting, _ journal: JournalFile, _ run: (RunSetting) async -> RunRecord
+    ) async -> Outcome {
+        var setting = setting
+        setting.journal = journal
+        setting.end = end
+        setting.signal = { [journal = self.journal] in journal.signal }
+        if setting.isLocked {
+            setting.lock = RunLockOptions(
+                timeout: lockTimeout, folder: (try? state.folder(output))?.runs, current: self.journal.lock)
+        }
+        self.journal.resume = state.resumption(of: setting.runID)
+        defer { self.journal.resume = nil }
+        let id = setting.runID
+        async let pruned: Void = prune(beside: id)
+        var record = await run(setting)
+        if let problem = await journal.finish() { record.warnings.append("the journal \(problem)") }
+        await pruned
+        // A run that was stopped while it waited for the lock has no journal.
+        let hasJournal = access(journal.path, F_OK) == 0
+        if record.verdict == .done || !hasJournal { try? state.folder(output).removePlaybook(of: id) }
+        guard copied == nil, hasJournal else { return Outcome(record: record) }
+        return Outcome(record: record, next: NextStep(after: record, state.resumption(of: id), setting.history?.end))
+    }
+
+    /// Keeps a copy of the playbook for `resume`. A playbook that a command has written is kept already.
+    private func keepPlaybook(of session: Session) {
+        guard let copy = session.copy, output.origin == nil, let folder = try? state.folder(output) else { return }
+        do throws(FileProblem) { try folder.keep(copy, for: session.setting.runID) } catch {
+            output.warn("the copy of the playbook \(error); this run can be resumed only if the playbook is unchanged")
+        }
+    }
+
+    @concurrent
+    private func prune(beside run: String) async {
+        if let folder = try? state.folder(output) { folder.prune(.ofRuns, beside: run) }
+    }
+
+    /// The terminal for prompts; nil if there is none.
+    ///
+    /// If standard input was used for a playbook or its inputs, replies are read from the controlling terminal.
+    private func operatorTerminal() -> Console? {
+        guard request.path == "-" || request.inputsPath == "-" else {
+            return output.environment.inputIsTerminal ? output.console : nil
+        }
+        guard ControllingTerminal.replaceInput() else { return nil }
+        return output.environment.errorIsTerminal ? output.console : Console(output.redactor, errors: STDIN_FILENO)
+    }
+
+    /// Adds the confirmations, and how later prompts are answered: at the terminal, or in advance with `--confirm
+    /// NAME`.
+    private func attended(
+        _ setting: RunSetting, _ plan: Plan, _ confirmations: Confirmations, at terminal: Console?
+    ) -> RunSetting {
+        var setting = setting
+        if setting.approved == nil, confirmations.name == nil, !plan.mayDestroy {
+            setting.approved = .allThatCanBeUndone(setting.identity.name)
+        }
+        setting.isConfirmed = confirmations.name == setting.identity.name
+        setting.operatorPrompt = terminal.map { TerminalPrompt($0) }
+        return setting
+    }
+}

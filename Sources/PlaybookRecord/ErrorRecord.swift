@@ -1,0 +1,13 @@
+/// What a command prints with `--format json` if it has no result.
+package struct ErrorRecord: Sendable, Codable {
+    /// Raised when a field changes its meaning or is removed.
+    package private(set) var schemaVersion = 1
+    package private(set) var kind = "error"
+    package let verdict: Verdict
+    package let exitCode: Int32
+    package let error: FailureRecord
+
+    package init(_ verdict: Verdict, _ error: FailureRecord) {
+        (self.verdict, exitCode, self.error) = (verdict, verdict.exitCode, error)
+    }
+}

@@ -1,0 +1,91 @@
+import ArgumentParser
+import BackupPlaces
+import ClusterBackup
+import PlaybookEngine
+import PlaybookHost
+import PlaybookJobs
+import PlaybookRecord
+import PlaybookReports
+
+/// `diff`: shows which keys differ between two states.
+struct DiffCommand: ReportingCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "diff",
+        abstract: "Show which keys were added, changed or deleted between two states.",
+        discussion: """
+            Examples:
+              etcd-playbook diff backup.db --prefix /config/
+              etcd-playbook diff monday.db tuesday.db
+              etcd-playbook diff s3://backups/etcd/prod --revision 48212 \\
+                --prefix /registry/secrets/
+
+            A state is a backup of any kind, or a file that export has written. Without the second \
+            one, the live cluster is compared, which sends its database. --at and --revision are for the first. Values are \
+            shown only with --values.
+
+            Exit codes: 0 shown, 1 a snapshot is damaged, 66 a file cannot be read, 69 no member answers, 73 no room for \
+            temporary files, 77 login refused, 78 wrong configuration.
+            """
+    )
+
+    @ArgumentParser.Argument(help: "The first state.", completion: .file(), transform: backupOption)
+    var from: String
+
+    @ArgumentParser.Argument(
+        help: "The second state; otherwise the live cluster.", completion: .file(), transform: backupOption)
+    var to: String?
+
+    @Option(help: ArgumentHelp("Only keys that begin like this; also \"secret shop\".", valueName: "text"))
+    var prefix = ""
+
+    @Flag(help: "Show the values, too.")
+    var values = false
+
+    @Option(help: ArgumentHelp("How many keys to show.", valueName: "number"))
+    var limit = 100
+
+    @OptionGroup
+    var backups: BackupOptions
+
+    @OptionGroup(title: "Connection")
+    var connection: ConnectionOptions
+
+    @OptionGroup(title: "Output")
+    var options: OutputOptions
+
+    func validate() throws {
+        guard (0...1_000_000).contains(limit) else { throw ValidationError("--limit takes 0 to 1000000") }
+    }
+
+    func record(_ output: CommandOutput) async throws(SessionFailure) -> DiffRecord {
+        let source = try backups.source(from)
+        let first = try await keys(of: output.open(source))
+        let other =
+            if let to { try await output.open(BackupSource(to, source.reader)) } else {
+                try await connection.database(output)
+            }
+        let comparison = KeyComparison(first, try await keys(of: other))
+        return try await SessionFailure.ofStep { () async throws(StepFailure) in
+            try await DiffRecord(comparison, names: (from, to ?? "the cluster"), limit: limit, showsValues: values)
+        }
+    }
+
+    func page(_ record: DiffRecord) -> Page { Page(record) }
+
+    private func keys(of backup: OpenedBackup) async throws(SessionFailure) -> KeySource {
+        let selection = KeySelection(prefix: prefix)
+        guard !backup.isDatabase else {
+            return try await SessionFailure.wrapping { () async throws(BackupProblem) in
+                KeySource(try await ExtractedKeys(selection, of: backup, keepsValues: values, damage: .warn))
+            }
+        }
+        do throws(StepFailure) {
+            let file = KeySource(try await KeyFileSource(backup.file, name: backup.name))
+            return KeySource(try await ExtractedKeys([file], where: selection, keepsValues: values))
+        } catch {
+            throw SessionFailure(
+                .inputMissing, "\(backup.name) is neither a snapshot nor a file with keys: \(error.message)",
+                help: "name a snapshot, or a file that export has written")
+        }
+    }
+}

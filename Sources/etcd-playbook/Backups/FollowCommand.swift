@@ -1,0 +1,171 @@
+import ArgumentParser
+import BackupPlaces
+import ClusterBackup
+import EtcdClient
+import EtcdSnapshot
+import PlaybookEngine
+import PlaybookHost
+import PlaybookJobs
+import PlaybookLanguage
+import PlaybookRecord
+import PlaybookReports
+import SystemTools
+
+/// `follow`: stores every change of a cluster, so that every moment can be restored.
+struct FollowCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "follow",
+        abstract: "Store every change of a cluster within seconds, so that any moment can be restored.",
+        discussion: """
+            Examples:
+              etcd-playbook follow --to /var/backups/etcd --endpoints http://127.0.0.1:2379
+              etcd-playbook follow --to s3://backups/etcd/prod --encrypt-for age1… \\
+                --moments 7d --keep-daily 14
+
+            It runs until it is stopped, and then continues where it was. It takes a snapshot at the start, each day, and \
+            whenever one is needed. If the place cannot be reached, changes wait in --state-dir. Nothing is deleted \
+            without --moments.
+
+            To restore: etcd-playbook snapshot list PLACE, then snapshot restore PLACE --at TIME.
+
+            Exit codes: 0 stopped, 3 another process follows to this place, 69 no member answers at the start, 73 \
+            --state-dir or the folder cannot be written, 77 login refused, 78 wrong configuration.
+            """
+    )
+
+    @Option(
+        help: ArgumentHelp(
+            "Where the changes and snapshots are stored: a folder, or s3://BUCKET/NAME. Each cluster needs its own.",
+            valueName: "place"),
+        completion: .directory, transform: backupOption)
+    var to: String
+
+    @Option(
+        help: ArgumentHelp(
+            "How long changes are collected. This much can be lost if this host and all members fail at once.",
+            valueName: "duration"), transform: durationOption)
+    var interval = PlaybookDuration.seconds(5)
+
+    @Option(
+        help: ArgumentHelp(
+            "Encrypt for the owner of this public key, from age-keygen; may be repeated.", valueName: "key"))
+    var encryptFor: [String] = []
+
+    @Option(
+        help: ArgumentHelp(
+            "How long every moment can be restored. Older changes are deleted.", valueName: "duration"),
+        transform: durationOption)
+    var moments: PlaybookDuration?
+
+    @Option(help: ArgumentHelp("Of how many days the last older snapshot remains.", valueName: "number"))
+    var keepDaily: Int?
+
+    @Option(help: ArgumentHelp("Of how many weeks the last older snapshot remains.", valueName: "number"))
+    var keepWeekly: Int?
+
+    @Option(help: ArgumentHelp("Of how many months the last older snapshot remains.", valueName: "number"))
+    var keepMonthly: Int?
+
+    @Option(
+        help: ArgumentHelp(
+            "Write metrics for node_exporter to this file, whose name ends in .prom.", valueName: "path"),
+        completion: .file(), transform: pathOption)
+    var metrics: String?
+
+    @OptionGroup(title: "Connection")
+    var connection: ConnectionOptions
+
+    @OptionGroup(title: "State")
+    var state: StateOptions
+
+    func validate() throws {
+        guard interval >= .seconds(1), interval <= .minutes(60) else {
+            throw ValidationError("--interval takes 1s to 1h")
+        }
+        if let wrong = encryptFor.first(where: { AgeRecipient($0) == nil }) {
+            throw ValidationError("\"\(wrong)\" is not a public key of age; age-keygen prints it as age1…")
+        }
+        let counts = [keepDaily, keepWeekly, keepMonthly].compactMap(\.self)
+        guard counts.allSatisfy((1...10_000).contains) else {
+            throw ValidationError("--keep-daily, --keep-weekly and --keep-monthly take 1 to 10000")
+        }
+        guard moments != nil || counts.isEmpty else {
+            throw ValidationError("--keep-daily, --keep-weekly and --keep-monthly need --moments")
+        }
+        if let metrics, !metrics.hasSuffix(".prom") {
+            throw ValidationError("node_exporter reads only files whose name ends in .prom, and \(metrics) does not")
+        }
+    }
+
+    @concurrent func run() async throws {
+        let output = CommandOutput(.auto)
+        do throws(SessionFailure) {
+            let client = try await connection.client(output)
+            defer { client.close() }
+            let follower = try await follower(client, output)
+            let (result, _) = await Signals.cancelling(first: { _ in }, second: { _ in }) {
+                () async -> Result<Void, StepFailure> in
+                do throws(StepFailure) {
+                    try await writingMetrics(follower, output) { () async throws(StepFailure) in
+                        try await follower.run()
+                    }
+                    return .success(())
+                } catch { return .failure(error) }
+            }
+            do throws(StepFailure) { try result.get() } catch {
+                throw SessionFailure(writing: error)
+            }
+        } catch {
+            throw ExitCode(output.fail(error))
+        }
+    }
+
+    private func follower(_ client: EtcdClient, _ output: CommandOutput) async throws(SessionFailure) -> Follower {
+        let (place, places) = (BackupAddress(to), Places(environment: ProcessEnvironment.current))
+        var settings = Follower.Settings()
+        settings.encoding = BackupEncoding(
+            compresses: BackupEncoding.canCompress, recipients: encryptFor.compactMap { AgeRecipient($0) })
+        settings.interval = interval.duration
+        settings.host = JournalPerson.current.host
+        settings.retention = moments.map { moments in
+            let older = Retention(
+                newest: 1, daily: keepDaily ?? 0, weekly: keepWeekly ?? 0, monthly: keepMonthly ?? 0)
+            return MomentRetention(moments: moments.duration, snapshots: older)
+        }
+        let folder = try state.folder(output).parent
+        do throws(StepFailure) {
+            let own = try await FollowerFolder.open(below: folder, for: place, places)
+            return Follower(try await LiveCluster(client), to: place, places, own, settings) { text, isProblem in
+                output.log("\(Timestamp.now()) \(text)", isProblem: isProblem)
+            }
+        } catch { throw SessionFailure(error) }
+    }
+
+    /// Writes the metrics while `body` runs.
+    private func writingMetrics(
+        _ follower: Follower, _ output: CommandOutput, _ body: @Sendable () async throws(StepFailure) -> Void
+    ) async throws(StepFailure) {
+        guard let metrics else { return try await body() }
+        let writing = Task {
+            while !Task.isCancelled {
+                do throws(FileProblem) {
+                    let file = try await AtomicFile.create(metrics, replacing: true, .everyone)
+                    try await file.write(Array(FollowerFigures(follower.status, place: to).text.utf8))
+                    try await file.commit()
+                } catch { output.log("\(Timestamp.now()) the metrics \(error)", isProblem: true) }
+                try? await Task.sleep(for: .seconds(10))
+            }
+        }
+        defer { writing.cancel() }
+        try await body()
+    }
+}
+
+extension FollowerFigures {
+    fileprivate init(_ status: Follower.Status, place: String) {
+        self.init(
+            place: place, storedUntil: status.restorableUntil?.milliseconds, snapshot: status.snapshot?.milliseconds,
+            behind: max(status.clusterRevision - status.revision, 0), waiting: status.waiting, bytes: status.bytes,
+            files: status.segments, gaps: status.gaps)
+    }
+}

@@ -1,0 +1,106 @@
+import ArgumentParser
+import BackupPlaces
+import ClusterBackup
+import PlaybookHost
+import PlaybookJobs
+import PlaybookRecord
+import PlaybookReports
+import SystemTools
+
+/// `snapshot list`: shows the backups of a place, and which moments can be restored.
+struct SnapshotListCommand: ReportingCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "list",
+        abstract: "Show the backups of a place, the moments that can be restored, and gaps.",
+        discussion: """
+            Examples:
+              etcd-playbook snapshot list /var/backups/etcd
+              etcd-playbook snapshot list s3://backups/etcd/prod
+
+            Nothing is checked: snapshot verify does that. Of a followed cluster, only the names of the files are read.
+
+            Exit codes: 0 shown, 66 the place cannot be read, or has no backup.
+            """
+    )
+
+    @ArgumentParser.Argument(help: "The folder, or s3://BUCKET/NAME.", completion: .directory, transform: backupOption)
+    var place: String
+
+    @OptionGroup(title: "Output")
+    var options: OutputOptions
+
+    func record(_ output: CommandOutput) async throws(SessionFailure) -> MomentsRecord {
+        let source = BackupSource(place, BackupReader(Places(environment: ProcessEnvironment.current)))
+        return try await output.showing("Listing \(place)") { () throws(SessionFailure) in
+            try await SessionFailure.wrapping { () async throws(BackupProblem) in try await MomentsRecord(source) }
+        }
+    }
+
+    func page(_ record: MomentsRecord) -> Page { Page(record) }
+}
+
+/// `snapshot changes`: shows when keys changed.
+struct SnapshotChangesCommand: ReportingCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "changes",
+        abstract: "Show when keys of a followed cluster changed, and the revision before.",
+        discussion: """
+            Examples:
+              etcd-playbook snapshot changes /var/backups/etcd \\
+                /registry/secrets/shop/database
+              etcd-playbook snapshot changes s3://backups/etcd/prod \\
+                --prefix /registry/pods/ --deletions
+
+            Values are not shown. The times are those at which the changes arrived at the follower.
+
+            Exit codes: 0 shown, 1 a file after the last snapshot is damaged, 66 the place cannot be read, or is not \
+            that of a followed cluster.
+            """
+    )
+
+    @ArgumentParser.Argument(help: "The folder, or s3://BUCKET/NAME.", completion: .directory, transform: backupOption)
+    var place: String
+
+    @ArgumentParser.Argument(help: "The key, or an object of Kubernetes, as in: secret shop/database")
+    var key: [String] = []
+
+    @Option(help: ArgumentHelp("All keys that begin like this; also \"secret shop\".", valueName: "text"))
+    var prefix: String?
+
+    @Flag(help: "Only deletions.")
+    var deletions = false
+
+    @Option(help: ArgumentHelp("How many of the newest changes to show.", valueName: "number"))
+    var limit = 100
+
+    @OptionGroup
+    var backups: DecryptionOptions
+
+    @OptionGroup(title: "Output")
+    var options: OutputOptions
+
+    func validate() throws {
+        guard key.isEmpty != (prefix == nil) else { throw ValidationError("name a key, or --prefix TEXT") }
+        guard (1...100_000).contains(limit) else { throw ValidationError("--limit takes 1 to 100000") }
+    }
+
+    func record(_ output: CommandOutput) async throws(SessionFailure) -> KeyChangesRecord {
+        let reader = try backups.reader()
+        return try await SessionFailure.wrapping { () async throws(BackupProblem) in
+            guard let followed = try await FollowedPlace(BackupAddress(place), reader.places) else {
+                throw BackupProblem(
+                    .missing, "\(place) has nothing that etcd-playbook follow has written",
+                    advice: "name the place that follow writes to; to compare two snapshots, use diff")
+            }
+            let selection = prefix.map { KeySelection(prefix: $0) } ?? KeySelection(keys: key)
+            return try await KeyChangesRecord(
+                followed, reader, of: selection, onlyDeletions: deletions, limit: limit, output)
+        }
+    }
+
+    func page(_ record: KeyChangesRecord) -> Page { Page(record) }
+
+    func failure(in record: KeyChangesRecord) -> SessionFailure? {
+        record.error.map { SessionFailure(.failed, $0.message, help: $0.help) }
+    }
+}

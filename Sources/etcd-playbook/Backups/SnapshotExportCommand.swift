@@ -1,0 +1,87 @@
+import ArgumentParser
+import BackupPlaces
+import ClusterBackup
+import EtcdSnapshot
+import PlaybookEngine
+import PlaybookHost
+import PlaybookJobs
+import PlaybookRecord
+import PlaybookReports
+
+/// `snapshot export`: writes keys of a snapshot to a file that `import` reads.
+struct SnapshotExportCommand: ReportingCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "export",
+        abstract: "Write keys of a snapshot to a file, which the action import writes back.",
+        discussion: """
+            Examples:
+              etcd-playbook snapshot export backup.db --prefix /config/ --to keys.json
+              etcd-playbook snapshot export s3://backups/etcd/prod --revision 48212 \\
+                --key /config/mode --to mode.yaml
+
+            No server is needed. Leases and revisions are not in the file.
+
+            Exit codes: 0 written, 1 the snapshot is damaged, 3 no key matches, or a running member uses the snapshot, \
+            66 it cannot be read, 73 the file exists or cannot be written.
+            """
+    )
+
+    @ArgumentParser.Argument(
+        help: backupHelp, completion: .file(), transform: backupOption)
+    var file: String
+
+    @Option(help: ArgumentHelp("Only keys that begin like this; also \"secret shop\".", valueName: "text"))
+    var prefix: String?
+
+    @Option(help: ArgumentHelp("Only this key; may be repeated; also \"secret shop/database\".", valueName: "text"))
+    var key: [String] = []
+
+    @Option(
+        help: ArgumentHelp(
+            "The file to write: YAML if its name ends in .yaml or .yml, otherwise JSON. It must not exist.",
+            valueName: "path"),
+        completion: .file(), transform: backupOption)
+    var to: String
+
+    @OptionGroup
+    var backups: BackupOptions
+
+    @OptionGroup(title: "Output")
+    var options: OutputOptions
+
+    func validate() throws {
+        guard prefix == nil || key.isEmpty else { throw ValidationError("--prefix and --key cannot be combined") }
+    }
+
+    func record(_ output: CommandOutput) async throws(SessionFailure) -> KeyExportRecord {
+        let source = try backups.source(file)
+        let (address, places, help) = (BackupAddress(to), source.reader.places, "name another file with --to")
+        let backup = try await output.open(source)
+        do throws(BackupProblem) { try await places.check(address, replacing: false) } catch {
+            throw SessionFailure(writing: StepFailure(error), help: help)
+        }
+        let selection = key.isEmpty ? KeySelection(prefix: prefix ?? "") : KeySelection(keys: key)
+        let (keys, revision) = try await SessionFailure.wrapping { () async throws(BackupProblem) in
+            (
+                try await ExtractedKeys(selection, of: backup, damage: .warn),
+                try await backup.read(damage: .checkedByWork) { database throws(SnapshotError) in
+                    try database.newestRevision()
+                }
+            )
+        }
+        guard keys.count > 0 else {
+            throw SessionFailure(
+                .refused, "\(file) has no such key", help: "etcd-playbook usage \(file) shows which keys it has")
+        }
+        do throws(StepFailure) {
+            try await places.write(address, replacing: false) { writer async throws(StepFailure) in
+                var file = KeyFileWriter(writer, isYAML: KeyFileWriter.isYAML(to))
+                try await keys.eachPart { pairs async throws(StepFailure) in try await file.write(pairs) }
+                try await file.finish()
+            }
+        } catch { throw SessionFailure(writing: error, help: help) }
+        return KeyExportRecord(path: to, source: file, keys: keys.count, revision: revision)
+    }
+
+    func page(_ record: KeyExportRecord) -> Page { Page(record) }
+}

@@ -1,0 +1,212 @@
+import ArgumentParser
+import BackupPlaces
+import ClusterBackup
+import EtcdSnapshot
+import PlaybookHost
+import PlaybookJobs
+import PlaybookRecord
+import PlaybookReports
+
+/// `snapshot restore`: writes the data folders of a new cluster.
+struct SnapshotRestoreCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "restore",
+        abstract: "Write the data folder of a member, or of several, from a snapshot.",
+        discussion: """
+            Examples:
+              etcd-playbook snapshot restore backup.db --data-dir new --bump-revision auto
+              etcd-playbook snapshot restore backup.db --name m1 --data-dir /var/lib/etcd \\
+                --initial-cluster m1=https://a:2380,m2=https://b:2380,m3=https://c:2380
+              etcd-playbook snapshot restore backup.db --all-members --data-dir restored \\
+                --initial-cluster m1=https://a:2380,m2=https://b:2380,m3=https://c:2380
+
+            The flags mean what they mean to etcdutl. Without --initial-cluster, the members have the names and addresses \
+            that the snapshot has for them; if it has several, and you choose none, the result is a cluster of one member \
+            named default. On each host of a cluster, use the same snapshot and the same flags, except for \
+            --name. The snapshot and the folders are checked first, and nothing remains of a restore that fails.
+
+            Of a folder or a followed cluster, it says which backup it has chosen. If that is doubtful, it asks at a \
+            terminal, and warns otherwise.
+
+            Exit codes: 0 restored, 1 the snapshot is damaged, 3 refused, 64 wrong flags, 66 the snapshot cannot be read, \
+            73 the folder or standard output cannot be written. Except with 0, no data was written, unless only \
+            standard output failed.
+            """
+    )
+
+    @ArgumentParser.Argument(
+        help: backupHelp, completion: .file(), transform: backupOption)
+    var file: String
+
+    @OptionGroup(title: "Members")
+    var members: RestoredMemberOptions
+
+    @OptionGroup(title: "Restore")
+    var flags: RestoreFlags
+
+    @OptionGroup
+    var backups: BackupOptions
+
+    @OptionGroup(title: "Output")
+    var options: OutputOptions
+
+    @concurrent func run() async throws {
+        let output = CommandOutput(options)
+        do throws(SessionFailure) {
+            let request: RestoreRequest
+            do throws(SnapshotError) { request = try members.request(flags) } catch { throw SessionFailure(error) }
+            let backup = try await output.untilStopped { () async throws(SessionFailure) in
+                try await output.open(backups.source(file), skipsDamaged: !flags.salvage)
+            }
+            if backup.choice?.doubts.isEmpty == false, output.environment.inputIsTerminal,
+                output.environment.errorIsTerminal,
+                !["y", "yes"].contains(TerminalQuestion.ask("Restore this one? [y/N]", output.console)?.lowercased())
+            {
+                throw SessionFailure(
+                    .refused, "nothing was restored", help: "etcd-playbook snapshot list \(file) shows what is stored")
+            }
+            var record = try await output.untilStopped { () async throws(SessionFailure) in
+                try await SessionFailure.wrapping { () async throws(BackupProblem) in
+                    RestoreRecord(file, try await backup.restore(request, salvages: flags.salvage))
+                }
+            }
+            record.chosen = backup.choice?.record
+            try output.show(record) { Page($0) }
+        } catch { throw ExitCode(output.fail(error)) }
+    }
+}
+
+/// The flags of `snapshot restore` for the new cluster and its members.
+struct RestoredMemberOptions: ParsableArguments {
+    @Option(help: ArgumentHelp("The member to restore. Not needed if the cluster has only one.", valueName: "name"))
+    var name: String?
+
+    @Flag(help: "Restore every member of --initial-cluster, each into a folder NAME.etcd in --data-dir.")
+    var allMembers = false
+
+    @Option(
+        help: ArgumentHelp(
+            "The data folder to write; otherwise NAME.etcd. It must be empty or missing.", valueName: "path"),
+        completion: .directory, transform: pathOption)
+    var dataDir: String?
+
+    @Option(
+        help: ArgumentHelp("The folder for the write-ahead log; otherwise in the data folder.", valueName: "path"),
+        completion: .directory, transform: pathOption)
+    var walDir: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "All members of the new cluster, with their peer URLs; otherwise those of the snapshot.",
+            valueName: "name=url,…"))
+    var initialCluster: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Keeps clusters with equal URLs apart; otherwise a new one, so that old members cannot join.",
+            valueName: "text"))
+    var initialClusterToken: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "The peer URLs of the member. Not needed: --initial-cluster has them.", valueName: "url,…"))
+    var initialAdvertisePeerUrls: String?
+
+    func validate() throws {
+        guard allMembers else { return }
+        if name != nil || walDir != nil || initialAdvertisePeerUrls != nil {
+            throw ValidationError(
+                "--all-members cannot be combined with --name, --wal-dir or --initial-advertise-peer-urls")
+        }
+    }
+
+    /// What to restore, with the options for the data.
+    func request(_ flags: RestoreFlags) throws(SnapshotError) -> RestoreRequest {
+        var request = RestoreRequest()
+        (request.initialCluster, request.token, request.name) = (initialCluster, initialClusterToken, name)
+        (request.restoresAll, request.data, request.wal) = (allMembers, dataDir, walDir)
+        (request.rise, request.options) = (flags.bumpRevision?.rise, flags.options)
+        if initialCluster == nil, initialAdvertisePeerUrls == RestoreRequest.defaultPeerURL {
+            request.initialCluster = RestoreRequest.defaultCluster
+        }
+        try checkAdvertisedURLs(request)
+        return request
+    }
+
+    private func checkAdvertisedURLs(_ request: RestoreRequest) throws(SnapshotError) {
+        guard let urls = initialAdvertisePeerUrls else { return }
+        let given = urls.split(separator: ",").map(String.init).sorted()
+        let member = try request.givenCluster()?.chosen(name)
+        guard let member, given == member.peerURLs else {
+            throw SnapshotError(
+                .refused,
+                "--initial-advertise-peer-urls has \(given.joined(separator: ",")), and --initial-cluster has "
+                    + (member.map { "\($0.peerURLs.joined(separator: ",")) for \($0.name)" } ?? "no member"),
+                advice: "make them equal, or omit --initial-advertise-peer-urls")
+        }
+    }
+}
+
+/// The data flags of `snapshot restore`.
+struct RestoreFlags: ParsableArguments {
+    @Option(
+        help: ArgumentHelp(
+            """
+            Raise the revision, so that it does not go back for clients of the old cluster. With auto, it becomes higher \
+            than all that clients have seen, also if the cluster was restored before; this is the default if the snapshot \
+            has the keys of Kubernetes, and all members are restored at once.
+            """, valueName: "auto|number"))
+    var bumpRevision: RevisionOption?
+
+    @Flag(help: "Tell watchers of the old cluster to read again. Required with --bump-revision NUMBER.")
+    var markCompacted = false
+
+    @Flag(help: "Accept a file without a digest, such as a copy of a stopped member's database, or with a wrong one.")
+    var skipHashCheck = false
+
+    @Flag(help: "Restore what can be read of a damaged snapshot, and list what is lost.")
+    var salvage = false
+
+    @Flag(help: "Disable authentication in the new cluster, for example if the password of root is lost.")
+    var withoutAuth = false
+
+    @Option(help: .private)
+    var initialMemoryMapSize: UInt64?
+
+    func validate() throws {
+        switch bumpRevision?.rise {
+        case .by(let number):
+            guard markCompacted == (number > 0) else {
+                throw ValidationError("use --bump-revision NUMBER and --mark-compacted together")
+            }
+        case .automatic: return
+        case nil where markCompacted:
+            throw ValidationError("use --bump-revision auto, or --bump-revision NUMBER and --mark-compacted together")
+        case nil: return
+        }
+    }
+
+    var options: RestoreOptions {
+        var options = RestoreOptions()
+        options.skipsHashCheck = skipHashCheck
+        options.disablesAuthentication = withoutAuth
+        return options
+    }
+}
+
+/// The value of `--bump-revision`.
+struct RevisionOption: ExpressibleByArgument {
+    let rise: RestoreRequest.Rise
+
+    init?(argument: String) {
+        if argument == "auto" {
+            rise = .automatic
+        } else {
+            guard let number = Int64(argument), number >= 0 else { return nil }
+            rise = .by(number)
+        }
+    }
+
+    static var allValueStrings: [String] { ["auto"] }
+    static var defaultCompletionKind: CompletionKind { .list(["auto"]) }
+}

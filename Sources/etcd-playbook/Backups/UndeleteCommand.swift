@@ -1,0 +1,131 @@
+import ArgumentParser
+import ClusterBackup
+import EtcdClient
+import PlaybookHost
+import PlaybookJobs
+import PlaybookRecord
+
+/// `undelete`: lists what was deleted, and brings it back.
+struct UndeleteCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "undelete",
+        abstract: "List deleted and overwritten keys, and bring them back.",
+        discussion: """
+            Examples:
+              etcd-playbook undelete
+              etcd-playbook undelete /config/mode
+              etcd-playbook undelete secret shop/database --from /var/backups/etcd
+              etcd-playbook undelete --prefix "namespace shop" \\
+                --from s3://backups/etcd/prod/
+
+            The keys come from the cluster's own history, which goes back to the last compaction, or from a backup: a \
+            snapshot, a folder with snapshots, or the place of a followed cluster. At a terminal you choose from the list, \
+            see the plan, and confirm it. Nothing else is changed.
+
+            A named snapshot or moment decides the values. Otherwise the last burst of deletions is proposed, and --since \
+            reaches further back. Released locks, and keys whose lease has ended, come back only if you name them.
+
+            Exit codes: as with run, and 1 if a named key did not come back. If the keys are only listed, 0.
+            """
+    )
+
+    @ArgumentParser.Argument(help: "The keys to bring back, or an object of Kubernetes, as in: secret shop/database")
+    var keys: [String] = []
+
+    @Option(
+        help: ArgumentHelp(
+            "Only keys that begin like this; also \"secret shop\" or \"namespace shop\".", valueName: "text"))
+    var prefix: String?
+
+    @Option(
+        help: ArgumentHelp("The backup to read, or a folder with backups.", valueName: "path"), completion: .file(),
+        transform: backupOption)
+    var from: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Propose all that was lost since a revision; with --from, also since a time, or for a duration such as 2h.",
+            valueName: "when"),
+        transform: sinceOption)
+    var since: Since?
+
+    @Flag(help: "Only show the plan for the named or proposed keys.")
+    var dryRun = false
+
+    @Flag(name: [.customLong("yes"), .customShort("y")], help: "Bring back the named or proposed keys without asking.")
+    var yes = false
+
+    @Flag(help: "Also replace named keys that exist with another value.")
+    var overwrite = false
+
+    @Flag(help: "Give each key the lease that it had, or a new one like it.")
+    var leases = false
+
+    @Option(help: ArgumentHelp("How many keys to list.", valueName: "number"))
+    var limit = 50
+
+    @OptionGroup
+    var backups: BackupOptions
+
+    @OptionGroup(title: "Connection")
+    var connection: ConnectionOptions
+
+    @OptionGroup(title: "Journal")
+    var state: StateOptions
+
+    @OptionGroup(title: "Output")
+    var options: RunOutputOptions
+
+    func validate() throws {
+        guard prefix == nil || keys.isEmpty else { throw ValidationError("name keys or --prefix, not both") }
+        guard !yes || prefix != nil || !keys.isEmpty else {
+            throw ValidationError("--yes needs the keys to bring back, or --prefix")
+        }
+        guard !keys.contains("") else { throw ValidationError("a key must not be empty") }
+        guard from != nil || backups.at == nil && backups.revision == nil else {
+            throw ValidationError("--at and --revision are for the backup that --from names")
+        }
+        if since != nil, backups.moment != nil || !keys.isEmpty {
+            throw ValidationError(
+                "--since chooses among deletions, so it cannot be combined with keys, --at or --revision")
+        }
+        if case .time? = since, from == nil {
+            throw ValidationError(
+                "etcd's own history has no times; give --since a revision, or name a backup with --from")
+        }
+        if dryRun { try options.refuseFiguresOfPlan() }
+        guard (1...100_000).contains(limit) else { throw ValidationError("--limit takes 1 to 100000") }
+    }
+
+    @concurrent func run() async throws {
+        let output = CommandOutput(options.output, quiet: options.quiet, origin: PlaybookOrigin(name: "undelete"))
+        let code: Int32
+        do throws(SessionFailure) {
+            let (flags, reader) = (connection.settings(output), try backups.decryption.reader())
+            var job = UndeleteJob(keys: keys, prefix: prefix, output)
+            (job.from, job.keyFile) = (
+                from.map { BackupSource($0, at: backups.moment, reader) }, backups.decryption.keyFile
+            )
+            (job.since, job.overwrites, job.keepsLeases) = (since, overwrite, leases)
+            (job.isConfirmed, job.onlyPlans, job.limit) = (yes, dryRun, limit)
+            let context = try connection.oneContext(output.environment, readsOnly: !yes)
+            let client = try await connection.client(output, readsOnly: !yes, flags: flags)
+            defer { client.close() }
+            code = try await job.run(client, options.values, state.value) { path in
+                var request = SessionRequest(path: path)
+                (request.clusterFile, request.context, request.flags) = (connection.cluster, context, flags)
+                return request
+            }
+        } catch { throw ExitCode(output.fail(error)) }
+        if code != 0 { throw ExitCode(code) }
+    }
+}
+
+/// Parses a revision, a time, or a duration up to now.
+private func sinceOption(_ text: String) throws -> Since {
+    if let revision = Int64(text), revision > 0 { return .revision(revision) }
+    guard let time = (try? timeOption(text)) ?? (try? timeOption(text + " ago")) else {
+        throw ValidationError("write a revision, a duration such as 2h, or a time such as 2026-12-24T02:15:00Z")
+    }
+    return .time(time)
+}

@@ -1,0 +1,94 @@
+import ArgumentParser
+import EtcdClient
+import PlaybookActions
+import PlaybookEngine
+import PlaybookHost
+import PlaybookJobs
+import PlaybookRecord
+import PlaybookReports
+
+/// `check-upgrade`: lists what an upgrade of etcd would meet.
+struct CheckUpgradeCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "check-upgrade",
+        abstract: "List what prevents an upgrade of etcd, and how to fix it. Changes nothing.",
+        discussion: """
+            Examples:
+              etcd-playbook check-upgrade --to 3.6 --endpoints https://10.0.0.1:2379
+              etcd-playbook check-upgrade --to 3.5.30
+              etcd-playbook check-upgrade --kubernetes 1.36
+
+            With --kubernetes, it also says which etcd belongs to that release, and what to upgrade in which order.
+
+            Each member sends its database, which is kept in a temporary file (TMPDIR) while it is read: some errors are \
+            only there. Before 3.7, the check may also read the list of alarms up to 10,000 times, so that the members \
+            write a raft snapshot; "etcd-playbook explain check-upgrade" says why. No data changes.
+
+            Exit codes: 0 nothing prevents the upgrade, 1 something does, 69 no member answers, 77 login refused, 78 \
+            wrong configuration.
+            """
+    )
+
+    @Option(help: ArgumentHelp("The release to upgrade to, such as 3.6 or 3.6.11.", valueName: "release"))
+    var to: String?
+
+    @Option(
+        help: ArgumentHelp("Check for an upgrade to this release of Kubernetes, such as 1.36.", valueName: "release"))
+    var kubernetes: String?
+
+    @OptionGroup(title: "Connection")
+    var connection: ConnectionOptions
+
+    @OptionGroup(title: "Output")
+    var options: OutputOptions
+
+    func validate() throws {
+        guard (to == nil) != (kubernetes == nil) else {
+            throw ValidationError("write either --to and a release of etcd, or --kubernetes and one of Kubernetes")
+        }
+        if let to, TargetRelease(to) == nil {
+            throw ValidationError("\"\(to)\" is not a release of etcd; write for example --to 3.6 or --to 3.6.11")
+        }
+        if let kubernetes, KubernetesRelease(kubernetes) == nil {
+            throw ValidationError(
+                "\"\(kubernetes)\" is not a release of Kubernetes that etcd-playbook knows: \(KubernetesRelease.known)")
+        }
+    }
+
+    @concurrent func run() async throws {
+        let output = CommandOutput(options)
+        let record: UpgradeRecord
+        do throws(SessionFailure) {
+            record = try await output.untilStopped { () async throws(SessionFailure) -> UpgradeRecord in
+                try await check(output)
+            }
+        } catch {
+            record = UpgradeRecord(target: to ?? "", verdict: error.verdict, error: error.failure)
+        }
+        try output.finish(record.exitCode) { () throws(SessionFailure) in
+            try output.show(record) { Page($0) }
+        }
+    }
+
+    private func check(_ output: CommandOutput) async throws(SessionFailure) -> UpgradeRecord {
+        let client = try await connection.client(output, readsOnly: true)
+        defer { client.close() }
+        do throws(StepFailure) {
+            let reader = ClusterReader(outsideOfRuns: client)
+            let kubernetes = kubernetes.flatMap { KubernetesRelease($0) }
+            var target = to.flatMap { TargetRelease($0) }
+            if let kubernetes { target = kubernetes.target(for: try await reader.view()) }
+            guard let target else { throw StepFailure(.failed, "there is no release to check for") }
+            let facts = try await output.showing("Checking the members") { () throws(StepFailure) in
+                var facts = try await UpgradeFacts.read(to: target, reader)
+                try await facts.complete(reader)
+                return facts
+            }
+            var record = UpgradeRecord(
+                cluster: String(facts.view.id, radix: 16), releases: facts.releases, target: "\(target)",
+                findings: facts.findings)
+            record.kubernetes = kubernetes?.upgrade(of: facts.view)
+            return record
+        } catch { throw SessionFailure(error) }
+    }
+}

@@ -1,0 +1,97 @@
+import ArgumentParser
+import PlaybookHost
+import PlaybookJobs
+import PlaybookRecord
+import PlaybookReports
+
+/// `context`: the clusters that the user has given names.
+struct ContextCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "context",
+        abstract: "Choose one of your clusters by name.",
+        discussion: """
+            The clusters are in contexts.yaml, in the folder XDG_CONFIG_HOME/etcd-playbook or ~/.config/etcd-playbook.
+            """,
+        subcommands: [ContextListCommand.self, ContextUseCommand.self, ContextShowCommand.self])
+}
+
+/// `context list`: all of them.
+struct ContextListCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "list",
+        abstract: "List your contexts. The current one has a star.",
+        discussion: """
+            Examples:
+              etcd-playbook context list
+
+            Exit codes: 0 listed, 78 the file is missing or not valid.
+            """
+    )
+
+    @OptionGroup(title: "Output")
+    var options: OutputOptions
+
+    @concurrent func run() async throws {
+        let output = CommandOutput(options)
+        try output.finish(0) { () throws(SessionFailure) in
+            let record = ContextsRecord(try ContextFile(output.environment).records())
+            try output.show(record) { Page($0) }
+        }
+    }
+}
+
+/// `context use`: makes one the default.
+struct ContextUseCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "use",
+        abstract: "Use a context by default.",
+        discussion: """
+            Examples:
+              etcd-playbook context use production
+
+            Commands use this cluster if no flag, no variable and no playbook names another one.
+
+            Exit codes: 0 chosen, 73 the choice cannot be written, 78 there is no such context.
+            """
+    )
+
+    @ArgumentParser.Argument(help: "The name of the context.", completion: .contextName)
+    var name: String
+
+    @concurrent func run() async throws {
+        let output = CommandOutput(.auto)
+        do throws(SessionFailure) { try await ContextFile(output.environment).use(name) } catch {
+            throw ExitCode(output.fail(error))
+        }
+        output.console.say("Current context: \(name)")
+    }
+}
+
+/// `context show`: what is known of one.
+struct ContextShowCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "show",
+        abstract: "Show how a context reaches its cluster. Passwords are not shown.",
+        discussion: """
+            Examples:
+              etcd-playbook context show
+              etcd-playbook context show production
+
+            Exit codes: 0 shown, 78 there is no such context.
+            """
+    )
+
+    @ArgumentParser.Argument(help: "The name of the context; the current one by default.", completion: .contextName)
+    var name: String?
+
+    @OptionGroup(title: "Output")
+    var options: OutputOptions
+
+    @concurrent func run() async throws {
+        let output = CommandOutput(options)
+        try output.finish(0) { () throws(SessionFailure) in
+            let record = ContextsRecord([try ContextFile(output.environment).record(of: name)])
+            try output.show(record) { Page(details: $0) }
+        }
+    }
+}

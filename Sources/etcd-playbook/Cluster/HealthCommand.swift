@@ -1,0 +1,73 @@
+import ArgumentParser
+import EtcdClient
+import PlaybookEngine
+import PlaybookHost
+import PlaybookJobs
+import PlaybookRecord
+import PlaybookReports
+
+/// `health`: checks every member of a cluster.
+struct HealthCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "health",
+        _superCommandName: "etcd-playbook",
+        abstract: "Check every member of a cluster. Changes nothing.",
+        discussion: """
+            Examples:
+              etcd-playbook health --endpoints http://127.0.0.1:2379
+              etcd-playbook health --endpoints https://10.0.0.1:2379 --cacert ca.pem
+
+            Exit codes: 0 every member is healthy and no alarm is raised, 1 otherwise, 3 a member is older than \
+            reject-old-cluster allows, 69 no member answers, 77 login refused, 78 wrong configuration.
+            """
+    )
+
+    @OptionGroup(title: "Connection")
+    var connection: ConnectionOptions
+
+    @OptionGroup(title: "Output")
+    var options: OutputOptions
+
+    @OptionGroup var quiet: QuietOption
+
+    @concurrent func run() async throws {
+        let output = CommandOutput(options, quiet: quiet)
+        let record = await record(output)
+        guard !output.isQuiet || record.exitCode != 0 else { return }
+        try output.finish(record.exitCode) { () throws(SessionFailure) in
+            try output.show(record) { Page($0) }
+        }
+    }
+
+    private func record(_ output: CommandOutput) async -> HealthRecord {
+        do throws(SessionFailure) {
+            let plan = try connection.plan(output, readsOnly: true)
+            return try await output.showing("Waiting for the members") { () throws(SessionFailure) in
+                try await observe(plan, SecretStore(output.environment, output.redactor))
+            }
+        } catch {
+            return HealthRecord(verdict: error.verdict, error: error.failure)
+        }
+    }
+
+    private func observe(_ plan: ConnectionPlan, _ secrets: SecretStore) async throws(SessionFailure) -> HealthRecord {
+        do throws(StepFailure) {
+            let configuration = try await plan.settings.configuration(secrets)
+            let client = try Self.client(configuration)
+            defer { client.close() }
+            var view = try await ClusterObserver(client).observe(quotas: true, peers: true, votes: true)
+            await ClusterObserver(client).addCertificates(to: &view)
+            if configuration.rejectOldCluster { try view.expectNoOldServer() }
+            var record = HealthRecord(view)
+            record.warnings = plan.warnings + configuration.warnings + record.warnings
+            record.warnings += await ClusterObserver(client).kubernetesWarnings(about: view)
+            return record
+        } catch { throw SessionFailure(error) }
+    }
+
+    private static func client(_ configuration: EtcdConfiguration) throws(StepFailure) -> EtcdClient {
+        do { return try EtcdClient(configuration) } catch {
+            throw StepFailure(.configuration, error.message, help: error.advice)
+        }
+    }
+}

@@ -1,0 +1,135 @@
+import ArgumentParser
+import EtcdClient
+import PlaybookEngine
+import PlaybookHost
+import PlaybookJobs
+import PlaybookLanguage
+import PlaybookRecord
+import PlaybookReports
+
+/// `lock`: shows the run lock of a cluster, and removes the lock of a dead run.
+struct LockCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "lock",
+        abstract: "Show or remove the run lock of a cluster.",
+        subcommands: [LockShowCommand.self, LockBreakCommand.self])
+}
+
+/// `lock show`: shows the holder of the lock.
+struct LockShowCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "show",
+        abstract: "Show which run holds the lock of a cluster.",
+        discussion: """
+            Examples:
+              etcd-playbook lock show --endpoints http://127.0.0.1:2379
+              etcd-playbook lock show --format json
+
+            Exit codes: 0 shown, whether or not it is held, 69 no member answers, 77 login refused or the key cannot be \
+            read, 78 wrong configuration.
+            """
+    )
+
+    @OptionGroup(title: "Lock")
+    var lock: LockOptions
+
+    @OptionGroup(title: "Connection")
+    var connection: ConnectionOptions
+
+    @OptionGroup(title: "Output")
+    var options: OutputOptions
+
+    @concurrent func run() async throws {
+        let output = CommandOutput(options)
+        do throws(SessionFailure) {
+            let record = try await lock.key(connection, output, readsOnly: true) { key throws(StepFailure) in
+                try await key.record()
+            }
+            try output.show(record) { Page($0) }
+        } catch {
+            throw ExitCode(output.fail(error))
+        }
+    }
+}
+
+/// `lock break`: removes the lock of one run.
+struct LockBreakCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "break",
+        abstract: "Remove the lock of a dead run.",
+        discussion: """
+            Examples:
+              etcd-playbook lock break 20261121T030405Z-8f3a
+
+            If the run is still alive, it notices and stops at its next safe point. The lock of a dead run expires by itself \
+            after its time to live; resume takes over the lock of its own run.
+
+            Exit codes: 0 no run holds the lock any more, 3 another run holds it, 5 the removal was sent and the response was \
+            lost, 69 no member answers, 77 login refused or the key cannot be written, 78 wrong configuration.
+            """
+    )
+
+    @ArgumentParser.Argument(
+        help: "The id of the run that holds the lock, as lock show prints it; the key itself if no run created it.",
+        completion: .runID)
+    var id: String
+
+    @OptionGroup(title: "Lock")
+    var lock: LockOptions
+
+    @OptionGroup(title: "Connection")
+    var connection: ConnectionOptions
+
+    @OptionGroup(title: "Output")
+    var options: OutputOptions
+
+    @concurrent func run() async throws {
+        let output = CommandOutput(options)
+        do throws(SessionFailure) {
+            let id = id
+            let told = try await lock.key(connection, output) { key throws(StepFailure) in
+                guard let held = try await key.look() else { return "No run holds the lock." }
+                guard id == held.holder?.run ?? key.name else { throw .heldByAnother(held.holder, key.name) }
+                try await key.end(held)
+                return held.holder == nil ? "The key \(key.name) is deleted." : "The lock of run \(id) is removed."
+            }
+            output.console.say(told)
+        } catch {
+            throw ExitCode(output.fail(error))
+        }
+    }
+}
+
+/// The lock to use.
+struct LockOptions: ParsableArguments {
+    @Option(help: ArgumentHelp("The prefix that the playbook sets with lock: {prefix: …}.", valueName: "prefix"))
+    var prefix = LockSettings().prefix.value
+
+    func validate() throws {
+        if prefix.isEmpty { throw ValidationError("--prefix is empty") }
+    }
+
+    /// Calls `body` with the lock's key.
+    func key<Result: Sendable>(
+        _ connection: ConnectionOptions, _ output: CommandOutput, readsOnly: Bool = false,
+        _ body: @Sendable (LockKey) async throws(StepFailure) -> Result
+    ) async throws(SessionFailure) -> Result {
+        let client = try await connection.client(output, readsOnly: readsOnly)
+        defer { client.close() }
+        do throws(StepFailure) { return try await body(LockKey(LockSettings.key(below: prefix), client)) } catch {
+            throw SessionFailure(error)
+        }
+    }
+}
+
+extension StepFailure {
+    fileprivate static func heldByAnother(_ holder: LockHolder?, _ key: String) -> StepFailure {
+        guard let holder else {
+            return StepFailure(
+                .refused, "the lock key was not created by etcd-playbook",
+                help: "find out who created it; if it is not needed, run: etcd-playbook lock break \(key)")
+        }
+        return StepFailure(
+            .refused, "the lock is held by \(holder.words)", help: "to remove its lock, give the id of that run")
+    }
+}

@@ -1,0 +1,63 @@
+import ArgumentParser
+import BackupPlaces
+import ClusterBackup
+import PlaybookHost
+import PlaybookJobs
+import PlaybookRecord
+import PlaybookReports
+
+/// `usage`: shows which keys fill a database.
+struct UsageCommand: ReportingCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "usage",
+        abstract: "Show which keys fill the database of a cluster, or a snapshot.",
+        discussion: """
+            Examples:
+              etcd-playbook usage --endpoints http://127.0.0.1:2379
+              etcd-playbook usage backup.db
+              etcd-playbook usage backup.db --prefix /registry/secrets/
+              etcd-playbook usage s3://backups/etcd.db
+
+            Without a file, a member sends its database, which is kept in a temporary file (TMPDIR) while it is read. \
+            Nothing is changed.
+
+            Exit codes: 0 shown, 1 the snapshot is damaged, 3 a running member uses the file, 66 it cannot be read, \
+            69 no member answers, 73 no room for the temporary file, 77 login refused, 78 wrong configuration.
+            """
+    )
+
+    @ArgumentParser.Argument(
+        help: backupHelp, completion: .file(), transform: backupOption)
+    var file: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Only keys that begin like this; also \"secret shop\" or \"namespace shop\".", valueName: "text"))
+    var prefix = ""
+
+    @Option(help: ArgumentHelp("How many of the largest keys to show.", valueName: "number"))
+    var largest = 10
+
+    @OptionGroup
+    var backups: BackupOptions
+
+    @OptionGroup(title: "Connection")
+    var connection: ConnectionOptions
+
+    @OptionGroup(title: "Output")
+    var options: OutputOptions
+
+    func validate() throws {
+        guard (0...1000).contains(largest) else { throw ValidationError("--largest takes 0 to 1000") }
+    }
+
+    func record(_ output: CommandOutput) async throws(SessionFailure) -> UsageRecord {
+        let backup =
+            if let file { try await output.open(backups.source(file)) } else { try await connection.database(output) }
+        return try await SessionFailure.wrapping { () async throws(BackupProblem) in
+            try await UsageRecord(backup, of: KeySelection(prefix: prefix), largest: largest)
+        }
+    }
+
+    func page(_ record: UsageRecord) -> Page { Page(record) }
+}

@@ -1,0 +1,71 @@
+import ArgumentParser
+import BackupPlaces
+import ClusterBackup
+import EtcdSnapshot
+import PlaybookHost
+import PlaybookLanguage
+import PlaybookRecord
+import SystemTools
+
+/// How commands read a snapshot that is encrypted, in a bucket, or a moment of a followed cluster.
+struct BackupOptions: ParsableArguments {
+    @OptionGroup var decryption: DecryptionOptions
+
+    @Option(
+        help: ArgumentHelp(
+            "Of a followed cluster, the state at this time, as 2026-12-24T02:15:00Z or \"10m ago\"; otherwise the newest.",
+            valueName: "time"), transform: timeOption)
+    var at: Timestamp?
+
+    @Option(help: ArgumentHelp("Of a followed cluster, the state after this revision.", valueName: "number"))
+    var revision: Int64?
+
+    func validate() throws {
+        if at != nil, revision != nil { throw ValidationError("--at and --revision cannot be combined") }
+        if let revision, revision < 1 { throw ValidationError("--revision takes 1 or more") }
+    }
+
+    var moment: Moment? { at.map(Moment.time) ?? revision.map(Moment.revision) }
+
+    /// The backup at an address.
+    func source(_ name: String) throws(SessionFailure) -> BackupSource {
+        BackupSource(name, at: moment, try decryption.reader())
+    }
+}
+
+/// How commands read what is encrypted.
+struct DecryptionOptions: ParsableArguments {
+    @Option(
+        name: .customLong("decrypt-with"),
+        help: ArgumentHelp(
+            "The file with the secret key for an encrypted snapshot, from age-keygen.", valueName: "path"),
+        completion: .file(), transform: pathOption)
+    var keyFile: String?
+
+    /// What reads backups; `s3://` works as with the AWS tools.
+    func reader() throws(SessionFailure) -> BackupReader {
+        let places = Places(environment: ProcessEnvironment.current)
+        guard let keyFile else { return BackupReader(places) }
+        guard let text = readFile(keyFile, limit: 1 << 20) else {
+            throw SessionFailure(.inputMissing, "\(keyFile) cannot be read", help: "check --decrypt-with")
+        }
+        guard let identities = AgeIdentity.all(in: text), !identities.isEmpty else {
+            throw SessionFailure(
+                .configuration, "\(keyFile) has no secret key of age", help: "name the file that age-keygen wrote")
+        }
+        return BackupReader(places, identities: identities)
+    }
+}
+
+/// Parses the option for a snapshot: a path, or `s3://BUCKET/NAME`.
+func backupOption(_ text: String) throws -> String {
+    if let problem = ScalarProblem.address(text, mayBeObject: true) {
+        throw ValidationError([problem.message, problem.help].compactMap(\.self).joined(separator: "; "))
+    }
+    guard case .file = BackupAddress(text) else { return text }
+    return try pathOption(text)
+}
+
+/// What each command says about the address of a backup.
+let backupHelp: ArgumentHelp =
+    "A snapshot, the data folder of a stopped member, a folder of snapshots, or the place of a followed cluster."

@@ -1,0 +1,203 @@
+import ArgumentParser
+import ClusterBackup
+import EtcdClient
+import PlaybookEngine
+import PlaybookHost
+import PlaybookJobs
+import PlaybookRecord
+
+/// The connection flags, which are the same for every command, and the same as etcdctl's where it has them.
+struct ConnectionOptions: ParsableArguments {
+    @Option(help: ArgumentHelp("Client URLs of the members, or unix:///path, separated by commas.", valueName: "urls"))
+    var endpoints: String?
+
+    @Option(help: .rare("Look up the endpoints in the DNS SRV records of this domain.", valueName: "domain"))
+    var discoverySrv: String?
+
+    @Option(help: .rare("The suffix of the service name in the SRV records.", valueName: "name"))
+    var discoverySrvName: String?
+
+    @Option(
+        help: .rare(
+            "Read the connection from a file in clientv3's format; the playbook must not set a cluster then.",
+            valueName: "file"), completion: .file(), transform: pathOption)
+    var cluster: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Use this cluster of your contexts.yaml; run and plan take several names, separated by commas.",
+            valueName: "name"), completion: .contextName)
+    var context: String?
+
+    /// The one context that this process is for. A command for several contexts starts a process for each with it.
+    @Option(help: .private)
+    var singleContext: String?
+
+    @Option(
+        help: ArgumentHelp("The CA certificates to trust, PEM.", valueName: "file"), completion: .file(),
+        transform: pathOption)
+    var cacert: String?
+
+    @Option(
+        help: ArgumentHelp("The client's certificate, PEM.", valueName: "file"), completion: .file(),
+        transform: pathOption)
+    var cert: String?
+
+    @Option(
+        help: ArgumentHelp("The key of the client's certificate, PEM.", valueName: "file"), completion: .file(),
+        transform: pathOption)
+    var key: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "The user to log in as; the password comes from ETCDCTL_PASSWORD, or is asked for.", valueName: "name"))
+    var user: String?
+
+    @Option(help: .rare("The name expected in the servers' certificates.", valueName: "name"))
+    var serverName: String?
+
+    @Flag(help: .rare("Accept any server certificate. Anyone on the network path can then read the password."))
+    var insecureSkipTlsVerify = false
+
+    func validate() throws {
+        if let endpoints, ConnectionSettings.list(endpoints).isEmpty { throw ValidationError(noEndpoints) }
+        if endpoints != nil, discoverySrv != nil { throw ValidationError(twoPlaces) }
+        if cluster != nil, context != nil { throw ValidationError(twoFiles) }
+        if let context, ContextChoice.list(context).isEmpty { throw ValidationError(noContext) }
+        for (name, file) in [("--cacert", cacert), ("--cert", cert), ("--key", key)] where file?.isEmpty == true {
+            throw ValidationError(noFile(name))
+        }
+        try validateWithEnvironment()
+        if user?.isEmpty == true || user?.hasPrefix(":") == true { throw ValidationError(noUserName) }
+    }
+
+    /// Related flags, one of which may come from a variable of etcdctl.
+    private func validateWithEnvironment() throws {
+        guard discoverySrv != nil || discoverySrvName != nil || cert != nil || key != nil else { return }
+        let environment = HostEnvironment.current()
+        let hasDomain = discovery(environment)?.domain.isEmpty == false && (discoverySrv != nil || endpoints == nil)
+        if discoverySrv != nil || discoverySrvName != nil, !hasDomain { throw ValidationError(noDomain) }
+        guard let certificate = certificate(environment) else { return }
+        if certificate.certFile == nil || certificate.keyFile == nil { throw ValidationError(halfACertificate) }
+    }
+
+    private func discovery(_ environment: HostEnvironment) -> ConnectionSettings.Discovery? {
+        guard discoverySrv != nil || discoverySrvName != nil else { return nil }
+        return ConnectionSettings.discovery(domain: discoverySrv, name: discoverySrvName, environment)
+    }
+
+    private func certificate(_ environment: HostEnvironment) -> ConnectionSettings.Certificate? {
+        guard cert != nil || key != nil else { return nil }
+        return ConnectionSettings.certificate(certFile: cert, keyFile: key, environment)
+    }
+
+    /// The settings from the flags; may ask for a password.
+    func settings(_ output: CommandOutput) -> ConnectionSettings {
+        var settings = settings(output.environment)
+        if let user { settings.login = login(user, output) }
+        return settings
+    }
+
+    /// The settings from the flags without the login.
+    private func settings(_ environment: HostEnvironment) -> ConnectionSettings {
+        var settings = ConnectionSettings()
+        settings.endpoints = endpoints.map(ConnectionSettings.list)
+        settings.discovery = discovery(environment)
+        settings.trustedCAFile = cacert
+        settings.certificate = certificate(environment)
+        settings.serverName = serverName
+        settings.insecureSkipTLSVerify = insecureSkipTlsVerify ? true : nil
+        return settings
+    }
+
+    /// The contexts that the command is for; none if the cluster is described in another way.
+    ///
+    /// - Parameter readsOnly: whether the command changes nothing, or nothing without asking. It then uses the etcd of
+    ///   this host if nothing names another cluster.
+    func contexts(
+        _ environment: HostEnvironment, readsOnly: Bool = false
+    ) throws(SessionFailure) -> [ContextChoice] {
+        if let singleContext { return [ContextChoice(singleContext, isFixed: true)] }
+        var flags = settings(environment)
+        flags.login = user.map { .user($0, password: nil) }
+        return try ContextChoice.all(
+            context, flags: flags, clusterFile: cluster, mayFindNode: readsOnly, environment)
+    }
+
+    /// The context of a command that works on one cluster.
+    func oneContext(
+        _ environment: HostEnvironment, readsOnly: Bool = false
+    ) throws(SessionFailure) -> ContextChoice? {
+        let contexts = try contexts(environment, readsOnly: readsOnly)
+        guard contexts.count < 2 else {
+            throw SessionFailure(
+                .usage, "this command works on one cluster, and \(contexts.count) contexts are named",
+                help: "choose one with --context; only run and plan take several")
+        }
+        return contexts.first
+    }
+
+    /// How a command without a playbook reaches the cluster.
+    ///
+    /// - Parameter flags: the settings from the flags, if they have been read; they may ask for a password.
+    func plan(
+        _ output: CommandOutput, readsOnly: Bool = false, flags: ConnectionSettings? = nil
+    ) throws(SessionFailure) -> ConnectionPlan {
+        let context = try oneContext(output.environment, readsOnly: readsOnly)
+        let plan = try ConnectionPlan(
+            flags: flags ?? settings(output), clusterFile: cluster, context: context, output.environment,
+            output.redactor)
+        output.announce(plan.announcement)
+        return plan
+    }
+
+    /// A client for the cluster. The caller closes it.
+    func client(
+        _ output: CommandOutput, readsOnly: Bool = false, flags: ConnectionSettings? = nil
+    ) async throws(SessionFailure) -> EtcdClient {
+        let plan = try plan(output, readsOnly: readsOnly, flags: flags)
+        do throws(StepFailure) {
+            let configuration = try await plan.settings.configuration(SecretStore(output.environment, output.redactor))
+            for warning in plan.warnings + configuration.warnings { output.warn(warning) }
+            do throws(EtcdError) { return try EtcdClient(configuration) } catch {
+                throw StepFailure(.configuration, error.message, help: error.advice)
+            }
+        } catch { throw SessionFailure(error) }
+    }
+
+    /// The database of the cluster, in a temporary file.
+    func database(_ output: CommandOutput) async throws(SessionFailure) -> OpenedBackup {
+        let client = try await client(output, readsOnly: true)
+        defer { client.close() }
+        return try await output.download(client)
+    }
+
+    private func login(_ user: String, _ output: CommandOutput) -> ConnectionSettings.Login {
+        let login = ConnectionSettings.login(user: user, output.environment, output.redactor)
+        switch login {
+        case .user(_, .value?): output.warn(passwordOnCommandLine)
+        case .user(let name, .reference?) where name.contains(":"): output.warn(colonInName)
+        case .user(let name, nil) where output.environment.inputIsTerminal:
+            guard let typed = TerminalQuestion.askSecretly(passwordQuestion(name), output.console) else { return login }
+            let secret = Secret(Array(typed.utf8))
+            output.redactor.register(secret)
+            return .user(name, password: .value(secret))
+        case .user, .token: break
+        }
+        return login
+    }
+}
+
+private let noEndpoints = "--endpoints is empty; write it as http://127.0.0.1:2379"
+private let twoPlaces = "--endpoints and --discovery-srv cannot be combined"
+private let twoFiles = "--cluster and --context cannot be combined"
+private let noContext = "--context is empty; etcd-playbook context list shows the names"
+private let noDomain = "--discovery-srv has no domain"
+private let halfACertificate = "--cert and --key must be used together"
+private func noFile(_ flag: String) -> String { "\(flag) is empty; it must be the path of a file" }
+private let noUserName = "--user has no user name"
+private let passwordOnCommandLine =
+    "every user of this host can see the password in --user; set ETCDCTL_PASSWORD, or omit it and enter it when asked"
+private let colonInName =
+    "ETCDCTL_PASSWORD is set, so all of --user is taken as the user name, including the colon"
+private func passwordQuestion(_ name: String) -> String { "Password of \(name):" }

@@ -1,0 +1,124 @@
+import ArgumentParser
+import PlaybookHost
+import PlaybookJobs
+import PlaybookReports
+
+/// The flags for the output format.
+struct OutputOptions: ParsableArguments {
+    @Option(
+        name: [.customLong("format"), .customShort("w")],
+        help: "The format of the result on standard output. \(ReportFormat.ofRecords.help)",
+        completion: .list(ReportFormat.ofRecords.map(\.rawValue)), transform: ReportFormat.ofRecords.parse)
+    var format = ReportFormat.text
+
+    @Option(help: .rare("Whether to use colours."))
+    var color = ColourChoice.auto
+}
+
+/// The flag for commands that run without a person.
+struct QuietOption: ParsableArguments {
+    @Flag(name: [.customLong("quiet"), .customShort("q")], help: "Print nothing if the exit code is 0.")
+    var isQuiet = false
+}
+
+/// The flags of long-running commands that can write reports.
+struct RunOutputOptions: ParsableArguments {
+    @OptionGroup var output: OutputOptions
+    @OptionGroup var quiet: QuietOption
+
+    @Option(
+        name: .customLong("report"),
+        help: ArgumentHelp(
+            """
+            Write a report to a file as well; may be repeated. The formats are \
+            \(ReportFormat.ofRuns.names).
+            """,
+            valueName: "format=path"), transform: ReportTarget.ofRun)
+    var reports: [ReportTarget] = []
+
+    @Option(
+        help: .rare(
+            "Write events as JSON lines to a file or a pipe while the command runs.", valueName: "file"),
+        completion: .file(), transform: pathOption)
+    var events: String?
+
+    @Option(help: .rare("The CI system to write extra output for: annotations and a job summary on GitHub."))
+    var ci = CIChoice.auto
+
+    @Option(help: .rare("How to show progress on standard error."))
+    var progress = ProgressMode.auto
+
+    func validate() throws {
+        let paths = reports.map(\.path) + [events].compactMap { $0 }
+        guard Set(paths).count == paths.count else {
+            throw ValidationError(samePath("two reports, or a report and the events,"))
+        }
+        for report in reports where report.format == .prometheus && !report.path.hasSuffix(".prom") {
+            throw ValidationError(notProm(report.path))
+        }
+    }
+}
+
+extension RunOutputOptions {
+    /// What a job writes beside its result.
+    var values: PlaybookJob.Outputs { .init(reports: reports, events: events, ci: ci, progress: progress) }
+
+    /// Monitoring must not treat a plan as a run.
+    func refuseFiguresOfPlan() throws {
+        if reports.contains(where: { $0.format == .prometheus }) { throw ValidationError(figuresOfPlan) }
+    }
+}
+
+extension ColourChoice: ExpressibleByArgument {}
+extension ProgressMode: ExpressibleByArgument {}
+extension CIChoice: ExpressibleByArgument {}
+
+func samePath(_ what: String) -> String { "\(what) have the same path" }
+private let figuresOfPlan = "a prometheus report needs a run, and this is only a plan"
+private func notProm(_ path: String) -> String {
+    "Prometheus text files are collected only if their name ends in .prom, and \(path) does not"
+}
+
+extension ReportTarget {
+    /// For `--report` of the commands that report on runs.
+    static func ofRun(_ argument: String) throws -> ReportTarget {
+        try parse(argument, ReportFormat.ofRuns, missing: [.sarif: "only validate writes sarif"])
+    }
+
+    /// For `--report` of `validate`.
+    static func ofFindings(_ argument: String) throws -> ReportTarget {
+        try parse(
+            argument, ReportFormat.ofFindings,
+            missing: [.prometheus: "validate does not write prometheus, which reports on runs"])
+    }
+
+    /// - Parameter missing: why some formats are not supported here.
+    private static func parse(
+        _ argument: String, _ formats: [ReportFormat], missing: [ReportFormat: String]
+    ) throws -> ReportTarget {
+        let parts = argument.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
+        guard parts.count == 2, let name = parts.first, let path = parts.last, !path.isEmpty else {
+            throw ValidationError("write a format and a path, as in html=report.html")
+        }
+        let known = ReportFormat(rawValue: name)
+        guard let known, formats.contains(known) else {
+            let reason = known.flatMap { missing[$0] } ?? "unknown format \(name)"
+            throw ValidationError("\(reason); the formats are \(formats.names)")
+        }
+        return ReportTarget(format: known, path: try pathOption(path))
+    }
+}
+
+extension [ReportFormat] {
+    var names: String { map(\.rawValue).joined(separator: ", ") }
+    /// The choices, as ArgumentParser shows them for types whose cases are all accepted.
+    var help: String { "(values: \(names); default: text)" }
+
+    /// The format of `--format`.
+    func parse(_ name: String) throws -> ReportFormat {
+        guard let format = first(where: { $0.rawValue == name }) else {
+            throw ValidationError("unknown format \(name); the formats are \(names)")
+        }
+        return format
+    }
+}

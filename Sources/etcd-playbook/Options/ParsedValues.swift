@@ -1,0 +1,56 @@
+import ArgumentParser
+import PlaybookHost
+import PlaybookLanguage
+import PlaybookRecord
+
+/// Parses a path option. Shells expand `~` only at the start of a word, and systemd and cron do not use a shell, so it
+/// is expanded here too.
+func pathOption(_ text: String) throws -> String {
+    if let problem = ScalarProblem.address(text) {
+        throw ValidationError([problem.message, problem.help].compactMap(\.self).joined(separator: "; "))
+    }
+    do { return try HomeFolder(HostEnvironment.current()).expand(text) } catch {
+        throw ValidationError("\(error.reason); write ./\(text) if the file name begins with ~")
+    }
+}
+
+/// Parses a duration option, with the same syntax as in playbooks.
+func durationOption(_ text: String) throws -> PlaybookDuration {
+    do { return try PlaybookDuration.parse(text: text) } catch {
+        throw ValidationError([error.message, error.help].compactMap { $0 }.joined(separator: "; "))
+    }
+}
+
+/// Parses a time option: RFC 3339, also without seconds, or a duration and "ago".
+func timeOption(_ text: String) throws -> Timestamp {
+    if let time = Timestamp(reading: text) { return time }
+    if text.hasSuffix(" ago") {
+        return Timestamp.now().adding(.zero - (try durationOption(String(text.dropLast(4))).duration))
+    }
+    throw ValidationError("\"\(text)\" is not a time; \(Timestamp.form)")
+}
+
+/// Parses a size option, with the same syntax as in playbooks; returns bytes.
+func sizeOption(_ text: String) throws -> Int {
+    do {
+        let size = try ByteSize.parse(text: text)
+        return Int(size.bytes)
+    } catch {
+        throw ValidationError([error.message, error.help].compactMap { $0 }.joined(separator: "; "))
+    }
+}
+
+/// The time limits of a run, which are the same for new and resumed runs.
+struct LimitOptions: ParsableArguments {
+    @Option(
+        help: .rare(
+            "Stop at a safe point after this time; resume continues the run.", valueName: "duration"),
+        transform: durationOption)
+    var maxDuration: PlaybookDuration?
+
+    @Option(
+        help: .rare(
+            "Wait this long for the cluster's run lock if another run holds it.", valueName: "duration"),
+        transform: durationOption)
+    var lockTimeout: PlaybookDuration?
+}

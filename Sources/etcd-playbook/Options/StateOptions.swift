@@ -1,0 +1,16 @@
+import ArgumentParser
+import PlaybookHost
+import PlaybookJobs
+
+/// The folder with the journals of runs.
+struct StateOptions: ParsableArguments {
+    @Option(
+        help: ArgumentHelp(
+            "The folder of the journals; XDG_STATE_HOME/etcd-playbook by default.", valueName: "folder"),
+        completion: .directory, transform: pathOption)
+    var stateDir: String?
+
+    var value: JobState { JobState(stateDir) }
+
+    func folder(_ output: CommandOutput) throws(SessionFailure) -> StateFolder { try value.folder(output) }
+}

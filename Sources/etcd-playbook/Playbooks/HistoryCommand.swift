@@ -1,0 +1,181 @@
+import ArgumentParser
+import PlaybookEngine
+import PlaybookHost
+import PlaybookJobs
+import PlaybookRecord
+import PlaybookReports
+
+/// `history`: lists the runs with a journal, or shows one.
+struct HistoryCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "history",
+        abstract: "List the runs on this host, or show what one did.",
+        discussion: """
+            Examples:
+              etcd-playbook history
+              etcd-playbook history last
+              etcd-playbook history 20261121T030405Z-8f3a --report html=run.html
+              etcd-playbook history --last 5 --format json
+              etcd-playbook history --prune --keep 50 --older-than 30
+
+            Every run deletes journals of finished runs if there are more than 500. A run that was interrupted keeps \
+            its journal, so that it can be resumed. --prune deletes it if the same playbook has finished on the same \
+            cluster since then, and the outcome of each change is known.
+
+            Exit codes: 0 shown, 64 the id matches several runs, 66 the folder or the journal cannot be read, 73 a \
+            report cannot be written, 78 there is no folder to look in.
+            """
+    )
+
+    @OptionGroup var shown: ShownRun
+
+    @Option(help: "How many runs to list.")
+    var last = 20
+
+    @Flag(help: "Delete journals that are too many or too old and not needed to resume a run.")
+    var prune = false
+
+    @Option(help: "With --prune: how many journals to keep; \(JournalLimits().most) by default.")
+    var keep: Int?
+
+    @Option(
+        help: ArgumentHelp(
+            "With --prune: the greatest age of a journal in days; \(JournalLimits().days) by default.",
+            valueName: "days"))
+    var olderThan: Int?
+
+    @OptionGroup(title: "Journal")
+    var state: StateOptions
+
+    @OptionGroup(title: "Output")
+    var options: OutputOptions
+
+    func validate() throws {
+        if shown.id == nil, !shown.reports.isEmpty { throw ValidationError("--report needs the id of a run, or last") }
+        if shown.id != nil, prune { throw ValidationError("--prune is for all runs: remove the id") }
+        if last < 1 { throw ValidationError("--last must be 1 or greater") }
+        let given = [keep, olderThan].compactMap { $0 }
+        if given.contains(where: { $0 < 0 }) {
+            throw ValidationError("--keep and --older-than must be 0 or greater")
+        }
+        if !given.isEmpty, !prune { throw ValidationError("--keep and --older-than require --prune") }
+    }
+
+    private var limits: JournalLimits {
+        var limits = JournalLimits()
+        limits.most = keep ?? limits.most
+        limits.days = olderThan ?? limits.days
+        return limits
+    }
+
+    @concurrent func run() async throws {
+        let output = CommandOutput(options)
+        guard shown.id == nil else { return try await shown.show(state, output) }
+        do throws(SessionFailure) {
+            let folder = try state.folder(output)
+            try folder.expectPrivate(forReading: true)
+            if prune {
+                let deleted = folder.prune(limits)
+                output.console.say("Deleted \(deleted.count) of \(deleted.count + (try folder.list().count)) journals.")
+            }
+            var runs: [JournalSummary] = []
+            for run in try folder.list().prefix(last) {
+                do throws(SessionFailure) {
+                    if let summary = try JournalSummary(run, in: folder) { runs.append(summary) }
+                } catch {
+                    output.console.say("warning: \(error.failure.message)")
+                }
+            }
+            try output.show(runs) { Page($0) }
+        } catch {
+            throw ExitCode(output.fail(error))
+        }
+    }
+}
+
+/// `show`: the deprecated name of `history RUN`.
+struct ShowCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "show",
+        abstract: "Deprecated: use history RUN.",
+        discussion: """
+            These are the same:
+              etcd-playbook show
+              etcd-playbook history last
+            """,
+        shouldDisplay: !ShortHelp.isRequested
+    )
+
+    @OptionGroup var shown: ShownRun
+
+    @OptionGroup(title: "Journal")
+    var state: StateOptions
+
+    @OptionGroup(title: "Output")
+    var options: OutputOptions
+
+    @concurrent func run() async throws { try await shown.show(state, CommandOutput(options)) }
+}
+
+/// The run to show from its journal, and the reports to write.
+struct ShownRun: ParsableArguments {
+    @Argument(help: "The id of a run, its first characters, or last.", completion: .runID)
+    var id: String?
+
+    @Option(
+        name: .customLong("report"),
+        help: ArgumentHelp("Also write a report to a file; can be repeated.", valueName: "format=path"),
+        transform: ReportTarget.ofRun)
+    var reports: [ReportTarget] = []
+
+    func validate() throws {
+        guard Set(reports.map(\.path)).count == reports.count else { throw ValidationError(samePath("two reports")) }
+        if reports.contains(where: { $0.format == .prometheus }) { throw ValidationError(oldFigures) }
+    }
+
+    func show(_ state: StateOptions, _ output: CommandOutput) async throws {
+        do throws(SessionFailure) {
+            let folder = try state.folder(output)
+            try folder.expectPrivate(forReading: true)
+            let run = try folder.find(id == "last" ? nil : id)
+            let isRunning = JournalFile.isInUse(folder.path(of: run))
+            let read = try await output.showing("Reading the journal") { () throws(SessionFailure) in
+                try folder.read(run)
+            }
+            let history = RunHistory(read.records)
+            guard var record = history?.record(isRunning: isRunning, resumption: state.value.resumption(of: run)) else {
+                return
+            }
+            if let line = read.corruptLine { record.warnings.append(harmed(line)) }
+            let files = try await OpenReports.open(reports, playbooks: [folder.path(of: run)])
+            defer { files.discard() }
+            try output.show(text: { () throws in
+                try output.format.render(record, output.redactor, style: output.style)
+            })
+            try await files.write { try await $0.render(record, output.redactor) }
+        } catch {
+            throw ExitCode(output.fail(error))
+        }
+    }
+}
+
+private func harmed(_ line: Int) -> String {
+    "the journal is corrupt at line \(line); what the run did after that is not shown"
+}
+
+private let oldFigures = "a prometheus report describes the latest run, so it cannot be written for an earlier one"
+
+extension JournalSummary {
+    /// The summary of a run from its journal.
+    init?(_ run: String, in folder: StateFolder) throws(SessionFailure) {
+        let path = folder.path(of: run)
+        guard let history = RunHistory(try folder.read(run).records) else { return nil }
+        let unfinished = JournalFile.isInUse(path) ? JournalSummary.running : JournalSummary.cutOff
+        self.init(
+            run: run, playbook: history.header.playbook.name, path: history.header.playbook.path,
+            cluster: history.header.cluster?.id, started: history.header.run.started, ended: history.end?.ended,
+            state: history.end?.verdict.rawValue ?? unfinished,
+            changes: history.steps.count { $0.changed && $0.action != StepRecord.groupAction },
+            resumed: history.resumptions.count)
+    }
+}

@@ -1,0 +1,85 @@
+import ArgumentParser
+import PlaybookHost
+import PlaybookJobs
+import PlaybookLanguage
+import PlaybookRecord
+import PlaybookReports
+
+/// `plan`: shows what a run would change.
+struct PlanCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "plan",
+        _superCommandName: "etcd-playbook",
+        abstract: "Show what a playbook would change. Changes nothing.",
+        discussion: """
+            Examples:
+              etcd-playbook plan defragmentation.yaml --endpoints http://127.0.0.1:2379
+              etcd-playbook plan --offline backup.yaml
+              etcd-playbook plan --detailed-exitcode --report json=plan.json backup.yaml
+              etcd-playbook plan --out reviewed.plan backup.yaml
+
+            Exit codes: 0 planned, 1 a step would fail, 3 a guard would refuse, 65 the playbook is not valid, \
+            66 a file is missing, 69 the cluster cannot be reached, 77 login refused, 78 wrong configuration.
+            """
+    )
+
+    @ArgumentParser.Argument(help: "The playbook; - is standard input.", completion: .playbook)
+    var file: String
+
+    @Flag(help: "Do not contact the cluster or look up secrets.")
+    var offline = false
+
+    @Flag(name: .customLong("detailed-exitcode"), help: "Exit with 2 if the playbook would change the cluster.")
+    var detailedExitCode = false
+
+    @Option(
+        help: ArgumentHelp(
+            "Save the plan, so that run applies exactly these changes. Values are compared by size.",
+            valueName: "plan"), completion: .file(), transform: pathOption)
+    var out: String?
+
+    @Option(
+        help: ArgumentHelp("How long the saved plan stays valid.", valueName: "duration"), transform: durationOption)
+    var validFor = PlaybookDuration.minutes(24 * 60)
+
+    @OptionGroup(title: "Inputs")
+    var playbook: PlaybookOptions
+
+    @OptionGroup(title: "Connection")
+    var connection: ConnectionOptions
+
+    @OptionGroup(title: "Several clusters")
+    var several: SeveralOptions
+
+    @OptionGroup(title: "Output")
+    var options: RunOutputOptions
+
+    func validate() throws {
+        try options.refuseFiguresOfPlan()
+        if offline && out != nil { throw ValidationError(offlineOut) }
+        let others = options.reports.map(\.path) + [options.events].compactMap { $0 }
+        if let out, others.contains(out) { throw ValidationError(samePath("the plan, and a report or the events,")) }
+    }
+
+    @concurrent func run() async throws {
+        let context =
+            offline
+            ? nil
+            : try await SeveralClusters.endCommand(
+                connection, several, options, writing: [out], reading: [file, playbook.inputs], asks: false,
+                readsOnly: true)
+        let options = options.with(context, single: connection.singleContext != nil)
+        let output = CommandOutput(
+            options.output, quiet: options.quiet, hasReader: connection.singleContext != nil)
+        var request = playbook.request(file)
+        request.isOffline = offline
+        request.clusterFile = connection.cluster
+        request.context = context
+        if !offline { request.flags = connection.settings(output) }
+        let file = out.map { PlanFile(path: pathOfContext($0, context?.name), validFor: validFor) }
+        let code = await PlaybookJob(request, options.values, output).plan(detailed: detailedExitCode, saving: file)
+        if code != 0 { throw ExitCode(code) }
+    }
+}
+
+private let offlineOut = "an offline plan cannot be saved; use either --offline or --out"

@@ -1,0 +1,216 @@
+import ArgumentParser
+import Glibc
+import PlaybookEngine
+import PlaybookHost
+import PlaybookJobs
+import PlaybookLanguage
+import PlaybookRecord
+import SystemTools
+
+/// `resume`: resumes an interrupted run.
+struct ResumeCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "resume",
+        _superCommandName: "etcd-playbook",
+        abstract: "Resume an interrupted run.",
+        discussion: """
+            Examples:
+              etcd-playbook resume
+              etcd-playbook resume 20261121T030405Z-8f3a
+              etcd-playbook resume --assume done
+
+            Completed changes are not repeated. If a change was in progress, the cluster is checked for its result; if that \
+            does not settle it, the command stops with exit code 5, and you answer with --assume. The run continues \
+            with the playbook that it began with, on the same cluster. The flags of the run are taken from the journal; secrets are looked up \
+            again.
+
+            Exit codes: those of run; 3 another playbook or cluster, 66 no such journal, 75 the run is still in progress, or \
+            another run holds the lock.
+            """
+    )
+
+    @ArgumentParser.Argument(
+        help: "The id of the run, or its first characters; the latest interrupted run by default.", completion: .runID)
+    var id: String?
+
+    @Option(help: "How to treat a change whose outcome is unknown: done or undone.")
+    var assume: Assumption?
+
+    @Option(help: ArgumentHelp("The playbook's name, to confirm its prompts in advance.", valueName: "name"))
+    var confirm: String?
+
+    @Option(
+        name: .customLong("set"),
+        help: ArgumentHelp(
+            "Set an input again that the journal does not hold; can be repeated.", valueName: "name=value"),
+        transform: InputSetting.init)
+    var settings: [InputSetting] = []
+
+    @Flag(help: "Allow the playbook to read secrets from commands.")
+    var allowCommand = false
+
+    @OptionGroup(title: "Limits")
+    var limits: LimitOptions
+
+    @OptionGroup(title: "Connection")
+    var connection: ConnectionOptions
+
+    @OptionGroup(title: "Journal")
+    var state: StateOptions
+
+    @OptionGroup(title: "Output")
+    var options: RunOutputOptions
+
+    @concurrent func run() async throws {
+        let output = CommandOutput(options.output, quiet: options.quiet)
+        let code: Int32
+        do throws(SessionFailure) { code = try await resume(output) } catch {
+            throw ExitCode(output.fail(error))
+        }
+        if code != 0 { throw ExitCode(code) }
+    }
+
+    private func resume(_ output: CommandOutput) async throws(SessionFailure) -> Int32 {
+        let folder = try state.folder(output)
+        try folder.expectPrivate(forReading: false)
+        let chosen = id == nil ? try folder.toResume() : nil
+        let run = if let chosen { chosen } else { try folder.find(id) }
+        let journal = try await JournalFile.resumed(folder.path(of: run), output.redactor)
+        let read = try folder.read(run, forReading: false)
+        guard let history = RunHistory(read.records) else { return Verdict.inputMissing.exitCode }
+        guard history.end?.hasBegun != false else {
+            throw SessionFailure(
+                .refused, "run \(run) did not start, so there is nothing to resume",
+                help:
+                    "see why with etcd-playbook history \(run), then run the playbook again; to continue an earlier one, name its id"
+            )
+        }
+        if history.end?.verdict == .done {
+            output.console.say("Run \(run) has finished; there is nothing to resume.")
+            return 0
+        }
+        if let line = read.corruptLine { throw .harmed(journal.path, line, run) }
+        try check(history)
+        if id == nil {
+            if let rejected = folder.lastRejected() {
+                output.warn("the latest run, \(rejected), did not start; resume does not do its work")
+            }
+            output.console.say(
+                "Resuming run \(run) of \(history.header.playbook.name), started \(history.header.run.started).")
+        }
+        var request = SessionRequest(path: history.header.playbook.path)
+        request.settings = settings.map { ($0.name, $0.text) }
+        request.allowsCommands = allowCommand
+        request.clusterFile = connection.cluster.map(absolutePath)
+        request.context = try context(output, instead: history.header.origin.connection)
+        request.flags = connection.given(history.header.origin.connection).settings(output).fromHere
+        request.take(history)
+        request.original = folder.playbook(of: run)
+        let options = options.fromHere
+        var state = state
+        state.stateDir = state.stateDir.map(absolutePath)
+        guard chdir(history.header.origin.folder) == 0 else { throw .noFolder(history.header.origin.folder) }
+        do throws(FileProblem) { try await journal.cut(at: read.length) } catch {
+            throw SessionFailure(.outputUnwritable, "the journal \(error)")
+        }
+        let job = PlaybookJob(
+            request, options.values, output, state: state.value, end: limits.maxDuration.map(RunEnd.init),
+            lockTimeout: limits.lockTimeout)
+        return await job.resume(journal, confirmed: confirm, assuming: assume)
+    }
+
+    /// The context of the flags. Variables and the current context count only if the run was not started with a
+    /// connection of its own.
+    private func context(
+        _ output: CommandOutput, instead before: RunOrigin.Connection
+    ) throws(SessionFailure) -> ContextChoice? {
+        let hasOwn =
+            before.context != nil || before.clusterFile != nil || before.endpoints != nil || before.discoverySRV != nil
+        return connection.context == nil && hasOwn ? nil : try connection.oneContext(output.environment)
+    }
+
+    private func check(_ history: RunHistory) throws(SessionFailure) {
+        guard history.header.playbook.path != PlaybookFiles.inputName else { throw .fromInput }
+        let isComplete = !history.header.origin.lacksInputs || !settings.isEmpty
+        guard isComplete else { throw .lacksInputs }
+        guard history.header.origin.lacksInputs || settings.isEmpty else { throw .hasInputs }
+        let name = history.header.playbook.name
+        guard history.header.origin.lacksConfirmation != true || confirm == name else {
+            throw SessionFailure(
+                .refused, "run \(history.header.run.id) was not confirmed, and has only taken its backups",
+                help: "confirm it with --confirm \(name)")
+        }
+    }
+}
+
+extension Assumption: ExpressibleByArgument {}
+
+extension JournalFile {
+    /// The journal of the run to resume.
+    fileprivate static func resumed(_ path: String, _ redactor: Redactor) async throws(SessionFailure) -> JournalFile {
+        do throws(FileProblem) { return try await reopen(path, redactor) } catch {
+            throw SessionFailure(error.what == inUse ? .locked : .inputMissing, "the journal \(error)")
+        }
+    }
+}
+
+extension ConnectionOptions {
+    /// These flags; if they have no login, the one that the run started with.
+    fileprivate func given(_ before: RunOrigin.Connection) -> ConnectionOptions {
+        var options = self
+        options.user = user ?? before.user
+        return options
+    }
+}
+
+extension ConnectionSettings {
+    /// The same with an absolute path.
+    fileprivate var fromHere: ConnectionSettings {
+        var settings = self
+        settings.trustedCAFile = trustedCAFile.map(absolutePath)
+        settings.certificate?.certFile = certificate?.certFile.map(absolutePath)
+        settings.certificate?.keyFile = certificate?.keyFile.map(absolutePath)
+        return settings
+    }
+}
+
+extension RunOutputOptions {
+    fileprivate var fromHere: RunOutputOptions {
+        var options = self
+        for index in reports.indices { options.reports[index].path = absolutePath(reports[index].path) }
+        options.events = events.map(absolutePath)
+        return options
+    }
+}
+
+extension SessionFailure {
+    fileprivate static let fromInput = SessionFailure(
+        .inputMissing, "the playbook of this run came from standard input, so it cannot be read again",
+        help: "start a new run, which skips what is already done")
+
+    fileprivate static func harmed(_ path: String, _ line: Int, _ run: String) -> SessionFailure {
+        SessionFailure(
+            .inputMissing,
+            "the journal \(path) is corrupt at line \(line); resuming could repeat changes that were already"
+                + " done twice",
+            help:
+                "see what was done with etcd-playbook history \(run), then run the remaining steps as a new playbook")
+    }
+
+    fileprivate static let lacksInputs = SessionFailure(
+        .configuration, "an input of this run held a secret, which the journal does not store",
+        help: "set it again with --set")
+
+    fileprivate static let hasInputs = SessionFailure(
+        .usage, "the journal holds the inputs of this run, so --set has no use here", help: "remove --set")
+
+    fileprivate static func noFolder(_ path: String) -> SessionFailure {
+        let help =
+            path.contains("***")
+            ? "its path contains a secret, which journals do not store: start a new run, which skips what is already "
+                + "done"
+            : nil
+        return SessionFailure(
+            .inputMissing, "cannot change to the folder in which the run started: \(path)", help: help)
+    }
+}

@@ -1,0 +1,145 @@
+import ArgumentParser
+import PlaybookEngine
+import PlaybookHost
+import PlaybookJobs
+import PlaybookLanguage
+import PlaybookRecord
+
+/// `run`: plans a playbook and applies the plan.
+struct RunCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "run",
+        _superCommandName: "etcd-playbook",
+        abstract: "Run a playbook on a cluster.",
+        discussion: """
+            Examples:
+              etcd-playbook run defragmentation.yaml --endpoints http://127.0.0.1:2379
+              etcd-playbook run --dry-run backup.yaml
+              etcd-playbook run reviewed.plan
+              etcd-playbook run backup.yaml --set keep=4
+
+            Exit codes: 0 done, 1 a step failed, 3 refused and nothing changed, 4 stopped at a safe point, \
+            5 the outcome of a change is unknown, 65 the playbook is not valid, 66 a file is missing, 69 the cluster \
+            cannot be reached, 73 a report cannot be written, 75 another run holds the lock of the cluster, 77 login \
+            refused, 78 wrong configuration, 130 and 143 ended by a signal. With 3, 65, 66, 69, 73, 75, 77 and 78 nothing was \
+            changed.
+            """
+    )
+
+    @ArgumentParser.Argument(
+        help: "The playbook, or a plan saved with plan --out; - reads a playbook from standard input.",
+        completion: .file())
+    var file: String
+
+    @OptionGroup(title: "Confirmation")
+    var confirmation: ConfirmationOptions
+
+    @OptionGroup(title: "Inputs")
+    var playbook: PlaybookOptions
+
+    @OptionGroup(title: "Limits")
+    var limits: LimitOptions
+
+    @OptionGroup(title: "Connection")
+    var connection: ConnectionOptions
+
+    @OptionGroup(title: "Several clusters")
+    var several: SeveralOptions
+
+    @OptionGroup(title: "Journal")
+    var state: StateOptions
+
+    @OptionGroup(title: "Output")
+    var options: RunOutputOptions
+
+    func validate() throws { try confirmation.check(options) }
+
+    @concurrent func run() async throws {
+        let surroundings = RunSurroundings(limits, connection, several, state, options)
+        try await surroundings.run(confirmation, reading: [file, playbook.inputs]) { _, _ throws(SessionFailure) in
+            var request = playbook.request(file)
+            if let saved = try SavedPlanFile.read(file) {
+                guard !playbook.givesInputs else { throw .inputsOfSavedPlan }
+                request.take(saved)
+            }
+            return (request, { _ in })
+        }
+    }
+}
+
+/// Whether to run at all, and what the operator has confirmed.
+struct ConfirmationOptions: ParsableArguments {
+    @Flag(help: "Only show what would be done, like plan.")
+    var dryRun = false
+
+    @Flag(name: [.customLong("yes"), .customShort("y")], help: "Do not ask before changes that can be undone.")
+    var yes = false
+
+    @Option(
+        help: ArgumentHelp(
+            "The playbook's name, to confirm changes that cannot be undone without a prompt.", valueName: "name"))
+    var confirm: String?
+
+    func check(_ options: RunOutputOptions) throws { if dryRun { try options.refuseFiguresOfPlan() } }
+}
+
+/// What every run needs beside its playbook.
+struct RunSurroundings {
+    private let limits: LimitOptions
+    private let connection: ConnectionOptions
+    private let several: SeveralOptions
+    let state: StateOptions
+    private let options: RunOutputOptions
+
+    init(
+        _ limits: LimitOptions, _ connection: ConnectionOptions, _ several: SeveralOptions, _ state: StateOptions,
+        _ options: RunOutputOptions
+    ) {
+        (self.limits, self.connection, self.several) = (limits, connection, several)
+        (self.state, self.options) = (state, options)
+    }
+
+    /// Plans and runs a playbook; throws the exit code unless it is 0.
+    ///
+    /// - Parameters:
+    ///   - inputs: the files that the command reads.
+    ///   - paths: the files that it writes, of which each cluster needs its own.
+    ///   - origin: nil unless the command writes the playbook itself.
+    ///   - prepare: gives the playbook, and what to do after the run with its exit code.
+    func run(
+        _ confirmation: ConfirmationOptions, reading inputs: [String?], writing paths: [String?] = [],
+        origin: PlaybookOrigin? = nil,
+        _ prepare: (CommandOutput, _ context: String?) throws(SessionFailure) -> (SessionRequest, (Int32) -> Void)
+    ) async throws {
+        let context = try await SeveralClusters.endCommand(
+            connection, several, options, writing: paths, reading: inputs,
+            asks: !confirmation.dryRun && !confirmation.yes && confirmation.confirm == nil,
+            readsOnly: confirmation.dryRun)
+        let options = options.with(context, single: connection.singleContext != nil)
+        let output = CommandOutput(
+            options.output, quiet: options.quiet, hasReader: connection.singleContext != nil, origin: origin)
+        var request: SessionRequest
+        let finish: (Int32) -> Void
+        do throws(SessionFailure) { (request, finish) = try prepare(output, context?.name) } catch {
+            throw ExitCode(output.fail(error))
+        }
+        request.clusterFile = connection.cluster
+        request.context = context
+        request.flags = connection.settings(output)
+        let job = PlaybookJob(
+            request, options.values, output, state: state.value, end: limits.maxDuration.map(RunEnd.init),
+            lockTimeout: limits.lockTimeout)
+        let code =
+            confirmation.dryRun
+            ? await job.plan(detailed: false)
+            : await job.run(Confirmations(yes: confirmation.yes, name: confirmation.confirm))
+        finish(code)
+        if code != 0 { throw ExitCode(code) }
+    }
+}
+
+extension SessionFailure {
+    fileprivate static let inputsOfSavedPlan = SessionFailure(
+        .usage, "a saved plan holds its inputs, so --set, --inputs, --only and --skip cannot be used with it",
+        help: "make a new plan with these options")
+}

@@ -1,0 +1,186 @@
+import ArgumentParser
+import FoundationEssentials
+import Glibc
+import PlaybookHost
+import PlaybookJobs
+import PlaybookRecord
+import PlaybookReports
+import SystemTools
+
+/// The flags for one playbook on several clusters.
+struct SeveralOptions: ParsableArguments {
+    @Option(help: .rare("Work on this many clusters at the same time.", valueName: "number"))
+    var parallel = 1
+
+    @Flag(help: .rare("Continue with the next cluster after a failure."))
+    var keepGoing = false
+
+    func validate() throws {
+        guard (1...100).contains(parallel) else { throw ValidationError("--parallel takes 1 to 100") }
+    }
+}
+
+/// One playbook on several clusters: a process for each, and one report of all.
+struct SeveralClusters: Sendable {
+    let contexts: [ContextChoice]
+    let options: SeveralOptions
+    /// The command's own arguments, without its name.
+    let arguments: [String]
+    let output: CommandOutput
+    private let commands = OwnCommand(EtcdPlaybookCommand.programName)
+
+    /// The context of a command for one cluster; nil if it does not use one. For several contexts, this runs the command
+    /// for each of them, and throws its exit code.
+    ///
+    /// - Parameters:
+    ///   - paths: further files that the command writes.
+    ///   - inputs: the files that it reads.
+    ///   - asks: whether it asks for a confirmation at a terminal.
+    ///   - readsOnly: whether it changes nothing.
+    static func endCommand(
+        _ connection: ConnectionOptions, _ options: SeveralOptions, _ outputs: RunOutputOptions,
+        writing paths: [String?] = [], reading inputs: [String?], asks: Bool,
+        readsOnly: Bool
+    ) async throws -> ContextChoice? {
+        let output = CommandOutput(outputs.output, quiet: outputs.quiet)
+        let clusters: SeveralClusters
+        do throws(SessionFailure) {
+            let contexts = try connection.contexts(
+                output.environment, readsOnly: readsOnly || asks && output.environment.inputIsTerminal)
+            guard contexts.count > 1 else { return contexts.first }
+            let written = outputs.reports.map(\.path) + (paths + [outputs.events]).compactMap { $0 }
+            if let path = written.first(where: { !$0.contains(placeholder) }) { throw .onePath(path) }
+            if inputs.contains("-") { throw .readsInput }
+            if options.parallel > 1, asks, output.environment.inputIsTerminal { throw .cannotAsk }
+            // A wrong name is found before anything is changed.
+            try ContextFile(output.environment).expect(contexts.map(\.name))
+            clusters = SeveralClusters(
+                contexts: contexts, options: options, arguments: EtcdPlaybookCommand.arguments,
+                output: output)
+        } catch {
+            throw ExitCode(output.fail(error))
+        }
+        throw ExitCode(await clusters.run())
+    }
+
+    /// Runs the command for each context, and shows the reports together.
+    func run() async -> Int32 {
+        Signals.outliveTheTerminal()
+        let (record, signal) = await Signals.cancelling(
+            first: { [commands] number in commands.signal(number) },
+            second: { [commands] number in
+                commands.signal(number)
+                for _ in 0..<150 where !commands.isIdle { usleep(20_000) }
+            }, { await runAll() })
+        do throws(SessionFailure) {
+            if output.shows(resultWith: record.exitCode) {
+                try output.show(record) { Page($0) }
+            }
+        } catch {
+            output.show(error)
+            return record.exitCode == 0 ? error.verdict.exitCode : record.exitCode
+        }
+        return record.exitCode == 0 ? signal.map { 128 + $0 } ?? 0 : record.exitCode
+    }
+
+    private func runAll() async -> ClustersRecord {
+        let queue = ClusterQueue(contexts.map(\.name), keepsGoing: options.keepGoing)
+        await withTaskGroup(of: Void.self) { group in
+            for _ in 0..<min(options.parallel, contexts.count) {
+                group.addTask {
+                    while !Task.isCancelled, let context = await queue.next() {
+                        await queue.note(run(context))
+                    }
+                }
+            }
+        }
+        return await ClustersRecord(queue.clusters)
+    }
+
+    private func run(_ context: String) async -> ClustersRecord.Cluster {
+        var command = arguments
+        command.insert(contentsOf: ["--single-context", context], at: command.firstIndex(of: "--") ?? command.count)
+        var line: (@Sendable (String) -> Void)?
+        if options.parallel > 1 {
+            line = { [output] text in output.show(line: text, of: context) }
+        } else if !output.isQuiet {
+            output.console.say("Context \(context)")
+        }
+        let result = await commands.run(command, line: line)
+        switch result {
+        case .success(let ended):
+            let report = try? JSONDecoder().decode(RunRecord.self, from: Data(ended.output))
+            return ClustersRecord.Cluster(context: context, exitCode: ended.exitCode, report: report)
+        case .failure(let problem):
+            output.warn("\(problem)")
+            return ClustersRecord.Cluster(context: context, exitCode: Verdict.configuration.exitCode)
+        }
+    }
+}
+
+/// The clusters that are left, and what came of the others.
+private actor ClusterQueue {
+    private(set) var clusters: [ClustersRecord.Cluster]
+    private let keepsGoing: Bool
+    private var started = 0
+
+    init(_ contexts: [String], keepsGoing: Bool) {
+        clusters = contexts.map { ClustersRecord.Cluster(context: $0) }
+        self.keepsGoing = keepsGoing
+    }
+
+    /// The context of the next cluster; nil if there is none, or if a cluster has failed.
+    func next() -> String? {
+        guard started < clusters.count, keepsGoing || !clusters.contains(where: \.hasFailed) else { return nil }
+        started += 1
+        return clusters[started - 1].context
+    }
+
+    func note(_ result: ClustersRecord.Cluster) {
+        guard let index = clusters.firstIndex(where: { $0.context == result.context }) else { return }
+        clusters[index] = result
+    }
+}
+
+extension CommandOutput {
+    /// Shows a message about one of several clusters. GitHub reads commands only at the beginning of a line.
+    fileprivate func show(line: String, of context: String) {
+        let isCommand = line.hasPrefix("::")
+        console.show((isCommand ? line : "\(context): \(line)") + "\n", as: isCommand ? .commands : .prose)
+    }
+}
+
+/// Stands for the name of the context in the paths of reports.
+private let placeholder = "{context}"
+
+extension RunOutputOptions {
+    /// The same options for one context: its name is in the paths, and the result is for the process that reports on
+    /// all clusters.
+    func with(_ context: ContextChoice?, single: Bool) -> RunOutputOptions {
+        var options = self
+        if single { options.output.format = .json }
+        guard let name = context?.name else { return options }
+        for index in reports.indices { options.reports[index].path = pathOfContext(reports[index].path, name) }
+        options.events = events.map { pathOfContext($0, name) }
+        return options
+    }
+}
+
+/// The path with the name of the context instead of `{context}`.
+func pathOfContext(_ path: String, _ name: String?) -> String {
+    name.map { path.replacing(placeholder, with: $0) } ?? path
+}
+
+extension SessionFailure {
+    fileprivate static func onePath(_ path: String) -> SessionFailure {
+        SessionFailure(
+            .usage, "several clusters cannot write the same file \(path)",
+            help: "write {context} in the path, as in html=report-{context}.html")
+    }
+
+    fileprivate static let readsInput = SessionFailure(
+        .usage, "standard input can be read only once, and several contexts are named", help: "use a file")
+
+    fileprivate static let cannotAsk = SessionFailure(
+        .usage, "runs that work in parallel cannot ask for a confirmation", help: "add --yes, or --confirm NAME")
+}

@@ -1,0 +1,161 @@
+import ArgumentParser
+import PlaybookActions
+import PlaybookEngine
+import PlaybookHost
+import PlaybookJobs
+import PlaybookLanguage
+import PlaybookReports
+
+/// `explain`: the manual of actions, of guards and of the codes of findings, and the schema of playbooks.
+struct ExplainCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "explain",
+        abstract: "Explain an action, a guard or a code, or print the schema.",
+        discussion: """
+            Examples:
+              etcd-playbook explain actions
+              etcd-playbook explain defragment
+              etcd-playbook explain voters-healthy
+              etcd-playbook explain EP0306
+              etcd-playbook explain schema > playbook.schema.json
+
+            An editor finds the schema through the first line of a playbook:
+              # yaml-language-server: $schema=playbook.schema.json
+            """
+    )
+
+    @ArgumentParser.Argument(
+        help: "An action, a guard, the code of a finding, or one of: actions, guards, codes, schema.",
+        completion: .manualTopic)
+    var topic: String?
+
+    @OptionGroup var options: ManualOptions
+
+    func validate() throws { try options.check(ManualTopic(topic ?? "codes")) }
+
+    func run() throws {
+        try ManualTopic(topic ?? "codes").show(options.format, options.color)
+        let output = CommandOutput(options.color)
+        guard topic == nil, output.environment.outputIsTerminal else { return }
+        output.console.say("\nThese are the codes of findings. For steps: etcd-playbook explain actions")
+    }
+}
+
+/// `actions`: the deprecated name of `explain actions` and `explain ACTION`.
+struct ActionsCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "actions",
+        abstract: "Deprecated: use explain actions, or explain ACTION.",
+        discussion: """
+            These are the same:
+              etcd-playbook actions defragment
+              etcd-playbook explain defragment
+            """,
+        shouldDisplay: !ShortHelp.isRequested
+    )
+
+    @ArgumentParser.Argument(help: "The action. Without one, all are listed.", completion: .actionName)
+    var name: String?
+
+    @OptionGroup var options: ManualOptions
+
+    private var topic: ManualTopic { get throws { try name.map(ManualTopic.init(action:)) ?? .actions } }
+
+    func validate() throws { try options.check(topic) }
+
+    func run() throws { try topic.show(options.format, options.color) }
+}
+
+/// `schema`: the deprecated name of `explain schema`.
+struct SchemaCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "schema", abstract: "Deprecated: use explain schema.", shouldDisplay: !ShortHelp.isRequested)
+
+    func run() throws { try ManualTopic.schema.show(.text, .auto) }
+}
+
+/// A part of the manual.
+enum ManualTopic {
+    case actions, guards, codes, schema
+    case action(String)
+    case rule(String)
+    case code(DiagnosticCode)
+
+    private static let parts: [String: ManualTopic] = [
+        "actions": .actions, "guards": .guards, "codes": .codes, "schema": .schema,
+    ]
+
+    /// All words that name a topic.
+    static var names: [String] {
+        parts.keys.sorted() + Catalog.all.declarations.map(\.name) + GuardManual.names + DiagnosticCode.all.map(\.id)
+    }
+
+    init(_ name: String) throws {
+        if let topic = Self.parts[name] ?? DiagnosticCode.named(name).map(Self.code) {
+            self = topic
+        } else if GuardManual.names.contains(name) {
+            self = .rule(name)
+        } else if name.last?.isNumber == true, !name.contains("-") {
+            let near = Self.suggestion(name.uppercased(), DiagnosticCode.all.map(\.id))
+            throw ValidationError("unknown code \"\(name)\"; \(near)etcd-playbook explain lists them all.")
+        } else {
+            try self.init(action: name)
+        }
+    }
+
+    init(action name: String) throws {
+        guard Catalog.all.action(named: name) != nil else {
+            let near = Self.suggestion(name, Self.names)
+            guard !GuardManual.names.contains(NearMiss.of(name, among: Self.names) ?? "") else {
+                throw ValidationError("unknown guard \"\(name)\"; \(near)etcd-playbook explain guards lists them all.")
+            }
+            throw ValidationError("unknown action \"\(name)\"; \(near)etcd-playbook explain actions lists them all.")
+        }
+        self = .action(name)
+    }
+
+    private static func suggestion(_ name: String, _ names: [String]) -> String {
+        NearMiss.of(name, among: names).map { "did you mean \($0)? " } ?? ""
+    }
+
+    func show(_ format: ManualFormat, _ colours: ColourChoice) throws {
+        let (output, declarations) = (CommandOutput(colours), Catalog.all.declarations)
+        let (actions, codes) = (ActionManual(declarations), DiagnosticManual(actions: declarations))
+        let style = output.style
+        switch self {
+        case .actions: try output.finish(showing: format == .text ? actions.table(style: style) : actions.markdown())
+        case .codes: try output.finish(showing: format == .text ? codes.table(style: style) : codes.markdown())
+        case .guards:
+            try output.finish(
+                showing: format == .text ? GuardManual.text(of: GuardManual.names, style: style) : GuardManual.markdown)
+        case .rule(let name): try output.finish(showing: GuardManual.text(of: [name], style: style))
+        case .action(let name): try output.finish(showing: actions.page(of: name, style: style) ?? "")
+        case .code(let code): try output.finish(showing: codes.page(of: code, style: style))
+        case .schema:
+            try output.finish(0) { () throws(SessionFailure) in
+                try output.show(text: { () throws in PlaybookSchema.render(declarations) }, as: .json)
+            }
+        }
+    }
+}
+
+/// The flags for the form of the manual.
+struct ManualOptions: ParsableArguments {
+    @Option(help: "The output format: text, or markdown for all actions, guards or codes in one page.")
+    var format = ManualFormat.text
+
+    @Option(help: .rare("Whether to use colours."))
+    var color = ColourChoice.auto
+
+    func check(_ topic: ManualTopic) throws {
+        switch (format, topic) {
+        case (.text, _), (_, .actions), (_, .guards), (_, .codes): break
+        default: throw ValidationError("markdown prints all actions, guards or codes: remove --format")
+        }
+    }
+}
+
+/// The format of a part of the manual.
+enum ManualFormat: String, ExpressibleByArgument, CaseIterable {
+    case text, markdown
+}

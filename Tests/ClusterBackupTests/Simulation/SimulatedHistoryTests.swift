@@ -1,0 +1,200 @@
+import BackupPlaces
+import ClusterBackup
+import EtcdClient
+import EtcdSandbox
+import EtcdSnapshot
+import PlaybookRecord
+import SystemTools
+import TestSupport
+import Testing
+
+/// Weeks of followers that stop, lag and lose files, of compactions and of restores. The judge is the list of dictionaries
+/// that the cluster has had.
+@Suite("Simulated histories", .startsProcesses)
+struct SimulatedHistoryTests {
+    @Test("A restore has the state that it names, and what a follower promises can be restored")
+    func some() async throws { try await Self.judge(0..<40) }
+
+    @Test("The same for thousands", arguments: 0..<4)
+    func atLength(part: UInt64) async throws { try await Self.judge((40 + part * 500)..<(540 + part * 500)) }
+
+    private static func judge(_ seeds: Range<UInt64>) async throws {
+        let bytes: [UInt8] = try await withEtcdCluster(ClusterOptions(members: 1, etcd: EtcdRelease.v35.binary)) {
+            cluster in
+            try await withEtcdClient(cluster.clientConfiguration) { client in
+                try await client.snapshot { try await $0.reduce(into: []) { $0 += $1.bytes } }
+            }
+        }
+        let file = try UnnamedFile()
+        try await file.write(bytes)
+        let empty = try withExtendedLifetime(file) { try EtcdDatabase(path: file.path) }
+        var counts: [String: Int] = [:]
+        for seed in seeds {
+            let world = SimulatedWorld(seed: seed, empty)
+            try await world.live()
+            counts.merge(world.counts, uniquingKeysWith: +)
+        }
+        for outcome in ["restored", "doubted", "refused", "promised", "thinned"] {
+            #expect(counts[outcome, default: 0] >= seeds.count / 10, "\(counts)")
+        }
+    }
+}
+
+private final class SimulatedWorld {
+    private var random: SeededGenerator
+    private let seed: UInt64
+    private let cluster: SimulatedCluster
+    private let place = MemoryPlace()
+    private let reader: BackupReader
+    private var followers: [SimulatedFollower] = []
+    /// Whether files may be lost, and whether the cluster may be restored.
+    private let may: (harm: Bool, restore: Bool)
+    private var seen: Set<String> = []
+    private(set) var counts: [String: Int] = [:]
+
+    init(seed: UInt64, _ empty: EtcdDatabase) {
+        (self.seed, random, cluster) = (seed, SeededGenerator(seed: seed), SimulatedCluster(empty))
+        reader = BackupReader(Places { [place] in $0 == "place" ? place : MemoryPlace() })
+        may = (random.once(in: 3), random.once(in: 3))
+        for name in ["a", "b"].prefix(random.number(1...2)) {
+            followers.append(SimulatedFollower(name, days: random.pick([nil, 1, 7], or: nil), cluster, reader.places))
+        }
+    }
+
+    func live() async throws {
+        for follower in followers { await follower.start() }
+        for _ in 0..<60 {
+            await happen()
+            cluster.pass(milliseconds: random.number(200...1200))
+            for follower in followers where !random.once(in: 10) {
+                await follower.work(
+                    receives: random.once(in: 8) ? 1 : .max, stores: random.once(in: 2), tends: !random.once(in: 4))
+            }
+            seen.formUnion(place.names)
+        }
+        place.isAway = false
+        if !may.harm, seen.count > place.names.count { counts["thinned"] = 1 }
+        try await judgeAnyMoments()
+        try await judgePromises()
+        try await judgeRepair()
+    }
+
+    private func happen() async {
+        let (follower, life) = (followers[random.number(0...followers.count - 1)], cluster.value.life)
+        switch random.number(0...39) {
+        case 0...1: follower.kill()
+        case 2: await follower.stop()
+        case 3...9: await follower.start()
+        case 10...11: cluster.compact(to: max(life.revision - Int64(random.number(0...2)), 1))
+        case 12: place.isAway = true
+        case 13...16: place.isAway = false
+        case 17...20: cluster.pass(milliseconds: random.number(600...400_000) * 1000)
+        case 21 where may.restore:
+            // Stopping a cluster and restoring it takes a while.
+            cluster.pass(milliseconds: 120_000)
+            cluster.restore(Int64(random.number(1...Int(life.revision))), keepsID: random.once(in: 2))
+        case 22...23 where may.harm: place[random.pick(place.names, or: "")] = nil
+        default: for _ in 0..<random.number(1...3) { cluster.change(&random) }
+        }
+    }
+
+    /// Restores a moment, and compares it with the past of the cluster; nil if it is refused.
+    private func restore(_ moment: Moment, from address: BackupAddress = SimulatedFollower.place) async throws -> (
+        keys: SimulatedCluster.Keys, moment: StoredMoment
+    )? {
+        refusal = ""
+        let found: (file: LocalBackup, moment: StoredMoment)
+        do throws(BackupProblem) {
+            guard let followed = try await FollowedPlace(address, reader.places) else { return nil }
+            found = try await reader.restore(try await MomentSearch(followed, reader, now: cluster.now).find(moment))
+        } catch {
+            counts["refused", default: 0] += 1
+            refusal = error.message
+            return nil
+        }
+        var keys: SimulatedCluster.Keys = [:]
+        try withExtendedLifetime(found.file) { try EtcdDatabase(path: found.file.path) }.forEachKey { pair in
+            keys[pair.key] = KeyValue(
+                key: pair.key, value: pair.value, createRevision: pair.createRevision, modRevision: pair.modRevision,
+                version: pair.version)
+        }
+        let revision = Int(found.moment.revision)
+        let isReal = cluster.value.lives.contains {
+            revision < $0.revisions.count && $0.revisions[revision].keys == keys
+        }
+        #expect(isReal, "\(story(moment)): revision \(revision) never had these keys")
+        if case .revision(let wanted) = moment { #expect(wanted == revision, "\(story(moment))") }
+        if case .time(let time) = moment {
+            // A doubt excuses an earlier state, and never a later one.
+            let earliest = found.moment.doubts.isEmpty ? time.adding(.seconds(-2)) : Timestamp(milliseconds: 0)
+            let isOfTime = cluster.states(in: earliest...time).contains(keys)
+            #expect(isOfTime, "\(story(moment)): revision \(revision) is of another time")
+        }
+        counts[found.moment.doubts.isEmpty ? "restored" : "doubted", default: 0] += 1
+        return (keys, found.moment)
+    }
+
+    private var refusal = ""
+
+    private func story(_ moment: Moment) -> String { "seed \(seed), \(may), \(followers.count) followers, \(moment)" }
+
+    private func judgeAnyMoments() async throws {
+        let past = cluster.value.past.map(\.since)
+        _ = try await restore(.newest)
+        for _ in 0..<4 {
+            try await judgeHistories(at: Int64(random.number(1...past.count + 1)))
+            _ = try await restore(
+                .time(random.pick(past, or: cluster.now).adding(.milliseconds(random.number(-3000...3000)))))
+        }
+    }
+
+    /// If histories have different states at a revision, the choice between them is doubtful.
+    private func judgeHistories(at revision: Int64) async throws {
+        guard let found = try await restore(.revision(revision)), found.moment.doubts.isEmpty, may.restore, !may.harm
+        else { return }
+        for name in Set(place.names.map { String($0.split(separator: "/")[1]) }).sorted() {
+            let other = try await restore(.revision(revision), from: SimulatedFollower.place.appending(name))
+            let isSame = other.map { $0.keys == found.keys } ?? true
+            #expect(isSame, "\(story(.revision(revision))): \(name) has another state")
+        }
+    }
+
+    /// No follower deletes what it or another one has promised.
+    private func judgePromises() async throws {
+        guard !may.harm else { return }
+        for follower in followers {
+            let oldest = cluster.now.adding(.seconds(-86_400 * (follower.days ?? 1000)))
+            for time in follower.promises.filter({ $0 >= oldest }).sorted().shuffled(using: &random).prefix(3) {
+                let revision = cluster.value.past.last { $0.since < time }?.revision ?? 0
+                let byRevision = try await restore(.revision(revision))
+                #expect(byRevision != nil, "\(story(.revision(revision))): \(refusal)")
+                // While nothing changes, the place learns only every five minutes that the follower still runs.
+                let goesOn = follower.promises.contains { later in
+                    later > time && cluster.value.past.last { $0.since < later }?.revision ?? 0 > revision
+                }
+                let byTime = try await restore(.time(time))
+                #expect(
+                    byTime != nil || !goesOn || follower.hasMissed || may.restore, "\(story(.time(time))): \(refusal)")
+                counts["promised", default: 0] += 1
+            }
+        }
+    }
+
+    /// Whatever has happened, a follower that runs for an hour makes the newest state restorable.
+    private func judgeRepair() async throws {
+        for follower in followers { await follower.start() }
+        for _ in 0..<3 {
+            cluster.pass(milliseconds: 1_900_000)
+            cluster.change(&random)
+            for follower in followers { for _ in 0..<2 { await follower.work() } }
+        }
+        let isNewest = try await restore(.newest)?.keys == cluster.value.life.keys
+        #expect(isNewest, "\(story(.newest)): \(refusal)")
+        // Damage is found, or it does not matter.
+        let name = random.pick(place.names.suffix(4), or: "")
+        var bytes = try #require(place[name])
+        bytes[random.number(0...bytes.count - 1)] ^= 0x10
+        place[name] = bytes
+        _ = try await restore(.newest)
+    }
+}

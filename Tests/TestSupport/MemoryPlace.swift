@@ -1,0 +1,91 @@
+package import BackupPlaces
+import Synchronization
+
+/// A place whose files are in memory.
+package final class MemoryPlace: Place {
+    private struct State {
+        var files: [String: (bytes: [UInt8], metadata: [String: String])] = [:]
+        var isAway = false
+    }
+
+    private let state = Mutex(State())
+
+    package init() {}
+
+    /// The names of all files, in their order.
+    package var names: [String] { state.withLock { $0.files.keys.sorted() } }
+
+    /// Whether each request fails, as with a store that cannot be reached.
+    package var isAway: Bool {
+        get { state.withLock { $0.isAway } }
+        set { state.withLock { $0.isAway = newValue } }
+    }
+
+    /// The content of a file, also while the place is away.
+    package subscript(name: String) -> [UInt8]? {
+        get { state.withLock { $0.files[name]?.bytes } }
+        set {
+            state.withLock { state in state.files[name] = newValue.map { ($0, state.files[name]?.metadata ?? [:]) } }
+        }
+    }
+
+    private func asking<Value: Sendable>(_ work: (inout State) -> Value) throws(BackupProblem) -> Value {
+        guard !isAway else { throw BackupProblem(.unreachable, "the place is away") }
+        return state.withLock { work(&$0) }
+    }
+
+    package func list(_ prefix: String, entering enters: @escaping @Sendable (String) -> Bool) throws(BackupProblem)
+        -> [StoredFile]
+    {
+        try asking {
+            $0.files.filter { $0.key.hasPrefix(prefix) }.map {
+                StoredFile(name: $0.key, bytes: Int64($0.value.bytes.count))
+            }
+        }
+    }
+
+    package func facts(of name: String) throws(BackupProblem) -> StoredFacts? {
+        guard let file = try asking({ $0.files[name] }) else { return nil }
+        var facts = StoredFacts(bytes: Int64(file.bytes.count), modified: nil)
+        facts.metadata = file.metadata
+        return facts
+    }
+
+    package func start(of name: String, count: Int) throws(BackupProblem) -> [UInt8] {
+        guard let file = try asking({ $0.files[name] }) else { throw BackupProblem(.place, "\(name) does not exist") }
+        return Array(file.bytes.prefix(count))
+    }
+
+    package func read(_ name: String, _ take: ([UInt8], StoredFacts) async throws(BackupProblem) -> Void)
+        async throws(BackupProblem)
+    {
+        let bytes = try start(of: name, count: .max)
+        try await take(bytes, try facts(of: name) ?? StoredFacts(bytes: 0, modified: nil))
+    }
+
+    package func check(_ name: String, replacing: Bool) throws(BackupProblem) {
+        guard try facts(of: name) == nil || replacing else { throw BackupProblem(.place, "\(name) exists") }
+    }
+
+    package func create(_ name: String, replacing: Bool, metadata: [String: String]) -> any UnfinishedFile {
+        File { bytes throws(BackupProblem) in
+            try self.check(name, replacing: replacing)
+            try self.asking { $0.files[name] = (bytes, metadata) }
+        }
+    }
+
+    package func delete(_ name: String) throws(BackupProblem) { try asking { $0.files[name] = nil } }
+
+    package func path(of name: String) -> String? { nil }
+
+    private final class File: UnfinishedFile {
+        private var bytes: [UInt8] = []
+        private let store: ([UInt8]) throws(BackupProblem) -> Void
+
+        init(_ store: @escaping ([UInt8]) throws(BackupProblem) -> Void) { self.store = store }
+
+        func write(_ more: [UInt8]) { bytes += more }
+        func commit() throws(BackupProblem) { try store(bytes) }
+        func discard() {}
+    }
+}
