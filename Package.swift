@@ -89,7 +89,7 @@ let package = Package(
         // Names and owners of the objects that Kubernetes stores in etcd.
         .target(name: "KubernetesObjects", dependencies: ["ProtobufFields"]),
         // Buckets that speak the protocol of Amazon S3.
-        .target(name: "ObjectStorage", dependencies: ["CurlHTTP", "HTTPCommon", "Digests"]),
+        .target(name: "ObjectStorage", dependencies: ["CurlHTTP", "HTTPCommon", "SystemTools", "Digests"]),
         // Where backups are kept: files, folders and buckets; also their encryption.
         .target(
             name: "BackupPlaces",

@@ -2,15 +2,24 @@
 ///
 /// Nothing here uses the network.
 package struct AWSSettings: Sendable {
-    /// Nil if there are none.
-    package var keys: AccessKeys?
-    package var region: String?
-    /// The address of another store than Amazon's.
-    package var endpoint: String?
-    /// A file with CA certificates.
-    package var authorities: String?
-    /// What was ignored, and why.
-    package var warnings: [String] = []
+    /// The settings of one profile, from both files.
+    struct Profile {
+        var name: String
+        var inConfig: [String: String]
+        var inCredentials: [String: String]
+
+        subscript(setting: String) -> String? { inCredentials[setting] ?? inConfig[setting] }
+        /// The keys that are written in it.
+        var keys: AccessKeys? { AccessKeys(inCredentials) ?? AccessKeys(inConfig) }
+    }
+
+    let environment: [String: String]
+    /// The profile in use; empty if it is the default one and does not exist.
+    private(set) var profile = Profile(name: "default", inConfig: [:], inCredentials: [:])
+    /// Whether the profile comes before the logins in the environment.
+    let isProfileChosen: Bool
+    private let config: ProfileFile
+    private let credentials: ProfileFile
 
     /// - Parameters:
     ///   - profile: one that the user chose for this; it comes before the keys in the environment.
@@ -18,85 +27,113 @@ package struct AWSSettings: Sendable {
     package init(
         profile: String? = nil, environment: [String: String], read: (String) -> String?
     ) throws(StoreError) {
-        func variable(_ names: String...) -> String? {
-            names.lazy.compactMap { environment[$0] }.first { !$0.isEmpty }
-        }
-        let home = environment["HOME"] ?? ""
-        let configFile = variable("AWS_CONFIG_FILE") ?? "\(home)/.aws/config"
-        let keysFile = variable("AWS_SHARED_CREDENTIALS_FILE") ?? "\(home)/.aws/credentials"
-        let config = ProfileFile(read(configFile) ?? "")
-        let credentials = ProfileFile(read(keysFile) ?? "")
-        let name = profile ?? variable("AWS_PROFILE", "AWS_DEFAULT_PROFILE") ?? "default"
-        let settings = config.sections["profile \(name)"] ?? (name == "default" ? config.sections["default"] : nil)
-        let stored = credentials.sections[name]
-        guard settings != nil || stored != nil || (profile == nil && name == "default") else {
+        (self.environment, isProfileChosen) = (environment, profile != nil)
+        let configFile = environment.path("AWS_CONFIG_FILE", otherwise: "~/.aws/config")
+        let keysFile = environment.path("AWS_SHARED_CREDENTIALS_FILE", otherwise: "~/.aws/credentials")
+        config = ProfileFile(read(configFile) ?? "")
+        credentials = ProfileFile(read(keysFile) ?? "")
+        let name = profile ?? environment.value("AWS_PROFILE", "AWS_DEFAULT_PROFILE") ?? "default"
+        if let found = self.profile(named: name) {
+            self.profile = found
+        } else if isProfileChosen || name != "default" {
             throw StoreError(
                 .configuration, "there is no profile \"\(name)\" in \(configFile) or \(keysFile)",
-                advice: "check AWS_PROFILE")
+                advice: isProfileChosen ? "check profile: below s3:" : "check AWS_PROFILE")
         }
-        let inFiles = AccessKeys(stored ?? [:]) ?? AccessKeys(settings ?? [:])
-        let inEnvironment = AccessKeys([
-            "aws_access_key_id": variable("AWS_ACCESS_KEY_ID") ?? "",
-            "aws_secret_access_key": variable("AWS_SECRET_ACCESS_KEY") ?? "",
-            "aws_session_token": variable("AWS_SESSION_TOKEN") ?? "",
-        ])
-        keys = profile == nil ? inEnvironment ?? inFiles : inFiles
-        if inEnvironment == nil, variable("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY") != nil {
+    }
+
+    /// The keys that are written in the environment or in the profile; nil if there are none.
+    package var keys: AccessKeys? { isProfileChosen ? profile.keys : keysInEnvironment ?? profile.keys }
+    /// The region of the bucket.
+    package var region: String? { environment.value("AWS_REGION", "AWS_DEFAULT_REGION") ?? setting("region") }
+    /// The address of another store than Amazon's.
+    package var endpoint: String? { endpoint(of: "s3") }
+    /// A file with CA certificates.
+    package var authorities: String? { environment.value("AWS_CA_BUNDLE") ?? setting("ca_bundle") }
+
+    /// How the bucket is addressed, and how it stores new objects.
+    package var options: BucketOptions {
+        var options = BucketOptions()
+        options.addressingStyle =
+            environment.value("ETCD_PLAYBOOK_S3_ADDRESSING_STYLE") ?? styleInProfile.flatMap(Self.known)
+        options.encryption = environment.value("ETCD_PLAYBOOK_S3_SERVER_SIDE_ENCRYPTION")
+        options.kmsKeyID = environment.value("ETCD_PLAYBOOK_S3_KMS_KEY_ID")
+        options.storageClass = environment.value("ETCD_PLAYBOOK_S3_STORAGE_CLASS")
+        return options
+    }
+
+    /// What was ignored, and why.
+    package var warnings: [String] {
+        var warnings: [String] = []
+        if keysInEnvironment == nil, environment.value("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY") != nil {
             warnings.append("AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY must be set together; both are ignored")
         }
-        region = variable("AWS_REGION", "AWS_DEFAULT_REGION") ?? settings?["region"]
-        let services = settings?["services"].flatMap { config.sections["services \($0)"] }
-        endpoint =
-            variable("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL") ?? services?["s3.endpoint_url"]
-            ?? settings?["endpoint_url"]
-        if variable("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS")?.lowercased() == "true" { endpoint = nil }
-        authorities = variable("AWS_CA_BUNDLE") ?? settings?["ca_bundle"]
+        if ignoresWebIdentity {
+            warnings.append(
+                "AWS_WEB_IDENTITY_TOKEN_FILE is ignored, because the profile \"\(profile.name)\" has keys; "
+                    + "remove them to use the web identity")
+        }
+        if let styleInProfile, Self.known(styleInProfile) == nil {
+            warnings.append("addressing_style = \(styleInProfile) is ignored; write path, virtual or auto")
+        }
+        for name in ["region", "endpoint_url", "ca_bundle"] where setting(name) != profile[name] {
+            warnings.append(
+                "the profile \"\(profile.name)\" has another \(name) in each file; that of the config file is used")
+        }
+        return warnings
+    }
+
+    var keysInEnvironment: AccessKeys? {
+        guard let id = environment.value("AWS_ACCESS_KEY_ID"), let secret = environment.value("AWS_SECRET_ACCESS_KEY")
+        else { return nil }
+        let token = environment.value("AWS_SESSION_TOKEN", "AWS_SECURITY_TOKEN")
+        return AccessKeys(id: id, secret: secret, sessionToken: token)
+    }
+
+    /// Nil if neither file has it.
+    func profile(named name: String) -> Profile? {
+        let settings = config["profile \(name)"] ?? (name == "default" ? config["default"] : nil)
+        guard settings != nil || credentials[name] != nil else { return nil }
+        return Profile(name: name, inConfig: settings ?? [:], inCredentials: credentials[name] ?? [:])
+    }
+
+    /// The address of a service such as `sts`; nil for Amazon's.
+    func endpoint(of service: String) -> String? {
+        guard environment.value("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS")?.lowercased() != "true" else { return nil }
+        let services = setting("services").flatMap { config["services \($0)"] }
+        return environment.value("AWS_ENDPOINT_URL_\(service.uppercased())", "AWS_ENDPOINT_URL")
+            ?? services?["\(service).endpoint_url"] ?? setting("endpoint_url")
+    }
+
+    /// The AWS tools prefer the credentials file. Earlier releases read only the config file, and jobs rely on that.
+    func setting(_ name: String) -> String? { profile.inConfig[name] ?? profile.inCredentials[name] }
+
+    private var styleInProfile: String? { setting("s3.addressing_style") }
+
+    private static func known(_ style: String) -> String? {
+        BucketOptions.addressingStyles.contains(style) ? style : nil
     }
 }
 
 extension AccessKeys {
     /// Nil unless both keys are there.
-    fileprivate init?(_ section: [String: String]) {
-        guard let id = section["aws_access_key_id"], let secret = section["aws_secret_access_key"], !id.isEmpty,
-            !secret.isEmpty
-        else { return nil }
-        let token = section["aws_session_token"].flatMap { $0.isEmpty ? nil : $0 }
-        self.init(id: id, secret: secret, sessionToken: token)
+    init?(_ section: [String: String]) {
+        guard let id = section["aws_access_key_id"], let secret = section["aws_secret_access_key"] else { return nil }
+        self.init(id: id, secret: secret, sessionToken: section["aws_session_token"] ?? section["aws_security_token"])
     }
 }
 
-/// A file such as `~/.aws/config`: sections with settings, of which some have settings of their own below them.
-struct ProfileFile {
-    /// Settings by the name of their section. Those below another are named `s3.endpoint_url`.
-    private(set) var sections: [String: [String: String]] = [:]
+extension [String: String] {
+    /// The first of these variables that is not empty.
+    func value(_ names: String...) -> String? {
+        names.lazy.compactMap { self[$0]?.withoutLineEnd }.first { !$0.isEmpty }
+    }
 
-    init(_ text: String) {
-        var (section, parent): (String?, String?) = (nil, nil)
-        for line in text.split(whereSeparator: \.isNewline) {
-            let isBelow = line.first?.isWhitespace == true
-            let words = line.trimmed
-            guard let first = words.first, first != "#", first != ";" else { continue }
-            if first == "[" {
-                let name = words.dropFirst().prefix { $0 != "]" }
-                section = name.split(whereSeparator: \.isWhitespace).joined(separator: " ")
-                    .replacing("\"", with: "").replacing("'", with: "")
-                parent = nil
-                continue
-            }
-            guard let section, let equals = words.firstIndex(of: "=") else { continue }
-            let name = words[..<equals].trimmed.lowercased()
-            // A comment begins after a space.
-            let value = words[words.index(after: equals)...].split(separator: " #", maxSplits: 1).first?.trimmed ?? ""
-            if !isBelow { parent = value.isEmpty ? name : nil }
-            sections[section, default: [:]][isBelow ? "\(parent ?? "").\(name)" : name] = String(value)
+    /// The path in a variable, with `~` and `$NAME` replaced.
+    fileprivate func path(_ name: String, otherwise: String) -> String {
+        let path = (value(name) ?? otherwise).replacing(/\$(?:([A-Za-z0-9_]+)|\{([^}]*)\})/) { match in
+            self[String(match.output.1 ?? match.output.2 ?? "")] ?? String(match.output.0)
         }
-    }
-}
-
-extension Substring {
-    fileprivate var trimmed: Substring {
-        guard let start = firstIndex(where: { !$0.isWhitespace }), let end = lastIndex(where: { !$0.isWhitespace })
-        else { return "" }
-        return self[start...end]
+        return path.hasPrefix("~/") ? (self["HOME"] ?? "") + path.dropFirst() : path
     }
 }

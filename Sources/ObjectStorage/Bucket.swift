@@ -119,7 +119,9 @@ package final class Bucket: Sendable {
         let digest = body.isEmpty ? SHA256Hasher.hash([]).hexadecimal : "UNSIGNED-PAYLOAD"
         let check = body.isEmpty ? [] : [("content-md5", MD5.hash(body).base64)]
         return try await Self.trying(what) { () async throws(StoreError) in
-            var request = self.request(method, name, query: query, fields: fields + check, bodyDigest: digest)
+            let keys = try await settings.currentKeys()
+            var request = self.request(
+                method, name, query: query, fields: fields + check, bodyDigest: digest, keys: keys)
             // A slow line may have 50 kB a second.
             request.deadline = .now + .seconds(60 + body.count / 50_000)
             request.maxBodyBytes = 16 << 20
@@ -152,16 +154,19 @@ package final class Bucket: Sendable {
     }
 
     /// A signed request.
+    ///
+    /// - Parameter keys: nil for those of the last request.
     func request(
         _ method: HTTPMethod, _ name: String, query: [(String, String)] = [],
-        fields: [(name: String, value: String)] = [], bodyDigest: String
+        fields: [(name: String, value: String)] = [], bodyDigest: String, keys: AccessKeys? = nil
     ) -> HTTPRequest {
+        let keys = keys ?? settings.keys
         let now = RequestSigner.timestamp(time(nil))
         let path = "/" + (settings.usesPathStyle ? "\(settings.name)/" : "") + name
         var signed = fields + [("host", settings.host), ("x-amz-date", now), ("x-amz-content-sha256", bodyDigest)]
-        if let token = settings.keys.sessionToken { signed.append(("x-amz-security-token", token)) }
+        if let token = keys.sessionToken { signed.append(("x-amz-security-token", token)) }
         let encodedPath = path.percentEncoded(isPath: true)
-        let authorization = RequestSigner(keys: settings.keys, region: settings.region).authorization(
+        let authorization = RequestSigner(keys: keys, region: settings.region).authorization(
             RequestSigner.Request(
                 method: method.rawValue, path: encodedPath, query: query.map { ($0.0, $0.1) }, fields: signed,
                 bodyDigest: bodyDigest), at: now)

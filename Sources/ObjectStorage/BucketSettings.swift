@@ -8,47 +8,76 @@ package struct BucketSettings: Sendable {
     package var region: String
     /// Whether the name of the bucket is in the path, and not in the host name.
     package var usesPathStyle: Bool
-    package var keys: AccessKeys
+    /// Has the keys, and renews them. Copies of these settings share it.
+    package var keyCache: KeyCache
     /// A file with the CA certificates to trust; nil for those of the system.
     package var authorities: String?
     /// Further headers for new objects, such as `x-amz-server-side-encryption`; names in lower case.
     package var newObjectFields: [(name: String, value: String)] = []
 
-    /// - Parameter endpoint: the address of the store, for example `https://minio.example:9000`; nil for Amazon.
+    /// Settings with keys that do not expire.
     package init(
         name: String, endpoint: String? = nil, region: String, keys: AccessKeys, authorities: String? = nil,
         usesPathStyle: Bool? = nil
     ) throws(StoreError) {
+        try self.init(
+            name: name, endpoint: endpoint, region: region, keyCache: KeyCache(keys), authorities: authorities,
+            usesPathStyle: usesPathStyle)
+    }
+
+    /// - Parameters:
+    ///   - endpoint: the address of the store, for example `https://minio.example:9000`; nil for Amazon.
+    ///   - usesPathStyle: nil for every store but Amazon's. A name that cannot be in the host name is always in the path.
+    package init(
+        name: String, endpoint: String? = nil, region: String, keyCache: KeyCache, authorities: String? = nil,
+        usesPathStyle: Bool? = nil
+    ) throws(StoreError) {
         self.name = name
         self.region = region
-        self.keys = keys
+        self.keyCache = keyCache
         self.authorities = authorities
-        let isAmazon = endpoint == nil
-        // A name with a dot fits no wildcard certificate.
-        self.usesPathStyle = usesPathStyle ?? (!isAmazon || name.contains("."))
-        guard let endpoint else {
-            origin = HTTPOrigin(usesTLS: true, host: "s3.\(region).amazonaws.com", port: 443)
-            return
-        }
-        guard let origin = HTTPOrigin(url: endpoint) else {
+        guard let origin = endpoint.map(HTTPOrigin.init(url:)) ?? .amazon("s3", in: region) else {
             throw StoreError(
-                .configuration, "\"\(endpoint)\" is not the address of an object store",
+                .configuration, "\"\(endpoint ?? "")\" is not the address of an object store",
                 advice: "write it as in https://minio.example:9000, without a path")
         }
         self.origin = origin
+        self.usesPathStyle = (usesPathStyle ?? (endpoint != nil)) || !origin.canHaveSubdomain(name)
     }
+
+    /// The newest keys, for messages. Requests are signed with ``currentKeys()``.
+    package var keys: AccessKeys {
+        get { keyCache.latest }
+        set { keyCache = KeyCache(newValue) }
+    }
+
+    /// The keys for a request that is sent now. Those that expire soon are renewed first.
+    package func currentKeys() async throws(StoreError) -> AccessKeys { try await keyCache.current() }
 
     /// The address of the store, for messages.
     var endpoint: String { "\(origin.usesTLS ? "https" : "http")://\(origin.name)" }
     var keyID: String { keys.id }
     /// The value of the header `host`.
-    var host: String {
-        let host = usesPathStyle ? origin.bracketedHost : "\(name).\(origin.bracketedHost)"
-        return origin.port == (origin.usesTLS ? 443 : 80) ? host : "\(host):\(origin.port)"
-    }
+    package var host: String { usesPathStyle ? origin.hostField : "\(name).\(origin.hostField)" }
 }
 
 extension HTTPOrigin {
+    /// The host, and the port unless it is the usual one.
+    var hostField: String { port == (usesTLS ? 443 : 80) ? bracketedHost : "\(bracketedHost):\(port)" }
+
+    /// A service of Amazon. The clouds that are separate from the global one have their own domains.
+    static func amazon(_ service: String, in region: String) -> HTTPOrigin {
+        let domains = ["cn-": "amazonaws.com.cn", "eusc-": "amazonaws.eu"]
+        let domain = domains.first { region.hasPrefix($0.key) }?.value ?? "amazonaws.com"
+        return HTTPOrigin(usesTLS: true, host: "\(service).\(region).\(domain)", port: 443)
+    }
+
+    fileprivate func canHaveSubdomain(_ name: String) -> Bool {
+        let isAddress = host.contains(":") || host.allSatisfy { $0.isNumber || $0 == "." }
+        // A name with a dot fits no wildcard certificate.
+        return !isAddress && name.wholeMatch(of: /[a-z0-9.-]+/) != nil && !(usesTLS && name.contains("."))
+    }
+
     /// Nil if the text is not `http://HOST[:PORT]` or `https://HOST[:PORT]`.
     init?(url: String) {
         guard let match = url.wholeMatch(of: /(https?):\/\/(\[[0-9A-Fa-f:.]+\]|[0-9A-Za-z._-]+)(?::([0-9]{1,5}))?\/?/)

@@ -8,17 +8,19 @@ package struct AccessKeys: Sendable, Equatable {
     /// The token of keys that expire; nil for lasting ones.
     package var sessionToken: String?
 
+    /// Drops a line break at the end of each part, as `echo` leaves it in a secret of Kubernetes.
     package init(id: String, secret: String, sessionToken: String? = nil) {
-        self.id = id
-        self.secret = secret
-        self.sessionToken = sessionToken
+        self.id = id.withoutLineEnd
+        self.secret = secret.withoutLineEnd
+        self.sessionToken = sessionToken.flatMap { $0.isEmpty ? nil : $0.withoutLineEnd }
     }
 }
 
-/// Signs requests as Amazon S3 expects it (Signature Version 4).
+/// Signs requests as Amazon S3 and STS expect it (Signature Version 4).
 package struct RequestSigner: Sendable {
     package var keys: AccessKeys
     package var region: String
+    private var service: String
 
     /// One request, with everything that its signature covers.
     package struct Request {
@@ -44,9 +46,10 @@ package struct RequestSigner: Sendable {
         }
     }
 
-    package init(keys: AccessKeys, region: String) {
+    package init(keys: AccessKeys, region: String, service: String = "s3") {
         self.keys = keys
         self.region = region
+        self.service = service
     }
 
     /// The value of the header `authorization`.
@@ -60,10 +63,10 @@ package struct RequestSigner: Sendable {
             fields.map { "\($0.name):\($0.value)\n" }.joined(), names, request.bodyDigest,
         ]
         let day = String(time.prefix(8))
-        let scope = "\(day)/\(region)/s3/aws4_request"
+        let scope = "\(day)/\(region)/\(service)/aws4_request"
         let digest = SHA256Hasher.hash(Array(lines.joined(separator: "\n").utf8)).hexadecimal
         let text = "AWS4-HMAC-SHA256\n\(time)\n\(scope)\n\(digest)"
-        let key = [day, region, "s3", "aws4_request"].reduce(Array("AWS4\(keys.secret)".utf8)) { key, part in
+        let key = [day, region, service, "aws4_request"].reduce(Array("AWS4\(keys.secret)".utf8)) { key, part in
             HMACSHA256.hash(Array(part.utf8), key: key)
         }
         let signature = HMACSHA256.hash(Array(text.utf8), key: key).hexadecimal
@@ -92,6 +95,9 @@ package struct RequestSigner: Sendable {
 }
 
 extension String {
+    /// Without line breaks at its end.
+    var withoutLineEnd: String { lastIndex { !$0.isNewline }.map { String(self[...$0]) } ?? "" }
+
     /// With everything encoded but letters, digits, `-`, `.`, `_`, `~` and, in a path, `/`.
     package func percentEncoded(isPath: Bool = false) -> String {
         let digits = Array("0123456789ABCDEF".utf8)

@@ -54,7 +54,7 @@ enum Rooms {
         Room("PlaybookRecord", ["PlaybookLanguage", "YAMLSyntax"]),
         Room("PlaybookLanguage", ["YAMLSyntax"]),
         Room("EtcdSandbox", ["EtcdClient", "SystemTools"]),
-        Room("ObjectStorage", ["CurlHTTP", "HTTPCommon", "Digests"]),
+        Room("ObjectStorage", ["CurlHTTP", "HTTPCommon", "SystemTools", "Digests"]),
         Room("EtcdSnapshot", ["KubernetesObjects", "SystemTools", "Digests", "ProtobufFields", "CLibZ", "CLibZstd"]),
         Room("KubernetesObjects", ["ProtobufFields"]),
         Room("EtcdConcurrency", ["EtcdClient"]),

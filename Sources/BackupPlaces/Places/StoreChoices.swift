@@ -1,8 +1,15 @@
 package import ObjectStorage
+import Synchronization
 import SystemTools
 
 /// What a user or a playbook sets; nil for what the AWS tools would use.
-package struct StoreChoices: Sendable, Equatable {
+package struct StoreChoices: Sendable {
+    /// What lasts when the settings are read again. Copies of the choices share it.
+    private final class Memory: Sendable {
+        let keys = Mutex<KeyCache?>(nil)
+        let warnings = Mutex<Set<String>>([])
+    }
+
     package var endpoint: String?
     package var region: String?
     package var profile: String?
@@ -10,30 +17,66 @@ package struct StoreChoices: Sendable, Equatable {
     package var keys: AccessKeys?
     /// Whether the role of this machine signs requests.
     package var usesInstanceRole = false
+    /// How the bucket is addressed, and how it stores new objects.
+    package var options = BucketOptions()
+    /// Shows a warning.
+    package var warn: @Sendable (String) -> Void = { _ in }
+    private let memory = Memory()
 
     package init() {}
 
-    /// The settings for a bucket, with what the AWS tools would use for the rest.
-    func settings(for name: String, environment: [String: String]) async throws(StoreError) -> BucketSettings {
+    /// The settings for a bucket, with what the AWS tools would use for the rest. It logs in if that is needed.
+    package func settings(for name: String, environment: [String: String]) async throws(StoreError) -> BucketSettings {
         let found = try AWSSettings(profile: profile, environment: environment) { path in
             readFile(path, limit: 1 << 20)
         }
-        var keys = keys
-        if usesInstanceRole, keys == nil {
-            keys = try await InstanceRole.keys(endpoint: environment["AWS_EC2_METADATA_SERVICE_ENDPOINT"])
+        found.warnings.forEach(warnOnce)
+        let options = options.completed(by: found.options)
+        if let problem = options.problems.first {
+            throw StoreError(
+                .configuration, problem.message, advice: "\(problem.advice); see the variables ETCD_PLAYBOOK_S3_…")
         }
-        let endpoint = endpoint ?? found.endpoint
-        guard let keys = keys ?? found.keys else {
+        let (endpoint, knownRegion) = (endpoint ?? found.endpoint, region ?? found.region)
+        guard let keyCache = try await keyCache(found, region: knownRegion) else {
             throw StoreError(
                 .configuration, "there are no keys for the bucket \(name)",
-                advice: "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE")
+                advice: "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE; "
+                    + "for the role of this machine, set AWS_EC2_METADATA_DISABLED=false")
         }
-        guard let region = region ?? found.region ?? (endpoint == nil ? nil : "us-east-1") else {
+        guard let region = knownRegion ?? (endpoint == nil ? nil : "us-east-1") else {
             throw StoreError(
                 .configuration, "the region of the bucket \(name) is not known", advice: "set AWS_REGION")
         }
-        return try BucketSettings(
-            name: name, endpoint: endpoint, region: region, keys: keys,
-            authorities: authorities ?? found.authorities)
+        var settings = try BucketSettings(
+            name: name, endpoint: endpoint, region: region, keyCache: keyCache,
+            authorities: authorities ?? found.authorities, usesPathStyle: options.usesPathStyle)
+        settings.newObjectFields = options.newObjectFields
+        return settings
+    }
+
+    /// Nil if there is no login.
+    private func keyCache(_ found: AWSSettings, region: String?) async throws(StoreError) -> KeyCache? {
+        if let keys { return KeyCache(keys) }
+        if usesInstanceRole { return try await keyCache(of: found.instanceRole) }
+        do throws(StoreError) {
+            guard let login = try found.login(region: region) else { return nil }
+            return try await keyCache(of: login)
+        } catch {
+            // Earlier releases used only these keys, and jobs rely on that.
+            guard error.kind != .cancelled, let keys = found.keys else { throw error }
+            warnOnce("\(error.message); the access key \(keys.id) of the profile is used instead")
+            return KeyCache(keys)
+        }
+    }
+
+    private func keyCache(of login: Login) async throws(StoreError) -> KeyCache {
+        if let known = memory.keys.withLock({ $0 }), known.login == login { return known }
+        let cache = try await KeyCache(loggingIn: login, warn: warn)
+        memory.keys.withLock { $0 = cache }
+        return cache
+    }
+
+    private func warnOnce(_ message: String) {
+        if memory.warnings.withLock({ $0.insert(message).inserted }) { warn(message) }
     }
 }
