@@ -14,6 +14,12 @@ struct StoreSettings: ArgumentSet {
     @Argument("The access key.") var accessKey: SecretReference?
     @Argument("The secret key that belongs to it.") var secretKey: SecretReference?
     @Argument("Use the role of the Amazon machine on which the playbook runs.") var instanceRole = false
+    @Argument("Where the name of the bucket is: in the host name (virtual), in the path (path), or as usual (auto).")
+    var addressingStyle: String?
+    @Argument("The server-side encryption of new objects: AES256, aws:kms or aws:kms:dsse.")
+    var serverSideEncryption: String?
+    @Argument("The KMS key with which the store encrypts new objects.") var kmsKeyId: String?
+    @Argument("The storage class of new objects, as in STANDARD_IA.") var storageClass: String?
 
     static let constraints: [FieldConstraint] = [
         .requires("access-key", ["secret-key"]), .requires("secret-key", ["access-key"]),
@@ -22,15 +28,28 @@ struct StoreSettings: ArgumentSet {
 
     var secretReferences: [SecretReference] { [accessKey, secretKey].compactMap(\.self) }
 
+    func validate() -> [FieldProblem] {
+        options.problems.map { FieldProblem($0.name, $0.message, help: $0.advice, code: .invalidText) }
+    }
+
+    private var options: BucketOptions {
+        var options = BucketOptions()
+        (options.addressingStyle, options.storageClass) = (addressingStyle, storageClass)
+        (options.encryption, options.kmsKeyID) = (serverSideEncryption, kmsKeyId)
+        return options
+    }
+
     /// The places of a step.
     static func places(_ settings: StoreSettings?, _ cluster: ClusterReader) async throws(StepFailure) -> Places {
-        Places(try await settings?.choices(cluster) ?? StoreChoices(), environment: ProcessEnvironment.current)
+        var choices = try await settings?.choices(cluster) ?? StoreChoices()
+        choices.warn = { cluster.warn($0) }
+        return Places(choices, environment: ProcessEnvironment.current)
     }
 
     private func choices(_ cluster: ClusterReader) async throws(StepFailure) -> StoreChoices {
         var choices = StoreChoices()
         (choices.endpoint, choices.region, choices.profile) = (endpoint, region, profile)
-        (choices.authorities, choices.usesInstanceRole) = (caFile, instanceRole)
+        (choices.authorities, choices.usesInstanceRole, choices.options) = (caFile, instanceRole, options)
         if let accessKey, let secretKey {
             guard let id = try await cluster.secret(accessKey).revealText(),
                 let secret = try await cluster.secret(secretKey).revealText()

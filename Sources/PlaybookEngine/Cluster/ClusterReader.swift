@@ -83,6 +83,12 @@ package struct ClusterReader: Sendable {
     /// Whether the step, which runs again, wrote this file before the run was interrupted.
     package func hasWritten(_ effect: String) -> Bool { context.before.filesWritten.contains(effect) }
 
+    /// Adds a warning to the notes of the step in a run, unless it has this one.
+    package func warn(_ message: String) {
+        let note = "warning: \(message)"
+        if !context.log.log(of: context.step).notes.contains(note) { context.log.addNote(note, step: context.step) }
+    }
+
     // MARK: Keys
 
     /// - Parameter maxBytes: the largest response to accept; nil for the client's limit.
