@@ -58,7 +58,7 @@ struct DiffCommand: ReportingCommand {
     }
 
     func record(_ output: CommandOutput) async throws(SessionFailure) -> DiffRecord {
-        let source = try backups.source(from)
+        let source = try backups.source(from, output)
         let first = try await keys(of: output.open(source))
         let other =
             if let to { try await output.open(BackupSource(to, source.reader)) } else {

@@ -121,7 +121,7 @@ struct FollowCommand: AsyncParsableCommand {
     }
 
     private func follower(_ client: EtcdClient, _ output: CommandOutput) async throws(SessionFailure) -> Follower {
-        let (place, places) = (BackupAddress(to), Places(environment: ProcessEnvironment.current))
+        let (place, places) = (BackupAddress(to), Places(output))
         var settings = Follower.Settings()
         settings.encoding = BackupEncoding(
             compresses: BackupEncoding.canCompress, recipients: encryptFor.compactMap { AgeRecipient($0) })

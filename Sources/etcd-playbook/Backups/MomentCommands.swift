@@ -30,7 +30,7 @@ struct SnapshotListCommand: ReportingCommand {
     var options: OutputOptions
 
     func record(_ output: CommandOutput) async throws(SessionFailure) -> MomentsRecord {
-        let source = BackupSource(place, BackupReader(Places(environment: ProcessEnvironment.current)))
+        let source = BackupSource(place, BackupReader(Places(output)))
         return try await output.showing("Listing \(place)") { () throws(SessionFailure) in
             try await SessionFailure.wrapping { () async throws(BackupProblem) in try await MomentsRecord(source) }
         }
@@ -85,7 +85,7 @@ struct SnapshotChangesCommand: ReportingCommand {
     }
 
     func record(_ output: CommandOutput) async throws(SessionFailure) -> KeyChangesRecord {
-        let reader = try backups.reader()
+        let reader = try backups.reader(output)
         return try await SessionFailure.wrapping { () async throws(BackupProblem) in
             guard let followed = try await FollowedPlace(BackupAddress(place), reader.places) else {
                 throw BackupProblem(

@@ -72,7 +72,7 @@ struct RehearseCommand: AsyncParsableCommand {
         do throws(SessionFailure) {
             request.context = try connection.oneContext(output.environment, readsOnly: snapshot == nil)
             request.flags = connection.settings(output)
-            let reader = try backups.decryption.reader()
+            let reader = try backups.decryption.reader(output)
             source = CopySource(
                 snapshot.map { BackupSource($0, at: backups.moment, reader) }, members: members, etcd: etcd)
             // Its journal is useless after the copy is deleted.

@@ -54,7 +54,7 @@ struct SnapshotExportCommand: ReportingCommand {
     }
 
     func record(_ output: CommandOutput) async throws(SessionFailure) -> KeyExportRecord {
-        let source = try backups.source(file)
+        let source = try backups.source(file, output)
         let (address, places, help) = (BackupAddress(to), source.reader.places, "name another file with --to")
         let backup = try await output.open(source)
         do throws(BackupProblem) { try await places.check(address, replacing: false) } catch {

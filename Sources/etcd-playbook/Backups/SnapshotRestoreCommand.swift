@@ -56,7 +56,7 @@ struct SnapshotRestoreCommand: AsyncParsableCommand {
             let request: RestoreRequest
             do throws(SnapshotError) { request = try members.request(flags) } catch { throw SessionFailure(error) }
             let backup = try await output.untilStopped { () async throws(SessionFailure) in
-                try await output.open(backups.source(file), skipsDamaged: !flags.salvage)
+                try await output.open(backups.source(file, output), skipsDamaged: !flags.salvage)
             }
             if backup.choice?.doubts.isEmpty == false, output.environment.inputIsTerminal,
                 output.environment.errorIsTerminal,

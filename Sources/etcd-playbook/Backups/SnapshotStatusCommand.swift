@@ -36,7 +36,7 @@ struct SnapshotStatusCommand: ReportingCommand {
     var options: OutputOptions
 
     func record(_ output: CommandOutput) async throws(SessionFailure) -> SnapshotStatus {
-        let backup = try await output.open(backups.source(file))
+        let backup = try await output.open(backups.source(file, output))
         let (record, damage) = try await SessionFailure.wrapping { () async throws(BackupProblem) in
             try await SnapshotRecord.checking(backup)
         }

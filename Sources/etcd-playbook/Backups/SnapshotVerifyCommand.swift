@@ -39,7 +39,7 @@ struct SnapshotVerifyCommand: AsyncParsableCommand {
         let output = CommandOutput(options)
         let checks: SnapshotChecks
         do throws(SessionFailure) {
-            let reader = try backups.decryption.reader()
+            let reader = try backups.decryption.reader(output)
             checks = try await SnapshotChecks(files.map { BackupSource($0, at: backups.moment, reader) }, output)
         } catch {
             throw ExitCode(output.fail(error))

@@ -101,7 +101,7 @@ struct UndeleteCommand: AsyncParsableCommand {
         let output = CommandOutput(options.output, quiet: options.quiet, origin: PlaybookOrigin(name: "undelete"))
         let code: Int32
         do throws(SessionFailure) {
-            let (flags, reader) = (connection.settings(output), try backups.decryption.reader())
+            let (flags, reader) = (connection.settings(output), try backups.decryption.reader(output))
             var job = UndeleteJob(keys: keys, prefix: prefix, output)
             (job.from, job.keyFile) = (
                 from.map { BackupSource($0, at: backups.moment, reader) }, backups.decryption.keyFile

@@ -53,7 +53,9 @@ struct UsageCommand: ReportingCommand {
 
     func record(_ output: CommandOutput) async throws(SessionFailure) -> UsageRecord {
         let backup =
-            if let file { try await output.open(backups.source(file)) } else { try await connection.database(output) }
+            if let file { try await output.open(backups.source(file, output)) } else {
+                try await connection.database(output)
+            }
         return try await SessionFailure.wrapping { () async throws(BackupProblem) in
             try await UsageRecord(backup, of: KeySelection(prefix: prefix), largest: largest)
         }

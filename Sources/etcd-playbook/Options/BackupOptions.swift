@@ -3,6 +3,7 @@ import BackupPlaces
 import ClusterBackup
 import EtcdSnapshot
 import PlaybookHost
+import PlaybookJobs
 import PlaybookLanguage
 import PlaybookRecord
 import SystemTools
@@ -28,8 +29,8 @@ struct BackupOptions: ParsableArguments {
     var moment: Moment? { at.map(Moment.time) ?? revision.map(Moment.revision) }
 
     /// The backup at an address.
-    func source(_ name: String) throws(SessionFailure) -> BackupSource {
-        BackupSource(name, at: moment, try decryption.reader())
+    func source(_ name: String, _ output: CommandOutput) throws(SessionFailure) -> BackupSource {
+        BackupSource(name, at: moment, try decryption.reader(output))
     }
 }
 
@@ -43,8 +44,8 @@ struct DecryptionOptions: ParsableArguments {
     var keyFile: String?
 
     /// What reads backups; `s3://` works as with the AWS tools.
-    func reader() throws(SessionFailure) -> BackupReader {
-        let places = Places(environment: ProcessEnvironment.current)
+    func reader(_ output: CommandOutput) throws(SessionFailure) -> BackupReader {
+        let places = Places(output)
         guard let keyFile else { return BackupReader(places) }
         guard let text = readFile(keyFile, limit: 1 << 20) else {
             throw SessionFailure(.inputMissing, "\(keyFile) cannot be read", help: "check --decrypt-with")
@@ -54,6 +55,15 @@ struct DecryptionOptions: ParsableArguments {
                 .configuration, "\(keyFile) has no secret key of age", help: "name the file that age-keygen wrote")
         }
         return BackupReader(places, identities: identities)
+    }
+}
+
+extension Places {
+    /// The places of a command.
+    convenience init(_ output: CommandOutput) {
+        var choices = StoreChoices()
+        choices.warn = { output.warn($0) }
+        self.init(choices, environment: ProcessEnvironment.current)
     }
 }
 
