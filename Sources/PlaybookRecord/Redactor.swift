@@ -8,7 +8,8 @@ import YAMLSyntax
 ///
 /// Secrets are registered before their first use. Each is found by its bytes, in all of its ``SecretForms``, even
 /// inside a word. Some stay, because removing them would destroy ordinary text: those of fewer than four bytes, and
-/// common words. ``keepsWeakSecret`` then tells that the user needs a better one.
+/// common words. ``keepsWeakSecret`` then tells that the user needs a better one. Secret keys of age need no
+/// registration: ``AgeSecrets`` finds them.
 package final class Redactor: Sendable {
     private struct State {
         var secrets: Set<[UInt8]> = []
@@ -27,9 +28,6 @@ package final class Redactor: Sendable {
     private let state = Mutex(State())
 
     package init() {}
-
-    /// Whether text remains unchanged, because no secret is registered.
-    package var isEmpty: Bool { state.withLock { $0.forms.isEmpty } }
 
     /// Whether a secret is too weak to be removed from text.
     package var keepsWeakSecret: Bool {
@@ -58,32 +56,28 @@ package final class Redactor: Sendable {
         }
     }
 
-    /// `text` with each known secret replaced by `***`; overlapping ones are replaced together.
+    /// `text` with each secret replaced by `***`; overlapping ones are replaced together.
     package func redact(_ text: String) -> String {
         let known = state.withLock { $0.forms }
-        guard !known.isEmpty else { return text }
         var text = text
         return text.withUTF8 { bytes in
-            let places = Self.places(of: known, in: UnsafeRawBufferPointer(bytes))
-            return places.isEmpty ? nil : Self.without(places, UnsafeRawBufferPointer(bytes))
+            let bytes = UnsafeRawBufferPointer(bytes)
+            let places = (Self.places(of: known, in: bytes) + AgeSecrets.places(in: bytes)).merged
+            return places.isEmpty ? nil : Self.without(places, bytes)
         } ?? text
     }
 
-    /// The positions of secrets, in order; adjacent ones are merged.
+    /// Whether `text` has a secret that was registered.
+    package func knowsSecret(in text: String) -> Bool {
+        let known = state.withLock { $0.forms }
+        var text = text
+        return text.withUTF8 { !Self.places(of: known, in: UnsafeRawBufferPointer($0)).isEmpty }
+    }
+
     private static func places(of known: Set<[UInt8]>, in text: UnsafeRawBufferPointer) -> [Range<Int>] {
         var found: [Range<Int>] = []
         for form in known where form.count <= text.count { add(form, in: text, to: &found) }
-        guard found.count > 1 else { return found }
-        found.sort { $0.lowerBound < $1.lowerBound }
-        var merged: [Range<Int>] = []
-        for place in found {
-            if let last = merged.last, place.lowerBound <= last.upperBound {
-                merged[merged.count - 1] = last.lowerBound..<max(last.upperBound, place.upperBound)
-            } else {
-                merged.append(place)
-            }
-        }
-        return merged
+        return found
     }
 
     private static func add(_ form: [UInt8], in text: UnsafeRawBufferPointer, to found: inout [Range<Int>]) {
@@ -115,7 +109,7 @@ package final class Redactor: Sendable {
 extension Redactor {
     /// The JSON of `value` without known secrets.
     package func json(_ value: some Encodable) throws -> JSONValue {
-        try JSONValue(encoding: value, isEmpty ? nil : JSONForm(changingTexts: redact))
+        try JSONValue(encoding: value, JSONForm(changingTexts: redact))
     }
 
     /// The same value without known secrets.
@@ -123,7 +117,6 @@ extension Redactor {
     /// Text is redacted before a report escapes, wraps or truncates it, because afterwards a secret would not be
     /// recognised.
     package func redact<Value: Codable>(_ value: Value) throws -> Value {
-        if isEmpty { return value }
         let copied = CopiedValues()
         var hasSecret = false
         let form = JSONForm(copy: copied) { [self] text in
@@ -136,6 +129,22 @@ extension Redactor {
         let decoder = JSONDecoder()
         if let key = CodingUserInfoKey.copy { decoder.userInfo[key] = copied }
         return try decoder.decode(Value.self, from: Data(json.utf8Line))
+    }
+}
+
+extension [Range<Int>] {
+    /// In order; those that overlap or touch are one.
+    var merged: [Range<Int>] {
+        guard count > 1 else { return self }
+        var merged: [Range<Int>] = []
+        for place in sorted(by: { $0.lowerBound < $1.lowerBound }) {
+            if let last = merged.last, place.lowerBound <= last.upperBound {
+                merged[merged.count - 1] = last.lowerBound..<Swift.max(last.upperBound, place.upperBound)
+            } else {
+                merged.append(place)
+            }
+        }
+        return merged
     }
 }
 

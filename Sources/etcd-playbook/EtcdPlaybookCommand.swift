@@ -75,7 +75,8 @@ struct EtcdPlaybookCommand: AsyncParsableCommand {
         } else if !(failure is ExitCode) {
             let code = exitCode(for: failure)
             let footer = code == .success && ShortHelp.isRequested ? ShortHelp.footer : ""
-            let text = ProgramName.typed(ShortHelp.fitted(fullMessage(for: failure)) + footer) + "\n"
+            let message = Redactor().redact(fullMessage(for: failure))
+            let text = ProgramName.typed(ShortHelp.fitted(message) + footer) + "\n"
             let stream = code == .success ? STDOUT_FILENO : STDERR_FILENO
             _ = Console(Redactor(), output: stream).writeRedacted(text, as: .prose)
             if code != .success { showAsJSON(failure, arguments) }

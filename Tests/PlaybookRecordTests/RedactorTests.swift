@@ -23,9 +23,9 @@ struct RedactorTests {
         let redactor = Redactor()
         #expect(redactor.redact("abc") == "abc")
         redactor.register(Secret(Array("abc".utf8)))
-        #expect(redactor.redact("abc") == "abc" && redactor.isEmpty)
+        #expect(redactor.redact("abc") == "abc" && !redactor.knowsSecret(in: "abcd"))
         redactor.register(Secret(Array("abcd".utf8)))
-        #expect(redactor.redact("abc") == "abc" && !redactor.isEmpty)
+        #expect(redactor.redact("abc") == "abc" && redactor.knowsSecret(in: "abcd"))
     }
 
     @Test("a line of a secret of several lines is a secret too")

@@ -67,8 +67,9 @@ package final class SecretStore: SecretResolving {
         let hidden = secretVariables.withLock { $0 }
         let values = Set(hidden.subtracting(["ETCDCTL_USER"]).compactMap { self.environment[$0] })
         var environment = environment
+        // Other keys of age remain: a command such as sops needs its own.
         environment.variables = environment.variables.filter { name, value in
-            !hidden.contains(name) && !values.contains(value) && redactor.redact(value) == value
+            !hidden.contains(name) && !values.contains(value) && !redactor.knowsSecret(in: value)
         }
         return environment
     }

@@ -14,10 +14,12 @@ package struct SourceSecrets {
     package private(set) var sources: [SourceText]
     /// The pieces of secrets on each line.
     private var pieces: [Place: Set<String>] = [:]
+    /// The secret parts of the keys of age in all lines.
+    private var ageKeys: [String] = []
 
     package init(_ sources: [SourceText]) {
         self.sources = sources
-        for index in sources.indices { self.sources[index] = hide(sources[index]) }
+        for index in sources.indices { self.sources[index] = hide(hideAgeKeys(sources[index])) }
     }
 
     /// The findings without secrets that their messages quote from these files.
@@ -27,9 +29,10 @@ package struct SourceSecrets {
 
     /// The finding without the secrets on its line.
     package func clean(_ finding: Diagnostic) -> Diagnostic {
-        guard let pieces = pieces[Place(path: finding.path, line: finding.range.start.line)] else { return finding }
+        let pieces = pieces[Place(path: finding.path, line: finding.range.start.line)] ?? []
+        guard !pieces.isEmpty || !ageKeys.isEmpty else { return finding }
         func clean(_ text: String) -> String {
-            pieces.sorted { $0.count > $1.count }.reduce(text) { $0.replacing($1, with: "***") }
+            pieces.sorted { $0.count > $1.count }.reduce(withoutAgeKeys(text)) { $0.replacing($1, with: "***") }
         }
         var finding = finding
         finding.message = clean(finding.message)
@@ -37,6 +40,24 @@ package struct SourceSecrets {
         finding.replacement = finding.replacement.flatMap { clean($0) == $0 ? $0 : nil }
         for index in finding.notes.indices { finding.notes[index].message = clean(finding.notes[index].message) }
         return finding
+    }
+
+    /// A finding can begin in another line than the key, and quote any part of it, for example as a unit after a number.
+    private func withoutAgeKeys(_ text: String) -> String {
+        text.replacing(/[0-9A-Za-z]{8,}/) { word in
+            ageKeys.contains { $0.contains(word.output.lowercased()) } ? "***" : word.output
+        }
+    }
+
+    private mutating func hideAgeKeys(_ source: SourceText) -> SourceText {
+        let places = AgeSecrets.places(in: source.text)
+        guard !places.isEmpty else { return source }
+        var bytes = Array(source.text.utf8)
+        for place in places {
+            ageKeys.append(String(decoding: bytes[place], as: UTF8.self).lowercased())
+            for index in place { bytes[index] = UInt8(ascii: "*") }
+        }
+        return SourceText(name: source.name, text: String(decoding: bytes, as: UTF8.self))
     }
 
     private mutating func hide(_ source: SourceText) -> SourceText {

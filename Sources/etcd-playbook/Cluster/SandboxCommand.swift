@@ -3,6 +3,7 @@ import Dispatch
 import EtcdSandbox
 import FoundationEssentials
 import Glibc
+import PlaybookRecord
 import Synchronization
 import SystemTools
 
@@ -175,7 +176,7 @@ final class SandboxSession: Sendable {
 
 /// Writes a line to standard error.
 private func say(_ line: String) {
-    let bytes = Array("\(line)\n".utf8)
+    let bytes = Array(Redactor().redact("\(line)\n").utf8)
     _ = write(STDERR_FILENO, bytes, bytes.count)
 }
 

@@ -69,7 +69,7 @@ struct ValidateCommand: AsyncParsableCommand {
         var validation = Validation(playbook, output.environment)
         await validation.readInputs()
         for path in files { await validation.add(path) }
-        let record = validation.record(strict: strict)
+        let record = try output.redactor.redact(validation.record(strict: strict))
         do throws(SessionFailure) {
             try output.show(text: { () throws in try text(format, record, validation, output.style) }, as: format.form)
             ContinuousIntegration(ci, output).tell(record, strict: strict, annotated: format == .github)
