@@ -18,6 +18,10 @@ extension Page {
             prose(file.error?.message ?? summary ?? file.path, label: word, tone: tone)
             for note in file.snapshot?.notes ?? [] { prose(note, label: "note: ", tone: .doubtfulHead, indent: 6) }
         }
+        // A missing key usually concerns all files.
+        if let help = checks.files.first(where: { $0.verdict == .configuration })?.error?.help {
+            prose(help, label: "help: ", tone: .quoted)
+        }
         let (bad, damaged) = (checks.files.count { !$0.isGood }, checks.files.count { $0.verdict == .failed })
         let total = HumanValue.count(checks.files.count, "file")
         result = Result(
