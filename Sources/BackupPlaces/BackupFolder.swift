@@ -66,7 +66,7 @@ extension Places {
         guard let start = try? await of(file).start(of: file.name, count: 256 << 10) else {
             return path(of: file) == nil
         }
-        if start.starts(with: AgeEncryption.version.utf8) { return true }
+        if AgeDecryption.recognizes(start) { return true }
         guard let copy = try? UnnamedFile(), (try? await copy.write(start)) != nil else { return true }
         return await FileThread.shared.run { withExtendedLifetime(copy) { EtcdDatabase.isSnapshot(copy.path) } }
     }
@@ -94,7 +94,7 @@ extension Places {
     /// The header of an encrypted file; nil for every other file.
     func ageHeader(of file: BackupAddress) async -> AgeHeader? {
         guard let start = try? await of(file).start(of: file.name, count: 64 << 10) else { return nil }
-        return try? AgeHeader(start)
+        return AgeHeader(ofFile: start)
     }
 
     /// Looks at some files at a time: each object needs a request of its own.

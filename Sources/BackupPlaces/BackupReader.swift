@@ -7,16 +7,33 @@ package struct BackupReader: Sendable {
     package let places: Places
     /// The keys that can read encrypted files.
     package let identities: [AgeIdentity]
+    /// Why a key of the key file is not among them.
+    private var unusedKey: BackupProblem?
 
     package init(_ places: Places, identities: [AgeIdentity] = []) {
         (self.places, self.identities) = (places, identities)
+    }
+
+    /// A reader with the keys of a key file. Throws if it can use none of them.
+    ///
+    /// - Parameters:
+    ///   - name: what messages call the file.
+    ///   - path: nil if the keys come from a variable or a command.
+    package init(_ places: Places, keyFile bytes: [UInt8], name: String, path: String?) throws(BackupProblem) {
+        let file = AgeKeyFile(bytes)
+        self.init(places, identities: file.identities)
+        unusedKey = file.unusedKey(name: name, path: path)
+        guard identities.isEmpty else { return }
+        throw unusedKey
+            ?? BackupProblem(
+                .configuration, "\(name) has no secret key of age", advice: "use the file that age-keygen wrote")
     }
 
     /// A single file as one of this host.
     package func fetch(
         _ address: BackupAddress, _ progress: SnapshotProgress? = nil
     ) async throws(BackupProblem) -> LocalBackup {
-        if let path = places.path(of: address), await places.ageHeader(of: address) == nil {
+        if let path = places.path(of: address), await !isEncrypted(address) {
             return LocalBackup(path: path)
         }
         let copy: UnnamedFile
@@ -65,6 +82,10 @@ package struct BackupReader: Sendable {
         }
     }
 
+    private func isEncrypted(_ address: BackupAddress) async -> Bool {
+        (try? await places.of(address).start(of: address.name, count: 4096)).map(AgeDecryption.recognizes) ?? false
+    }
+
     /// Calls `take` with the decrypted pieces of a file. Returns its date.
     private func read(
         _ address: BackupAddress, _ progress: SnapshotProgress?, _ take: ([UInt8]) async throws(BackupProblem) -> Void
@@ -74,7 +95,7 @@ package struct BackupReader: Sendable {
             if first == nil {
                 first = facts
                 progress?.expect(Int(facts.bytes))
-                if piece.starts(with: AgeEncryption.version.utf8) { decryption = AgeDecryption(with: identities) }
+                if AgeDecryption.recognizes(piece) { decryption = AgeDecryption(with: identities) }
             }
             let content: [UInt8]
             do throws(AgeProblem) { content = try decryption?.add(piece) ?? piece } catch {
@@ -97,8 +118,17 @@ package struct BackupReader: Sendable {
                 advice: "name the file with the secret key that age-keygen made, with --decrypt-with or decrypt-with:")
         case .wrongKey:
             BackupProblem(
-                .configuration, "\(name) is encrypted for other keys than the given ones",
-                advice: "use the secret key that belongs to one of its recipients")
+                .configuration,
+                "\(name) is encrypted for other keys than the given ones" + (unusedKey.map { "; \($0.message)" } ?? ""),
+                advice: unusedKey?.advice ?? "use the secret key that belongs to one of its recipients")
+        case .foreignKey(let kind):
+            BackupProblem(
+                .configuration, "\(name) is encrypted with \(kind.words), which only the program age can use",
+                advice: kind.advice(decrypting: name))
+        case .armor(let line):
+            BackupProblem(
+                .damaged, "\(name) is damaged: line \(line) is not as age --armor writes it",
+                advice: "if the text was pasted, remove indentation and added lines; otherwise use another backup")
         case .damaged, .notEncrypted:
             BackupProblem(
                 .damaged, "\(name) is damaged: a part of it was changed, or its end is missing",

@@ -8,11 +8,17 @@ package enum AgeProblem: Error, Sendable, Equatable {
     case damaged
     /// It is encrypted for other keys.
     case wrongKey
+    /// It is encrypted only for a kind of key that this program cannot use.
+    case foreignKey(ForeignKey)
+    /// This line of an armored file, counted from 1, is not as age writes it.
+    case armor(line: Int)
 }
 
-/// Decrypts a stream in the format of age.
+/// Decrypts a stream in the format of age, binary or armored.
 package struct AgeDecryption {
     private let identities: [AgeIdentity]
+    private var armor: AgeArmor?
+    private var isAtStart = true
     private var pieces: AgePieces?
     private var rest: [UInt8] = []
     private var isEmpty = true
@@ -20,9 +26,18 @@ package struct AgeDecryption {
 
     package init(with identities: [AgeIdentity]) { self.identities = identities }
 
+    /// Whether a file with these first bytes is encrypted.
+    package static func recognizes(_ start: [UInt8]) -> Bool {
+        start.starts(with: AgeEncryption.version.utf8) || AgeArmor.begins(start)
+    }
+
     /// The content of these bytes, as far as it is complete.
     package mutating func add(_ bytes: [UInt8]) throws(AgeProblem) -> [UInt8] {
-        rest += bytes
+        if isAtStart, let first = bytes.first {
+            isAtStart = false
+            if first != AgeEncryption.version.utf8.first { armor = AgeArmor() }
+        }
+        rest += try armor?.add(bytes) ?? bytes
         guard try begin() else { return [] }
         var (output, start): ([UInt8], Int) = ([], 0)
         while rest.count - start > Self.sealedBytes {
@@ -39,6 +54,7 @@ package struct AgeDecryption {
 
     /// The end of the content. Throws if the end of the file is missing.
     package mutating func finish() throws(AgeProblem) -> [UInt8] {
+        try armor?.finish()
         guard try begin(), let last = pieces?.open(rest[...], isLast: true), !last.isEmpty || isEmpty else {
             throw .damaged
         }
@@ -77,6 +93,13 @@ package struct AgeHeader {
     /// The words that ``AgeEncryption`` wrote for everyone. Only a decryption proves that they are unchanged.
     package var notes: [String] {
         stanzas.first { $0.words.first.map(String.init) == Self.noteType }?.words.dropFirst().map(String.init) ?? []
+    }
+
+    /// The header in the first bytes of a file, binary or armored; nil if they have none.
+    package init?(ofFile start: [UInt8]) {
+        var armor = AgeArmor()
+        guard let header = try? AgeHeader(AgeArmor.begins(start) ? armor.add(start) : start) else { return nil }
+        self = header
     }
 
     /// Nil if the header is incomplete.
@@ -127,7 +150,13 @@ package struct AgeHeader {
                 return key
             }
         }
-        throw .wrongKey
+        let types = stanzas.compactMap(\.words.first)
+        let kinds = types.compactMap(ForeignKey.init(stanza:))
+        // A stanza of an unknown type may hold no key at all.
+        guard !types.contains("X25519"), let kind = kinds.first(where: { $0 != .plugin }) ?? kinds.first else {
+            throw .wrongKey
+        }
+        throw .foreignKey(kind)
     }
 }
 
@@ -137,24 +166,29 @@ extension [UInt8] {
 
     /// Nil if the text is not exactly what ``unpaddedBase64`` gives for some bytes.
     init?(unpaddedBase64 text: String) {
-        var (bytes, bits, count): ([UInt8], Int, Int) = ([], 0, 0)
-        for digit in text.utf8 {
-            let value: UInt8
-            switch digit {
-            case UInt8(ascii: "A")...UInt8(ascii: "Z"): value = digit - UInt8(ascii: "A")
-            case UInt8(ascii: "a")...UInt8(ascii: "z"): value = digit - UInt8(ascii: "a") + 26
-            case UInt8(ascii: "0")...UInt8(ascii: "9"): value = digit - UInt8(ascii: "0") + 52
-            case UInt8(ascii: "+"): value = 62
-            case UInt8(ascii: "/"): value = 63
-            default: return nil
-            }
-            bits = (bits << 6 | Int(value)) & 0x3FFF
+        self = []
+        guard append(unpaddedBase64: Array(text.utf8)[...]) else { return nil }
+    }
+
+    /// Adds the bytes that these digits stand for; false if ``unpaddedBase64`` never gives them.
+    mutating func append(unpaddedBase64 digits: ArraySlice<UInt8>) -> Bool {
+        let values = base64Values
+        var (bits, count) = (0, 0)
+        for digit in digits {
+            let value = values[Int(digit)]
+            guard value >= 0 else { return false }
+            bits = (bits << 6 | value) & 0x3FFF
             count += 6
             guard count >= 8 else { continue }
             count -= 8
-            bytes.append(UInt8(truncatingIfNeeded: bits >> count))
+            append(UInt8(truncatingIfNeeded: bits >> count))
         }
-        guard bytes.unpaddedBase64 == text else { return nil }
-        self = bytes
+        return count < 6 && bits & (1 << count - 1) == 0
     }
 }
+
+/// The value of each byte as a digit of base64; -1 if it is none.
+private let base64Values: [Int] = {
+    let digits = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/".utf8)
+    return (0...UInt8.max).map { digits.firstIndex(of: $0) ?? -1 }
+}()

@@ -28,20 +28,10 @@ package struct AgeIdentity: Sendable {
         self.publicKey = publicKey
     }
 
-    /// The secret keys in a file as `age-keygen` writes it: one on a line, between comments. Nil if a line is something
-    /// else.
+    /// The keys of this kind in the text of a key file; nil if it has none.
     package static func all(in text: String) -> [AgeIdentity]? {
-        let lines = text.split(whereSeparator: \.isNewline).map { $0.trimmingSpaces() }
-        let keys = lines.filter { !$0.isEmpty && !$0.hasPrefix("#") }.map { AgeIdentity(String($0)) }
-        return keys.contains { $0 == nil } ? nil : keys.compactMap(\.self)
-    }
-}
-
-extension Substring {
-    fileprivate func trimmingSpaces() -> Substring {
-        guard let start = firstIndex(where: { !$0.isWhitespace }), let end = lastIndex(where: { !$0.isWhitespace })
-        else { return "" }
-        return self[start...end]
+        let identities = AgeKeyFile(Array(text.utf8)).identities
+        return identities.isEmpty ? nil : identities
     }
 }
 

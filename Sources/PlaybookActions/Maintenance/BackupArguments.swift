@@ -40,11 +40,14 @@ struct NewBackupArguments: ArgumentSet {
     var s3: StoreSettings?
 
     func validate() -> [FieldProblem] {
-        encryptFor.filter { AgeRecipient($0) == nil }.map {
-            FieldProblem(
-                "encrypt-for", "\"\($0)\" is not a public key of age", help: "age-keygen prints it as age1…",
-                code: .invalidText)
+        encryptFor.compactMap(AgeRecipient.problem).map {
+            FieldProblem("encrypt-for", $0.message, help: $0.help, code: .invalidText)
         }
+    }
+
+    /// What a report says about the name of the new file.
+    func notes(about address: BackupAddress) -> [String] {
+        address.warning(encryptedFor: encoding.recipients).map { ["\($0); set encrypt-for"] } ?? []
     }
 
     var secretReferences: [SecretReference] { s3?.secretReferences ?? [] }
@@ -84,12 +87,11 @@ struct OldBackupArguments: ArgumentSet {
     func reader(_ cluster: ClusterReader) async throws(StepFailure) -> BackupReader {
         let places = try await StoreSettings.places(s3, cluster)
         guard let decryptWith else { return BackupReader(places) }
-        let text = try await cluster.secret(decryptWith).revealText() ?? ""
-        guard let identities = AgeIdentity.all(in: text), !identities.isEmpty else {
-            throw StepFailure(
-                .configuration, "\(decryptWith) has no secret key of age", help: "use the file that age-keygen wrote")
-        }
-        return BackupReader(places, identities: identities)
+        let keys = try await cluster.secret(decryptWith).reveal()
+        let path: String? = if case .file(let path) = decryptWith { path } else { nil }
+        do throws(BackupProblem) {
+            return try BackupReader(places, keyFile: keys, name: "\(decryptWith)", path: path)
+        } catch { throw StepFailure(error) }
     }
 
     /// The files of keys at an address.

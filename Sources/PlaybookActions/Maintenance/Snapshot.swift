@@ -152,6 +152,7 @@ struct Snapshot: Action {
         let notes =
             locked == 0 ? [] : ["the store still locks \(HumanValue.count(locked, "older snapshot")), so they remain"]
         var prediction = Prediction(effects: deletions, outputs: outputs, notes: notes)
+        prediction.notes += format.notes(about: address)
         if seen.saved == nil {
             prediction.effects.insert(effect, at: 0)
             if let shortage = Self.shortage(of: seen.room, for: size, at: to) {

@@ -82,8 +82,8 @@ struct FollowCommand: AsyncParsableCommand {
         guard interval >= .seconds(1), interval <= .minutes(60) else {
             throw ValidationError("--interval takes 1s to 1h")
         }
-        if let wrong = encryptFor.first(where: { AgeRecipient($0) == nil }) {
-            throw ValidationError("\"\(wrong)\" is not a public key of age; age-keygen prints it as age1…")
+        if let problem = encryptFor.compactMap(AgeRecipient.problem).first {
+            throw ValidationError("--encrypt-for: \(problem.message); \(problem.help)")
         }
         let counts = [keepDaily, keepWeekly, keepMonthly].compactMap(\.self)
         guard counts.allSatisfy((1...10_000).contains) else {

@@ -80,6 +80,9 @@ struct SnapshotExportCommand: ReportingCommand {
                 try await file.finish()
             }
         } catch { throw SessionFailure(writing: error, help: help) }
+        if let warning = address.warning(encryptedFor: []) {
+            output.warn("\(warning); snapshot export does not encrypt, so use the program age for that")
+        }
         return KeyExportRecord(path: to, source: file, keys: keys.count, revision: revision)
     }
 

@@ -48,13 +48,21 @@ struct DecryptionOptions: ParsableArguments {
         let places = Places(output)
         guard let keyFile else { return BackupReader(places) }
         guard let text = readFile(keyFile, limit: 1 << 20) else {
-            throw SessionFailure(.inputMissing, "\(keyFile) cannot be read", help: "check --decrypt-with")
-        }
-        guard let identities = AgeIdentity.all(in: text), !identities.isEmpty else {
+            guard AgeSecrets.occur(in: keyFile) else {
+                throw SessionFailure(.inputMissing, "\(keyFile) cannot be read", help: "check --decrypt-with")
+            }
             throw SessionFailure(
-                .configuration, "\(keyFile) has no secret key of age", help: "name the file that age-keygen wrote")
+                .inputMissing, "--decrypt-with takes the path of a file, not the secret key itself",
+                help: "write the key to a file that only you can read, and remove it from the history of your shell")
         }
-        return BackupReader(places, identities: identities)
+        let reader: BackupReader
+        do throws(BackupProblem) {
+            reader = try BackupReader(places, keyFile: Array(text.utf8), name: keyFile, path: keyFile)
+        } catch { throw SessionFailure(error) }
+        let secrets = SecretStore(output.environment, Redactor())
+        secrets.checkAccess(to: keyFile)
+        for warning in secrets.warnings { output.warn(warning) }
+        return reader
     }
 }
 
