@@ -64,6 +64,7 @@ Section: admin
 Priority: optional
 Installed-Size: $(du -sk --exclude=DEBIAN "$root" | cut -f1)
 Depends: libc6 (>= $(getconf GNU_LIBC_VERSION | cut -d' ' -f2)), libyaml-0-2, libcurl4, libnghttp2-14, libssl3
+Suggests: rclone, age
 Recommends: ca-certificates, zlib1g, libzstd1
 Suggests: etcd-server
 Description: run etcd maintenance from YAML playbooks

@@ -4,9 +4,17 @@ package enum BackupAddress: Sendable, Hashable, CustomStringConvertible {
     case file(String)
     /// An object in a bucket, or the beginning of the names of several.
     case object(bucket: String, name: String)
+    /// A file or folder of a remote in the operator's configuration of rclone.
+    case remote(String, path: String)
 
-    /// Every text that does not begin with `s3://` is a path.
+    /// Every text that does not begin with `s3://` or `rclone:` is a path.
     package init(_ text: String) {
+        if text.hasPrefix("rclone:"),
+            case let parts = text.split(separator: ":", maxSplits: 2, omittingEmptySubsequences: false)
+        {
+            self = .remote(String(parts[1]), path: parts.count > 2 ? String(parts[2]) : "")
+            return
+        }
         guard text.lowercased().hasPrefix(Self.scheme) else {
             self = .file(text)
             return
@@ -25,13 +33,17 @@ package enum BackupAddress: Sendable, Hashable, CustomStringConvertible {
     /// The name of the file in its place.
     package var name: String {
         switch self {
-        case .file(let name), .object(_, let name): name
+        case .file(let name), .object(_, let name), .remote(_, let name): name
         }
     }
 
     /// The address of another file in the same place.
     package func naming(_ name: String) -> BackupAddress {
-        if case .object(let bucket, _) = self { .object(bucket: bucket, name: name) } else { .file(name) }
+        switch self {
+        case .file: .file(name)
+        case .object(let bucket, _): .object(bucket: bucket, name: name)
+        case .remote(let remote, _): .remote(remote, path: name)
+        }
     }
 
     /// The address of something below this one.
@@ -49,11 +61,17 @@ package enum BackupAddress: Sendable, Hashable, CustomStringConvertible {
         switch self {
         case .file(let path): path
         case .object(let bucket, let name): "\(Self.scheme)\(bucket)/\(name)"
+        case .remote(let remote, let path): "rclone:\(remote):\(path)"
         }
     }
 
     /// What is wrong with the address of a new backup; nil if nothing is.
     package var problem: String? {
+        if case .remote(let remote, let path) = self {
+            return RclonePlace.problem(remote)
+                ?? (path.isEmpty || path.hasSuffix("/")
+                    ? "the address names no file; write rclone:\(remote):PATH" : nil)
+        }
         guard case .object(let bucket, let name) = self else { return nil }
         if bucket.wholeMatch(of: /[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]/) == nil {
             return "\"\(bucket)\" is not the name of a bucket; write s3://BUCKET/NAME"

@@ -85,10 +85,12 @@ extension Places {
         let header = path == nil ? nil : await ageHeader(of: backup)
         let notes = BackupNotes(facts?.metadata ?? [:]) ?? header.flatMap { BackupNotes(words: $0.notes) }
         let now = Timestamp.now()
-        return BackupIdentity(
+        var identity = BackupIdentity(
             path: "\(backup)", members: notes?.members ?? [], revision: notes?.revision ?? 0,
             name: String(backup.name.split(separator: "/").last ?? ""), modified: (facts?.modified ?? now).milliseconds,
             now: now.milliseconds)
+        identity.marks = notes?.marks ?? []
+        return identity
     }
 
     /// The header of an encrypted file; nil for every other file.

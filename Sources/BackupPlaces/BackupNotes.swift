@@ -7,8 +7,11 @@ package struct BackupNotes: Sendable, Equatable {
     package var members: Set<UInt64>
     /// The revision that the backup contains at least.
     package var revision: Int64
+    /// See `BackupIdentity.marks`.
+    package var marks: Set<UInt64>
 
-    package init(members: Set<UInt64>, revision: Int64) {
+    package init(members: Set<UInt64>, revision: Int64, marks: Set<UInt64> = []) {
+        self.marks = marks
         self.members = members
         self.revision = revision
     }
@@ -18,14 +21,16 @@ package struct BackupNotes: Sendable, Equatable {
         let members = fields["etcd-members"]?.split(separator: ",").map { UInt64($0, radix: 16) } ?? []
         guard !members.isEmpty, !members.contains(nil), let revision = fields["etcd-revision"].flatMap({ Int64($0) })
         else { return nil }
-        self.init(members: Set(members.compactMap(\.self)), revision: revision)
+        self.init(
+            members: Set(members.compactMap(\.self)), revision: revision,
+            marks: Set(fields["etcd-marks"]?.split(separator: ",").compactMap { UInt64($0, radix: 16) } ?? []))
     }
 
     var fields: [String: String] {
-        [
-            "etcd-members": members.sorted().map { String($0, radix: 16) }.joined(separator: ","),
-            "etcd-revision": "\(revision)",
-        ]
+        let lists = ["etcd-members": members, "etcd-marks": marks].filter { !$0.value.isEmpty }
+        return lists.mapValues { $0.sorted().map { String($0, radix: 16) }.joined(separator: ",") }.merging([
+            "etcd-revision": "\(revision)"
+        ]) { $1 }
     }
 
     /// The same as words in a header.

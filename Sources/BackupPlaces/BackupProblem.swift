@@ -37,6 +37,17 @@ package struct BackupProblem: Error, Sendable, Equatable {
 
     package init(_ problem: FileProblem) { self.init(.place, "\(problem)") }
 
+    /// A temporary copy cannot be written.
+    init(temporary problem: FileProblem) {
+        self.init(.database(.unwritable), "\(problem)", advice: "set TMPDIR to a folder with more space")
+    }
+
+    /// A place that may work again later.
+    init(away message: String, advice: String) {
+        self.init(.unreachable, message, advice: advice)
+        isTemporary = true
+    }
+
     package init(_ error: SnapshotError) {
         self.init(error.kind == .cancelled ? .cancelled : .database(error.kind), error.message, advice: error.advice)
     }
@@ -49,7 +60,9 @@ package struct BackupProblem: Error, Sendable, Equatable {
             case .configuration: .configuration
             case .damaged: .damaged
             case .cancelled: .cancelled
-            case .missing, .exists, .full, .failed: .place
+            case .missing: .missing
+            case .full: .database(.unwritable)
+            case .exists, .failed: .place
             }
         self.init(kind, error.message, advice: error.advice)
         isTemporary = error.isTemporary
@@ -57,7 +70,9 @@ package struct BackupProblem: Error, Sendable, Equatable {
 
     /// Whether it concerns one file, so that another backup may still be read.
     package var isOfOneFile: Bool {
-        let kinds: Set<Kind> = [.damaged, .place, .configuration, .database(.damaged), .database(.unreadable)]
+        let kinds: Set<Kind> = [
+            .damaged, .place, .missing, .configuration, .database(.damaged), .database(.unreadable),
+        ]
         return kinds.contains(kind) && !isTemporary
     }
 }

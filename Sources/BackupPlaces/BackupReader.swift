@@ -37,9 +37,9 @@ package struct BackupReader: Sendable {
             return LocalBackup(path: path)
         }
         let copy: UnnamedFile
-        do throws(FileProblem) { copy = try UnnamedFile() } catch { throw BackupProblem(error) }
+        do throws(FileProblem) { copy = try UnnamedFile() } catch { throw BackupProblem(temporary: error) }
         let modified = try await read(address, progress) { piece async throws(BackupProblem) in
-            do throws(FileProblem) { try await copy.write(piece) } catch { throw BackupProblem(error) }
+            do throws(FileProblem) { try await copy.write(piece) } catch { throw BackupProblem(temporary: error) }
         }
         if let modified { copy.setModified(Int(modified.milliseconds / 1000)) }
         return LocalBackup(copy)

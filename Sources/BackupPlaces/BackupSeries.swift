@@ -74,26 +74,52 @@ package struct BackupSeries: Sendable {
     /// Backups whose names have a later time than the new one neither count nor are deleted: the clock was wrong then, or is
     /// wrong now.
     ///
-    /// - Parameter cluster: the ids of the cluster's members. Only backups of this cluster count, even if others have
+    /// - Parameter new: what the new backup says about itself. Only backups of its cluster count, even if others have
     ///   similar names.
+    /// - Returns: also what remains although retention does not ask for it, and why.
     package func surplus(
-        keeping retention: Retention, of cluster: Set<UInt64>, _ places: Places
-    ) async throws(BackupProblem) -> [Surplus] {
-        let alike = try await files(places).filter { isOne($0.name) && $0.name < ownName }
-        guard alike.count >= retention.newest else { return [] }
+        keeping retention: Retention, beside new: BackupNotes, _ places: Places
+    ) async throws(BackupProblem) -> (files: [Surplus], notes: [String]) {
+        let all = try await files(places).filter { isOne($0.name) }
+        let alike = all.filter { $0.name < ownName }
+        var others = [(all.count { $0.name > ownName }, "with a later time in the name: check the clock")]
+        guard alike.count >= retention.newest else { return ([], Self.notes(others)) }
         let found = try await places.identities(of: alike.map { address(of: $0.name) })
-        let own = BackupIdentity.series(found).first { series in
-            series.contains { !$0.members.isDisjoint(with: cluster) }
+        let fitting = found.filter {
+            $0.marks.isEmpty || new.marks.isEmpty || !$0.marks.isDisjoint(with: new.marks) || $0.members.count > 1
         }
-        let kept = kept(own ?? [], retention)
-        let surplus = Set((own ?? []).map(\.path)).subtracting(kept)
+        let own =
+            BackupIdentity.series(fitting).first { $0.contains { !$0.members.isDisjoint(with: new.members) } } ?? []
+        let asked = Set(own.map(\.path)).subtracting(kept(own, retention))
+        // A member that was wiped has its old id. What it has lost is kept as if no backup had been taken since.
+        let ahead = own.filter { $0.revision > new.revision }.sorted { $0.path > $1.path }
+        let surplus = asked.subtracting(retention.kept(ahead.map { Self.time(in: $0.path) }).map { ahead[$0].path })
+        let unread = found.count(where: \.members.isEmpty)
+        others += [
+            (
+                asked.count - surplus.count,
+                "with a higher revision than the cluster has: it was restored, or has lost data"
+            ),
+            (found.count - own.count - unread, "of another cluster, or of this one before a restore"),
+            (unread, "that another program wrote, or that cannot be read, as a compressed one without room in TMPDIR"),
+        ]
         var result: [Surplus] = []
         for file in alike.sorted(by: { $0.name < $1.name }) where surplus.contains("\(address(of: file.name))") {
             let address = address(of: file.name)
-            let isLocked = try await places.facts(of: address)?.isLocked ?? false
+            let isLocked = (try? await places.facts(of: address))?.isLocked ?? false
             result.append(Surplus(address: address, bytes: file.bytes, isLocked: isLocked))
         }
-        return result
+        return (result, Self.notes(others))
+    }
+
+    private static func notes(_ others: [(count: Int, reason: String)]) -> [String] {
+        others.filter { $0.count > 0 }.map {
+            "retention leaves alone \(HumanValue.count($0.count, "file")) \($0.reason)"
+        }
+    }
+
+    private static func time(in path: String) -> Timestamp {
+        Timestamp.stamp(in: String(path.split(separator: "/").last ?? ""))?.time ?? Timestamp(milliseconds: 0)
     }
 
     /// Backups are ordered by the times in their names, and by their revisions. A clock that was behind once, or a restore,
@@ -102,9 +128,7 @@ package struct BackupSeries: Sendable {
         let byName = backups.sorted { $0.path > $1.path }
         let byRevision = backups.sorted { ($0.revision, $0.path) > ($1.revision, $1.path) }
         // The new backup is the newest of all, and of its day, week, month and year.
-        let times = ([ownName] + byName.map(\.path)).map { path in
-            Timestamp.stamp(in: String(path.split(separator: "/").last ?? ""))?.time ?? Timestamp(milliseconds: 0)
-        }
+        let times = ([ownName] + byName.map(\.path)).map(Self.time)
         let places = retention.kept(times)
         return Set(places.filter { $0 > 0 }.map { byName[$0 - 1].path })
             .union(byRevision.prefix(retention.newest - 1).map(\.path))

@@ -132,9 +132,17 @@ extension EasyHandle {
         // As libcurl's own GET or, with a body, its own POST, under another name if need be.
         let hasBody = request.method != .get && exchange.bodySize > 0
         set(hasBody ? CURLOPT_POST : CURLOPT_HTTPGET, 1)
-        if request.method != (hasBody ? .post : .get) { set(CURLOPT_CUSTOMREQUEST, request.method.rawValue) }
+        if request.method == .head {
+            set(CURLOPT_NOBODY, 1)
+        } else if request.method != (hasBody ? .post : .get) {
+            set(CURLOPT_CUSTOMREQUEST, request.method.rawValue)
+        }
         if hasBody {
             _ = unsafe curl_shim_set_offset(pointer, CURLOPT_POSTFIELDSIZE_LARGE, curl_off_t(exchange.bodySize))
+        }
+        if let seconds = request.longestSilence {
+            set(CURLOPT_LOW_SPEED_LIMIT, 1)
+            set(CURLOPT_LOW_SPEED_TIME, seconds)
         }
         set(CURLOPT_FRESH_CONNECT, request.needsNewConnection ? 1 : 0)
         if let deadline = request.deadline {

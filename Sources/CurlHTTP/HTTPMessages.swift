@@ -10,6 +10,8 @@ package struct HTTPRequest: Sendable {
     package var connection: HTTPConnectionUse
     /// When the exchange fails with `deadlineExceeded`; nil for no limit.
     package var deadline: ContinuousClock.Instant?
+    /// For how many seconds nothing may be sent or received; nil for no limit. A stream that is not read does not count.
+    package var longestSilence: Int?
     /// The largest response body; a larger one fails with `tooLarge`. Streams have no such limit.
     package var maxBodyBytes: Int
     /// Checks a response early, after each part of its body. Streams ignore it.
@@ -36,6 +38,7 @@ package struct HTTPRequest: Sendable {
 /// The supported methods.
 package enum HTTPMethod: String, Sendable, Hashable {
     case get = "GET"
+    case head = "HEAD"
     case post = "POST"
     case put = "PUT"
     case delete = "DELETE"

@@ -2,6 +2,7 @@ import CurlHTTP
 import Digests
 import Glibc
 import HTTPCommon
+import Synchronization
 
 /// A bucket of a store that speaks the protocol of Amazon S3.
 ///
@@ -28,21 +29,35 @@ package final class Bucket: Sendable {
 
     package let settings: BucketSettings
     let http: HTTPClient
+    /// For how many seconds a download may be silent. Other requests may take twice as long, as in the AWS tools.
+    let patience: Int
+    private let hasConditions = Atomic(true)
     private static let tries = 5
 
-    package init(_ settings: BucketSettings) {
-        self.settings = settings
+    package init(_ settings: BucketSettings, patience: Int = 30) {
+        (self.settings, self.patience) = (settings, patience)
         let tls = HTTPTLSSettings(trustedCAFile: settings.authorities)
         http = HTTPClient(HTTPClientConfiguration(tls: tls, usesProxies: true))
     }
 
     deinit { http.shutdown() }
 
-    /// Throws if the bucket does not exist, or these keys may not list it. Some stores create a missing bucket when an
-    /// object is written to it, so ask this first.
-    package func check() async throws(StoreError) {
-        let query = [("list-type", "2"), ("max-keys", "1")]
-        _ = try await send("listing the bucket", .get, "", query: query)
+    /// Whether an object exists. It asks for the first name that begins like this one, which a policy for one prefix allows.
+    ///
+    /// - Returns: nil if the keys are good, and may neither list nor read.
+    /// - Throws: also if the bucket does not exist. Some stores create it when an object is written, so ask this first.
+    package func has(_ name: String) async throws(StoreError) -> Bool? {
+        let query = [("list-type", "2"), ("prefix", name), ("max-keys", "1"), ("encoding-type", "url")]
+        do throws(StoreError) {
+            return try await send("listing the bucket", .get, "", query: query).elements("Contents").compactMap(
+                Entry.init
+            ).contains { $0.name == name }
+        } catch { guard error.isOfPolicy else { throw error } }
+        do throws(StoreError) { _ = try await facts(of: name) } catch {
+            guard error.isOfPolicy || error.kind == .missing else { throw error }
+            return error.isOfPolicy ? nil : false
+        }
+        return true
     }
 
     /// All objects whose name begins with `prefix`, in the order of their names.
@@ -61,11 +76,19 @@ package final class Bucket: Sendable {
 
     /// The size of an object, and what was stored with it.
     package func facts(of name: String) async throws(StoreError) -> Facts {
-        let response = try await start(of: name, count: 1, "reading the facts of \(name)")
-        // As in "bytes 0-0/1234". A store that ignores the range sends everything.
-        let total = response.value(of: "content-range")?.split(separator: "/").last.flatMap { Int64($0) }
+        let response: StoreResponse
+        let what = "reading the facts of \(name)"
+        do throws(StoreError) { response = try await send(what, .head, name) } catch {
+            guard let status = error.status, status != 404, !error.isTemporary else { throw error }
+            // The response to HEAD has no text that says why.
+            response = try await start(of: name, count: 1, what)
+        }
+        // As in "bytes 0-0/1234".
+        let total =
+            response.value(of: "content-range")?.split(separator: "/").last.map(String.init)
+            ?? response.value(of: "content-length")
         return Facts(
-            bytes: total ?? Int64(response.body.count), metadata: response.fields.metadata,
+            bytes: total.flatMap { Int64($0) } ?? Int64(response.body.count), metadata: response.fields.metadata,
             modified: response.value(of: "last-modified").flatMap(StoreResponse.seconds),
             isLocked: response.isLocked(now: time(nil)))
     }
@@ -98,9 +121,25 @@ package final class Bucket: Sendable {
     package func put(
         _ name: String, _ bytes: [UInt8], metadata: [String: String] = [:], replaces: Bool = false
     ) async throws(StoreError) {
-        var fields = newObjectFields(metadata)
-        if !replaces { fields.append(("if-none-match", "*")) }
-        _ = try await send("writing \(name)", .put, name, fields: fields, body: bytes)
+        try await finishing(name, replaces: replaces) { condition async throws(StoreError) in
+            _ = try await send(
+                "writing \(name)", .put, name, fields: newObjectFields(metadata) + condition, body: bytes)
+        }
+    }
+
+    /// Calls `write` with the header that protects an existing object, and again without it if the store lacks conditions.
+    func finishing(
+        _ name: String, replaces: Bool, _ write: ([(name: String, value: String)]) async throws(StoreError) -> Void
+    ) async throws(StoreError) {
+        guard !replaces else { return try await write([]) }
+        if hasConditions.load(ordering: .relaxed) {
+            do throws(StoreError) { return try await write([("if-none-match", "*")]) } catch {
+                guard error.status == 501 || error.status == 400 && !error.isTemporary else { throw error }
+            }
+        }
+        guard try await has(name) != true else { throw StoreError(.exists, "\(name) exists in \(settings.name)") }
+        try await write([])
+        hasConditions.store(false, ordering: .relaxed)
     }
 
     func newObjectFields(_ metadata: [String: String]) -> [(name: String, value: String)] {
@@ -124,8 +163,10 @@ package final class Bucket: Sendable {
                 method, name, query: query, fields: fields + check, bodyDigest: digest, keys: keys)
             // A slow line may have 50 kB a second.
             request.deadline = .now + .seconds(60 + body.count / 50_000)
-            request.maxBodyBytes = 16 << 20
-            let response = try await exchange(request, body, what)
+            (request.maxBodyBytes, request.longestSilence) = (16 << 20, 2 * patience)
+            var response = try await exchange(request, body, what)
+            // A store can send the status before it does the work, and an error after it.
+            if method == .post, response.isGood, !response.elements("Error").isEmpty { response.status = 500 }
             guard response.isGood else { throw StoreError(response, what, settings, now: time(nil)) }
             return response
         }
@@ -158,9 +199,8 @@ package final class Bucket: Sendable {
     /// - Parameter keys: nil for those of the last request.
     func request(
         _ method: HTTPMethod, _ name: String, query: [(String, String)] = [],
-        fields: [(name: String, value: String)] = [], bodyDigest: String, keys: AccessKeys? = nil
+        fields: [(name: String, value: String)] = [], bodyDigest: String, keys: AccessKeys
     ) -> HTTPRequest {
-        let keys = keys ?? settings.keys
         let now = RequestSigner.timestamp(time(nil))
         let path = "/" + (settings.usesPathStyle ? "\(settings.name)/" : "") + name
         var signed = fields + [("host", settings.host), ("x-amz-date", now), ("x-amz-content-sha256", bodyDigest)]
@@ -210,6 +250,10 @@ extension StoreError {
             self.init(
                 .configuration, message,
                 advice: "check the address, and set AWS_CA_BUNDLE to the CA certificate of the store")
+        case .deadlineExceeded:
+            self.init(
+                .unreachable, "\(what): \(settings.endpoint) is silent or very slow",
+                advice: "check the store and the network, and try again", isTemporary: true)
         case .invalidRequest, .tooLarge: self.init(.configuration, message)
         default:
             self.init(

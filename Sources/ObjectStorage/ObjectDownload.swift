@@ -13,8 +13,8 @@ package final class ObjectDownload {
     private let tag: String
     private var place: Int64 = 0
 
-    /// The size of the object.
-    package let bytes: Int64
+    /// The size of the object; nil if the store does not say it.
+    package let bytes: Int64?
     /// When it was stored, in seconds since 1970; nil if the store does not say it.
     package let modified: Int?
     /// What was stored with it; names in lower case.
@@ -28,7 +28,7 @@ package final class ObjectDownload {
         self.stream = stream
         pending = start
         tag = head.value(of: "etag") ?? ""
-        bytes = head.value(of: "content-length").flatMap { Int64($0) } ?? 0
+        bytes = head.value(of: "content-length").flatMap { Int64($0) }
         modified = head.value(of: "last-modified").flatMap(StoreResponse.seconds)
         metadata = head.fields.metadata
     }
@@ -36,10 +36,11 @@ package final class ObjectDownload {
     /// The next bytes; nil after the last ones.
     package func next() async throws(StoreError) -> [UInt8]? {
         var failures = 0
-        while place < bytes {
+        while place < bytes ?? .max {
             do throws(HTTPError) {
                 let piece = if let pending { pending } else { try await stream.next() }
                 pending = nil
+                if piece == nil, bytes == nil { return nil }
                 guard let piece else { throw HTTPError(.connectionLost, "the object ended early", sent: .unknown) }
                 place += Int64(piece.count)
                 return piece
@@ -71,7 +72,10 @@ package final class ObjectDownload {
         let what = "reading \(name)"
         var fields: [(name: String, value: String)] = []
         if let tag { fields = [("range", "bytes=\(place)-"), ("if-match", tag)] }
-        let request = bucket.request(.get, name, fields: fields, bodyDigest: SHA256Hasher.hash([]).hexadecimal)
+        var request = bucket.request(
+            .get, name, fields: fields, bodyDigest: SHA256Hasher.hash([]).hexadecimal,
+            keys: try await bucket.settings.currentKeys())
+        request.longestSilence = bucket.patience
         let (stream, start): (HTTPStream, [UInt8]?)
         do throws(HTTPError) {
             stream = try bucket.http.open(request)

@@ -3,7 +3,7 @@ import Digests
 
 /// Writes one large object piece by piece. It becomes visible when ``finish()`` succeeds, and not before.
 ///
-/// Up to three parts of 8 MiB are in memory. Write less than that at a time.
+/// Each part but the last has exactly 8 MiB, as some stores demand. Up to three are in memory.
 package final class ObjectUpload {
     private let bucket: Bucket
     private let name: String
@@ -30,15 +30,17 @@ package final class ObjectUpload {
 
     /// Adds bytes; waits while too many of them are on their way.
     package func write(_ bytes: [UInt8]) async throws(StoreError) {
-        // The last part may be smaller, but not empty, so a full one waits until more bytes follow.
-        if rest.count >= Self.partBytes { try await sendPart() }
-        rest += bytes
+        var bytes = bytes[...]
+        while !bytes.isEmpty {
+            // The last part may be smaller, but not empty, so a full one waits until more bytes follow.
+            if rest.count == Self.partBytes { try await sendPart() }
+            let piece = bytes.prefix(Self.partBytes - rest.count)
+            rest += piece
+            bytes.removeFirst(piece.count)
+        }
     }
 
     /// Makes the object visible.
-    ///
-    /// - Parameter metadata: added to that from the beginning if the object is small; a large one keeps what it began
-    ///   with.
     package func finish() async throws(StoreError) {
         do throws(StoreError) { try await complete() } catch {
             // If only the response was lost, the next try is refused although the object is stored.
@@ -53,12 +55,9 @@ package final class ObjectUpload {
         while !parts.isEmpty { try await awaitPart() }
         let list = tags.enumerated().map { "<Part><PartNumber>\($0 + 1)</PartNumber><ETag>\($1)</ETag></Part>" }
         let body = "<CompleteMultipartUpload>\(list.joined())</CompleteMultipartUpload>"
-        let response = try await bucket.send(
-            "completing \(name)", .post, name, query: [("uploadId", id)],
-            fields: replaces ? [] : [("if-none-match", "*")], body: Array(body.utf8))
-        // The status comes before the work, so the text can still have an error.
-        guard response.elements("Error").isEmpty else {
-            throw StoreError(.failed, "completing \(name): \(response.errorText)")
+        try await bucket.finishing(name, replaces: replaces) { condition async throws(StoreError) in
+            _ = try await bucket.send(
+                "completing \(name)", .post, name, query: [("uploadId", id)], fields: condition, body: Array(body.utf8))
         }
         self.id = nil
     }
@@ -69,8 +68,17 @@ package final class ObjectUpload {
         for part in parts { _ = await part.value }
         parts = []
         guard let id else { return }
-        _ = try? await bucket.send("removing the parts of \(name)", .delete, name, query: [("uploadId", id)])
         self.id = nil
+        // An upload is often given up because its task is cancelled.
+        let removal = Task { [bucket, name] in
+            _ = try? await bucket.send("removing the parts of \(name)", .delete, name, query: [("uploadId", id)])
+        }
+        let limit = Task {
+            try await Task.sleep(for: .seconds(10))
+            removal.cancel()
+        }
+        await removal.value
+        limit.cancel()
     }
 
     private func sendPart() async throws(StoreError) {
@@ -78,6 +86,7 @@ package final class ObjectUpload {
         if parts.count == Self.partsInFlight { try await awaitPart() }
         let (bucket, name, bytes, number) = (bucket, name, rest, tags.count + parts.count + 1)
         rest = []
+        rest.reserveCapacity(Self.partBytes)
         parts.append(
             Task {
                 await Result { () async throws(StoreError) in
@@ -89,7 +98,15 @@ package final class ObjectUpload {
             })
     }
 
-    private func awaitPart() async throws(StoreError) { tags.append(try await parts.removeFirst().value.get()) }
+    private func awaitPart() async throws(StoreError) {
+        let part = parts.removeFirst()
+        tags.append(
+            try await withTaskCancellationHandler {
+                await part.value
+            } onCancel: {
+                part.cancel()
+            }.get())
+    }
 
     private func begin() async throws(StoreError) -> String {
         if let id { return id }

@@ -2,7 +2,7 @@
 package struct StoreError: Error, Sendable, Equatable {
     /// What the caller can do about it.
     package enum Kind: Sendable, Hashable {
-        /// No connection, or no response.
+        /// No connection, no response, or the store is busy.
         case unreachable
         /// The keys, their rights or the clock.
         case denied
@@ -27,6 +27,8 @@ package struct StoreError: Error, Sendable, Equatable {
     package var advice = ""
     /// Whether the same request may succeed a little later.
     package private(set) var isTemporary = false
+    /// Whether the store knows the keys, and does not allow them this request.
+    package private(set) var isOfPolicy = false
     /// The status of the response; nil if there was none.
     private(set) var status: Int?
 
@@ -82,6 +84,10 @@ extension StoreError {
             self.init(.damaged, "\(what): \(place) received other data than was sent", isTemporary: true)
         case "XMinioStorageFull", "InsufficientStorage", "QuotaExceeded", "ServiceQuotaExceeded":
             self.init(.full, "\(what): \(place) has no space left", advice: "free space there, or use another bucket")
+        case "InvalidObjectState":
+            self.init(
+                .configuration, "\(what): the object is archived in \(place), and cannot be read at once",
+                advice: "fetch it from the archive first, as with aws s3api restore-object, or use a newer backup")
         case "InvalidStorageClass", "InvalidRequest", "InvalidArgument", "MalformedXML", "NotImplemented":
             self.init(.configuration, "\(what): \(place) rejects the request: \(response.errorText)")
         case _ where response.status == 401 || response.status == 403:
@@ -89,12 +95,14 @@ extension StoreError {
                 .denied, "\(what): \(place) denies this to the access key \(settings.keyID): \(response.errorText)",
                 advice: "allow it in the policy of the bucket or of the user; "
                     + "without the right to list, a store also denies what does not exist")
+            isOfPolicy = response.status == 403
         case _ where response.status == 404: self.init(.missing, "\(what): there is no such object in \(place)")
-        default:
-            let isTemporary = [408, 429, 500, 502, 503, 504].contains(response.status) || code == "RequestTimeout"
+        case _ where [408, 429, 500, 502, 503, 504].contains(response.status) || code == "RequestTimeout":
             self.init(
-                .failed, "\(what): \(place) failed with status \(response.status): \(response.errorText)",
-                isTemporary: isTemporary)
+                .unreachable,
+                "\(what): \(place) is busy or failing, with status \(response.status): \(response.errorText)",
+                advice: "try again later; this says nothing about the backups", isTemporary: true)
+        default: self.init(.failed, "\(what): \(place) failed with status \(response.status): \(response.errorText)")
         }
         status = response.status
     }

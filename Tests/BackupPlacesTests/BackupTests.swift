@@ -6,8 +6,8 @@ import Testing
 
 @Suite("Backups in files and buckets")
 struct BackupTests {
-    private static let secret = "AGE-SECRET-KEY-1NZTLNRTPE8ZQY9P9SZNCX244D93H5PFU2FZDV6WZ2V9UNM2SSFQSXSSMHU"
-    private static let recipient = "age1rpc8clehpy43aa9zsakqlwfmr3l824u509e39838kytqhe8vnyastmftag"
+    static let secret = "AGE-SECRET-KEY-1NZTLNRTPE8ZQY9P9SZNCX244D93H5PFU2FZDV6WZ2V9UNM2SSFQSXSSMHU"
+    static let recipient = "age1rpc8clehpy43aa9zsakqlwfmr3l824u509e39838kytqhe8vnyastmftag"
     private static let notes = BackupNotes(members: [1, 0xFFFF_FFFF_FFFF_FFFF], revision: 17)
 
     @Test(
@@ -76,9 +76,10 @@ struct BackupTests {
 
         let series = try #require(BackupSeries(BackupAddress("s3://backups/\(folder)etcd-20261224T020000Z.db")))
         func surplus(_ retention: Retention) async throws -> [String] {
-            try await series.surplus(keeping: retention, of: [5, 9], places).map { surplus in
-                String("\(surplus.address)".dropFirst("s3://backups/\(folder)etcd-".count).prefix(8 + 3))
-            }
+            try await series.surplus(keeping: retention, beside: BackupNotes(members: [5, 9], revision: 10), places)
+                .files.map { surplus in
+                    String("\(surplus.address)".dropFirst("s3://backups/\(folder)etcd-".count).prefix(8 + 3))
+                }
         }
         #expect(try await surplus(Retention(newest: 7)) == [])
         #expect(

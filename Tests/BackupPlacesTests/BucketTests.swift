@@ -8,7 +8,7 @@ struct BucketTests {
     @Test("Objects are written once, listed in pages, read and deleted")
     func objects() async throws {
         let server = try BucketServer()
-        let bucket = try Self.bucket(server)
+        let bucket = try server.client()
         let names = ["a/1 ü+%.db", "a/2.db", "a/3.db", "a/4.db", "b/1.db"]
         for name in names { try await bucket.put(name, Array(name.utf8), metadata: ["note": "x"]) }
         #expect(try await bucket.list("a/").map(\.name) == Array(names.prefix(4)))
@@ -26,7 +26,7 @@ struct BucketTests {
     @Test("A large object is written in parts, and exists only when it is complete")
     func upload() async throws {
         let server = try BucketServer()
-        let bucket = try Self.bucket(server)
+        let bucket = try server.client()
         let piece = (0..<1_000_000).map { UInt8(truncatingIfNeeded: $0 / 3) }
         let upload = ObjectUpload(bucket, "large.db", metadata: ["revision": "7"])
         for _ in 0..<18 { try await upload.write(piece) }
@@ -50,7 +50,7 @@ struct BucketTests {
             let count = failures.count("\(request.method) \(request.name)")
             return count == 1 ? "503 Slow Down" : count == 2 ? "" : nil
         }
-        let bucket = try Self.bucket(server)
+        let bucket = try server.client()
         try await bucket.put("a", [1, 2, 3])
         #expect(server.objects["a"]?.bytes == [1, 2, 3])
         #expect(server.requests.count == 3)
@@ -66,7 +66,7 @@ struct BucketTests {
         let server = try BucketServer()
         let settings = try BucketSettings(
             name: name, endpoint: server.url, region: region, keys: AccessKeys(id: "testkey", secret: secret))
-        let error = await #expect(throws: StoreError.self) { try await Bucket(settings).check() }
+        let error = await #expect(throws: StoreError.self) { try await Bucket(settings).has("a") }
         #expect(error?.kind == kind && error?.advice.contains(advice) == true, "\(error.debugDescription)")
         #expect(error.map { "\($0)".contains(secret) } != true || secret == "wrong")
     }
@@ -80,12 +80,6 @@ struct BucketTests {
                 return $0[request] ?? 0
             }
         }
-    }
-
-    private static func bucket(_ server: BucketServer) throws -> Bucket {
-        Bucket(
-            try BucketSettings(
-                name: BucketServer.bucket, endpoint: server.url, region: BucketServer.region, keys: BucketServer.keys))
     }
 
     private static func content(of name: String, _ bucket: Bucket) async throws -> [UInt8] {

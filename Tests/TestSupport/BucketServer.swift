@@ -57,7 +57,7 @@ package final class BucketServer: Sendable {
                 let fields = answer.fields.map { "\($0.name): \($0.value)\r\n" }.joined()
                 connection.write(
                     "HTTP/1.1 \(answer.status)\r\n\(fields)Content-Length: \(answer.body.count)\r\n\r\n")
-                connection.write(answer.body)
+                if request.0.method != "HEAD" { connection.write(answer.body) }
             }
         }
     }
@@ -74,6 +74,11 @@ package final class BucketServer: Sendable {
             "AWS_ACCESS_KEY_ID": Self.keys.id, "AWS_SECRET_ACCESS_KEY": Self.keys.secret, "AWS_REGION": Self.region,
             "AWS_ENDPOINT_URL_S3": url,
         ]
+    }
+
+    /// A client with the right keys.
+    package func client() throws -> Bucket {
+        Bucket(try BucketSettings(name: Self.bucket, endpoint: url, region: Self.region, keys: Self.keys))
     }
 
     package func put(_ name: String, _ bytes: [UInt8]) {
@@ -149,7 +154,7 @@ package final class BucketServer: Sendable {
         if let id = request.query["uploadId"] { return part(of: id, request, &state) }
         switch request.method {
         case "GET" where request.name.isEmpty: return list(request.query, state.objects)
-        case "GET":
+        case "GET", "HEAD":
             guard let object = state.objects[request.name] else { return error("404 Not Found", "NoSuchKey") }
             let tag: HTTPPair = ("ETag", "\"\(MD5.hash(object.bytes).hexadecimal)\"")
             guard let range = request.fields["range"]?.firstMatch(of: /bytes=([0-9]+)-([0-9]*)/)?.output else {

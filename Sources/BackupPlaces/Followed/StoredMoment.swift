@@ -63,7 +63,7 @@ extension BackupReader {
         guard problem.kind != .configuration else { return problem }
         let end = reached.map { "; the usable changes end at revision \($0)" } ?? ""
         return BackupProblem(
-            problem.kind == .place ? .place : .damaged,
+            [.place, .missing].contains(problem.kind) ? .place : .damaged,
             "revision \(revision) cannot be restored: \(problem.message)\(end)",
             advice:
                 "use \(reached.map { "--revision \($0), or " } ?? "")a moment after the next snapshot, or name the file "
@@ -90,7 +90,9 @@ extension BackupReader {
             progress?.advance(Int(segment.bytes))
         }
         let file: UnnamedFile
-        do throws(FileProblem) { file = try UnnamedFile() } catch { throw Obstacle(BackupProblem(error), nil) }
+        do throws(FileProblem) { file = try UnnamedFile() } catch {
+            throw Obstacle(BackupProblem(temporary: error), nil)
+        }
         let written = try await blocking(base.address, named: database.path) { () throws(SnapshotError) in
             try database.write(later, to: file)
         }

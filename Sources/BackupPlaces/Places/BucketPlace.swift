@@ -50,16 +50,16 @@ final class BucketPlace: Place {
         _ name: String, _ take: ([UInt8], StoredFacts) async throws(BackupProblem) -> Void
     ) async throws(BackupProblem) {
         let download = try await using { bucket async throws(StoreError) in try await ObjectDownload(bucket, name) }
-        let facts = StoredFacts(bytes: download.bytes, modified: download.modified)
+        let facts = StoredFacts(bytes: download.bytes ?? 0, modified: download.modified)
         while let piece = try await inStore({ () async throws(StoreError) in try await download.next() }) {
             try await take(piece, facts)
         }
     }
 
     func check(_ name: String, replacing: Bool) async throws(BackupProblem) {
-        try await using { bucket async throws(StoreError) in try await bucket.check() }
+        let exists = try await using { bucket async throws(StoreError) in try await bucket.has(name) }
         state.withLock { $0.isChecked = true }
-        guard !replacing, try await facts(of: name) != nil else { return }
+        guard !replacing, exists == true else { return }
         throw BackupProblem(
             .place, "\(BackupAddress.object(bucket: self.name, name: name)) already exists and is not overwritten")
     }
@@ -106,12 +106,11 @@ private final class NewObject: UnfinishedFile {
         try await inStore { () async throws(StoreError) in try await upload.write(bytes) }
     }
 
-    /// Also checks that the store has all of it.
+    /// Also checks that the store has all of it, if the keys may read. The store has compared the digest of each part.
     func commit() async throws(BackupProblem) {
         try await inStore { () async throws(StoreError) in
             try await upload.finish()
-            let stored = try await bucket.facts(of: name).bytes
-            guard stored != written else { return }
+            guard let stored = try? await bucket.facts(of: name).bytes, stored != written else { return }
             throw StoreError(
                 .damaged, "\(name) has \(stored) bytes in \(bucket.settings.name), and \(written) were written",
                 advice: "run the step again; the earlier backups are unchanged")

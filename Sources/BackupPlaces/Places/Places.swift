@@ -4,18 +4,22 @@ import SystemTools
 /// The places of one command or step. Each is opened once, and only this type decides which one an address means.
 package final class Places: Sendable {
     private let open: @Sendable (_ bucket: String) -> any Place
+    private let environment: [String: String]
     private let buckets = Mutex<[String: any Place]>([:])
 
-    /// - Parameter environment: the variables that the AWS tools read.
+    /// - Parameter environment: the variables that the AWS tools and rclone read.
     package convenience init(_ choices: StoreChoices = StoreChoices(), environment: [String: String]) {
-        self.init { BucketPlace($0, choices, environment: environment) }
+        self.init(environment: environment) { BucketPlace($0, choices, environment: environment) }
     }
 
     /// - Parameter open: gives the place for the name of a bucket.
-    package init(open: @escaping @Sendable (_ bucket: String) -> any Place) { self.open = open }
+    package init(environment: [String: String] = [:], open: @escaping @Sendable (_ bucket: String) -> any Place) {
+        (self.environment, self.open) = (environment, open)
+    }
 
     /// The place that has the file `address.name`.
     package func of(_ address: BackupAddress) -> any Place {
+        if case .remote(let remote, _) = address { return RclonePlace(remote, environment: environment) }
         guard case .object(let bucket, _) = address else { return FolderPlace() }
         return buckets.withLock { buckets in
             let place = buckets[bucket] ?? open(bucket)

@@ -1,3 +1,4 @@
+import Digests
 import Glibc
 
 /// What tells which of several backups is the newest: their content and their names. The date of a file does not, because
@@ -7,6 +8,8 @@ package struct BackupIdentity: Sendable, Hashable {
     package var path: String
     /// The ids of the cluster's members; empty if the backup has none.
     package var members: Set<UInt64>
+    /// What tells its members from others with the same ids; empty if that is not known.
+    package var marks: Set<UInt64> = []
     /// The revision of the newest change.
     package var revision: Int64
     /// The time in the name of the file, in milliseconds since 1970; nil if there is none, or if it is in the future.
@@ -18,11 +21,24 @@ package struct BackupIdentity: Sendable, Hashable {
     package init(path: String) throws(SnapshotError) {
         let database = try EtcdDatabase(path: path)
         let name = path.split(separator: "/").last.map(String.init) ?? path
+        let members = try database.members()
         var now = timespec()
         clock_gettime(CLOCK_REALTIME, &now)
         self.init(
-            path: path, members: Set(try database.members().map(\.id)), revision: try database.newestRevision(),
+            path: path, members: Set(members.map(\.id)), revision: try database.newestRevision(),
             name: name, modified: database.modified, now: Int64(now.tv_sec) * 1000 + Int64(now.tv_nsec) / 1_000_000)
+        marks = Set(members.compactMap { Self.mark(name: $0.name, peerURLs: $0.peerURLs, clientURLs: $0.clientURLs) })
+    }
+
+    /// A member's id comes from its peer URL, so all single members with etcd's default URL have the same one. Their names
+    /// or client URLs differ. Nil for other members, whose client URLs may change.
+    package static func mark(name: String, peerURLs: [String], clientURLs: [String]) -> UInt64? {
+        let isLocal = peerURLs.allSatisfy { url in
+            ["//localhost:", "//127.0.0.1:", "//0.0.0.0:", "//[::1]:"].contains { url.contains($0) }
+        }
+        guard isLocal, !name.isEmpty, !clientURLs.isEmpty else { return nil }
+        return SHA256Hasher.hash(Array(([name] + clientURLs.sorted()).joined(separator: " ").utf8)).prefix(8).reduce(0)
+        { $0 << 8 | UInt64($1) }
     }
 
     package init(path: String, members: Set<UInt64>, revision: Int64, name: String, modified: Int64, now: Int64) {

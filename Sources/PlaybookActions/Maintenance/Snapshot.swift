@@ -20,7 +20,8 @@ struct Snapshot: Action {
 
         With keep:, the step deletes older snapshots after the new one is verified, and keeps the newest ones. It \
         considers only files whose name differs in run.stamp alone and that hold a snapshot of this cluster. A snapshot \
-        with a low time in its name, but a high revision, is kept in addition: the clock was wrong then.
+        with a low time in its name, but a high revision, is kept in addition: the clock was wrong then. So are the last \
+        snapshots from before the cluster lost its data. The step says what it keeps in addition, and why.
 
         keep-daily: 7 also keeps the last snapshot of each of 7 days, in UTC. keep-weekly, keep-monthly and \
         keep-yearly work in the same way.
@@ -94,6 +95,8 @@ struct Snapshot: Action {
         var sources: [MemberView]
         /// The backups that will be deleted, oldest first.
         var outdated: [BackupSeries.Surplus]
+        /// Why other backups remain.
+        var remaining: [String] = []
         /// The free space in bytes; nil if unknown.
         var room: Int64?
         /// The file, if it was saved before the run was interrupted in this step.
@@ -120,19 +123,26 @@ struct Snapshot: Action {
         do throws(BackupProblem) {
             let saved = await savedBefore(cluster, places)
             if saved == nil { try await places.check(address, replacing: replaces(cluster)) }
+            let old = await outdated(view, places)
             return Observation(
-                sources: sources, outdated: try await outdated(view, places),
+                sources: sources, outdated: old.files, remaining: old.notes,
                 // The size of a compressed file is not known.
                 room: format.compress ? nil : await places.room(for: address), saved: saved,
-                notes: BackupNotes(members: view.memberIDs, revision: source.status?.revision ?? 0), places: places)
+                notes: view.notes(revision: source.status?.revision ?? 0), places: places)
         } catch { throw StepFailure(error) }
     }
 
-    private func outdated(
-        _ view: ClusterView, _ places: Places
-    ) async throws(BackupProblem) -> [BackupSeries.Surplus] {
-        guard let retention = kept.retention, let series = BackupSeries(address) else { return [] }
-        return try await series.surplus(keeping: retention, of: view.memberIDs, places)
+    /// Nothing about old backups prevents the new one.
+    private func outdated(_ view: ClusterView, _ places: Places) async -> (
+        files: [BackupSeries.Surplus], notes: [String]
+    ) {
+        guard let retention = kept.retention, let series = BackupSeries(address) else { return ([], []) }
+        let revision = view.members.compactMap { $0.status?.revision }.max() ?? 0
+        do throws(BackupProblem) {
+            return try await series.surplus(keeping: retention, beside: view.notes(revision: revision), places)
+        } catch {
+            return ([], ["no old snapshot is deleted: \(error.message)"])
+        }
     }
 
     func predict(_ seen: Observation) throws(StepFailure) -> Prediction<Outputs> {
@@ -151,7 +161,7 @@ struct Snapshot: Action {
         let locked = seen.outdated.count(where: \.isLocked)
         let notes =
             locked == 0 ? [] : ["the store still locks \(HumanValue.count(locked, "older snapshot")), so they remain"]
-        var prediction = Prediction(effects: deletions, outputs: outputs, notes: notes)
+        var prediction = Prediction(effects: deletions, outputs: outputs, notes: notes + seen.remaining)
         prediction.notes += format.notes(about: address)
         if seen.saved == nil {
             prediction.effects.insert(effect, at: 0)
@@ -214,9 +224,7 @@ struct Snapshot: Action {
         let places = try await format.places(cluster)
         guard let saved = await savedBefore(cluster, places) else { return .lookAgain }
         let view = try await cluster.view()
-        do throws(BackupProblem) {
-            guard try await outdated(view, places).allSatisfy(\.isLocked) else { return .lookAgain }
-        } catch { throw StepFailure(error) }
+        guard await outdated(view, places).files.allSatisfy(\.isLocked) else { return .lookAgain }
         var outputs: [String: Value] = ["bytes": .size(ByteSize(saved.bytes))]
         if let digest = saved.digest { outputs["sha256"] = .string(digest) }
         let seen = earlier.first { $0.outcomes[Self.effectID] != nil }?.intent.seen
@@ -245,7 +253,13 @@ struct Snapshot: Action {
 }
 
 extension ClusterView {
-    fileprivate var memberIDs: Set<UInt64> { Set(members.map(\.id)) }
+    /// What a snapshot of this cluster says about itself.
+    fileprivate func notes(revision: Int64) -> BackupNotes {
+        let marks = members.compactMap {
+            BackupIdentity.mark(name: $0.name, peerURLs: $0.peerURLs, clientURLs: $0.clientURLs)
+        }
+        return BackupNotes(members: Set(members.map(\.id)), revision: revision, marks: Set(marks))
+    }
 }
 
 extension StepFailure {

@@ -203,7 +203,7 @@ extension ScalarProblem {
         guard scheme != "s3" || !mayBeObject else { return nil }
         let expected =
             mayBeObject
-            ? "this must be a path on this host, or s3://BUCKET/NAME"
+            ? "this must be a path on this host, s3://BUCKET/NAME, or rclone:REMOTE:PATH"
             : "this must be the path of a file or folder on this host"
         let help =
             switch scheme {
@@ -211,7 +211,9 @@ extension ScalarProblem {
             case "gs" where mayBeObject:
                 "Google Cloud Storage also speaks S3: write s3://, and set AWS_ENDPOINT_URL_S3=https://storage.googleapis.com"
             default:
-                mayBeObject ? "write a path or s3://BUCKET/NAME" : "write a path; another program can copy the file"
+                mayBeObject
+                    ? "define other storage with rclone config, and write rclone:REMOTE:PATH"
+                    : "write a path; another program can copy the file"
             }
         return ScalarProblem(.invalidText, "\"\(scheme)://\" begins an address, and \(expected)", help: help)
     }

@@ -10,6 +10,8 @@ struct GatewayExamplesOnClusters {
     private func configuration(_ release: EtcdRelease) throws -> EtcdConfiguration {
         var configuration = OnClusters.configuration(try TestCluster.of(release).endpoints)
         configuration.wireFormat = .jsonGateway
+        // The first renewal of a lease has this much time, and all tests start at once.
+        configuration.dialTimeout = .seconds(30)
         return configuration
     }
 
