@@ -74,6 +74,17 @@ extension Command {
             imported.expect(0, "unchanged: 1")
         }
 
+        @Test("The newest backup of a cluster counts, also in a folder further down")
+        func subfolders() async throws {
+            let endpoints = try TestCluster.current.endpoints.joined(separator: ",")
+            for name in ["etcd-20260101T000000Z.db", "later/etcd-20260102T000000Z.db"] {
+                (try await run("snapshot", "save", "s3://backups/nested/\(name)", "--endpoints", endpoints)).expect(0)
+            }
+            server.put("nested/staging/etcd-20260103T000000Z.db", [1])
+            let status = try await run("snapshot", "status", "s3://backups/nested", "--format", "json")
+            status.expect(0, "later/etcd-20260102T000000Z.db", #""doubts": []"#)
+        }
+
         @Test("A store that refuses or fails leaves the earlier backups, and the message says what to do")
         func refused() async throws {
             let endpoints = try TestCluster.current.endpoints.joined(separator: ",")

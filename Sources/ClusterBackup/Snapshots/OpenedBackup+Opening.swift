@@ -55,11 +55,12 @@ extension OpenedBackup {
     private static func newest(
         in folder: BackupFolder, _ source: BackupSource, _ skipsDamaged: Bool, _ display: any WorkDisplay
     ) async throws(BackupProblem) -> OpenedBackup {
+        let all = try await source.reader.places.identities(of: folder.backups)
         // Folders further down in a bucket can be those of other clusters.
-        let direct = folder.backups.filter { !$0.name.dropFirst(source.address.appending("").name.count).contains("/") }
-        let found = NewestBackups(
-            try await source.reader.places.identities(
-                of: direct.isEmpty && folder.followed == nil ? folder.backups : direct))
+        let depth = "\(source.address.appending(""))".count
+        let direct = Set(all.filter { !$0.path.dropFirst(depth).contains("/") })
+        let own = direct.union(BackupIdentity.series(all).filter { !direct.isDisjoint(with: $0) }.joined())
+        let found = NewestBackups(direct.isEmpty && folder.followed == nil ? all : all.filter(own.contains))
         var ways: [StoredMoment] = []
         if let followed = folder.followed, followed.histories.contains(where: { !$0.snapshots.isEmpty }) {
             ways = try await MomentSearch(followed, source.reader).find(.newest)
