@@ -25,7 +25,9 @@ extension MomentSearch {
             for history in lineage.histories {
                 for crossing in history.crossings(of: time) {
                     guard let reading = try await read(time, at: crossing, of: history, in: index),
-                        lineage.histories.contains(where: { $0.has(reading.revisions.lowerBound) })
+                        lineage.histories.contains(where: {
+                            $0.has(reading.revisions.lowerBound) && $0.hadBegun(at: time)
+                        })
                     else { continue }
                     readings.append(reading)
                 }
@@ -45,7 +47,8 @@ extension MomentSearch {
             $0 != chosen.lineage && !lineages[$0].overlaps(lineages[chosen.lineage])
         }.map { Doubt("another history has this time too; \(alternative($0))") }
         return ways(
-            to: chosen.revisions.lowerBound, at: time, in: chosen.lineage, [chosen.doubt].compactMap(\.self) + others)
+            to: chosen.revisions.lowerBound, at: time, in: chosen.lineage, [chosen.doubt].compactMap(\.self) + others
+        ).filter { $0.history.hadBegun(at: time) }
     }
 
     /// - Parameter crossing: the index of the first file that does not end before the time.
@@ -109,6 +112,11 @@ extension MomentSearch {
 }
 
 extension History {
+    /// A history that began later can have the same revision with other keys, after a restore. Clocks differ a little.
+    fileprivate func hadBegun(at time: Timestamp) -> Bool {
+        min(began, segments.map(\.time).min() ?? began) <= time.adding(.seconds(60))
+    }
+
     /// The indexes at which the times of its files pass a time: one, unless the clock has gone back.
     fileprivate func crossings(of time: Timestamp) -> [Int] {
         (0...segments.count).filter { index in
