@@ -106,7 +106,7 @@ package struct BackupSeries: Sendable {
         var result: [Surplus] = []
         for file in alike.sorted(by: { $0.name < $1.name }) where surplus.contains("\(address(of: file.name))") {
             let address = address(of: file.name)
-            let isLocked = (try? await places.facts(of: address))?.isLocked ?? false
+            let isLocked = try await places.facts(of: address)?.isLocked ?? false
             result.append(Surplus(address: address, bytes: file.bytes, isLocked: isLocked))
         }
         return (result, Self.notes(others))

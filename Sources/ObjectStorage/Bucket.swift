@@ -195,8 +195,6 @@ package final class Bucket: Sendable {
     }
 
     /// A signed request.
-    ///
-    /// - Parameter keys: nil for those of the last request.
     func request(
         _ method: HTTPMethod, _ name: String, query: [(String, String)] = [],
         fields: [(name: String, value: String)] = [], bodyDigest: String, keys: AccessKeys

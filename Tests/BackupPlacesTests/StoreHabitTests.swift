@@ -37,6 +37,14 @@ struct StoreHabitTests {
         #expect(stored.count == size && stored.last == 1 && server.openUploads == 0)
     }
 
+    @Test("A backup that the store accepts and then does not have is a failure")
+    func vanished() async throws {
+        let server = try BucketServer { $0.method == "PUT" ? "200 OK" : nil }
+        let places = Places(environment: server.environment)
+        let problem = await #expect(throws: BackupProblem.self) { try await places.write([1], to: Self.address) }
+        #expect(problem?.kind == .missing)
+    }
+
     @Test("An upload whose task is cancelled is aborted")
     func cancelled() async throws {
         let server = try BucketServer { $0.query["partNumber"] == nil ? nil : "503 Slow Down" }

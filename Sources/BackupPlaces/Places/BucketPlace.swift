@@ -110,7 +110,12 @@ private final class NewObject: UnfinishedFile {
     func commit() async throws(BackupProblem) {
         try await inStore { () async throws(StoreError) in
             try await upload.finish()
-            guard let stored = try? await bucket.facts(of: name).bytes, stored != written else { return }
+            let stored: Int64
+            do throws(StoreError) { stored = try await bucket.facts(of: name).bytes } catch {
+                guard error.isOfPolicy else { throw error }
+                return
+            }
+            guard stored != written else { return }
             throw StoreError(
                 .damaged, "\(name) has \(stored) bytes in \(bucket.settings.name), and \(written) were written",
                 advice: "run the step again; the earlier backups are unchanged")
