@@ -47,7 +47,7 @@ package final class FolderClaim: Sendable {
         }
     }
 
-    deinit { close(descriptor) }
+    deinit { unlockAndClose(descriptor) }
 
     /// Deletes the folders next to `folder` whose owners have ended.
     package static func sweep(beside folder: TemporaryFolder) {

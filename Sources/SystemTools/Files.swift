@@ -73,3 +73,11 @@ package func systemMessage(_ number: Int32) -> String {
     guard let text = strerror(number) else { return "error \(number)" }
     return String(cString: text)
 }
+
+/// Releases the `flock` of a file, and closes it.
+///
+/// Closing alone is not enough: a child that is being started has the file open too, until it calls `exec`.
+package func unlockAndClose(_ descriptor: Int32) {
+    flock(descriptor, LOCK_UN)
+    close(descriptor)
+}

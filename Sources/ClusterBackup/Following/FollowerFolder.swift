@@ -62,7 +62,7 @@ package final class FollowerFolder: Sendable {
         current = Mutex(state)
     }
 
-    deinit { if let lock { close(lock) } }
+    deinit { if let lock { unlockAndClose(lock) } }
 
     /// Nil before the first history.
     var state: FollowerState? { current.withLock { $0 } }

@@ -59,7 +59,7 @@ final class BoltFile: Sendable {
         self.progress = progress
     }
 
-    deinit { close(descriptor) }
+    deinit { unlockAndClose(descriptor) }
 
     /// Checks that no process has written to the file since it was opened. Not every file system has locks.
     func checkUnchanged() throws(SnapshotError) {

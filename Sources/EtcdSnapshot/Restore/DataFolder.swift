@@ -74,7 +74,7 @@ final class DataFolder {
 
     deinit {
         discard()
-        for descriptor in locked { close(descriptor) }
+        for descriptor in locked { unlockAndClose(descriptor) }
     }
 
     private func lock(_ path: String) throws(SnapshotError) {

@@ -51,7 +51,7 @@ final class LocalLock: Sendable {
         descriptor.withLock { descriptor in
             guard descriptor >= 0 else { return }
             unlink(path)
-            close(descriptor)
+            unlockAndClose(descriptor)
             descriptor = -1
         }
     }

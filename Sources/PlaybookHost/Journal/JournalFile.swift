@@ -96,7 +96,7 @@ package final class JournalFile: Journal {
     package static func isInUse(_ path: String) -> Bool {
         let descriptor = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC)
         guard descriptor >= 0 else { return false }
-        defer { Glibc.close(descriptor) }
+        defer { unlockAndClose(descriptor) }
         return flock(descriptor, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK
     }
 
@@ -199,11 +199,7 @@ package final class JournalFile: Journal {
     private func close() {
         state.withLock { state in
             if let temporary = state.temporary { unlink(temporary) }
-            if state.descriptor >= 0 {
-                // A process that has forked and not yet called `exec` also has the file open.
-                flock(state.descriptor, LOCK_UN)
-                Glibc.close(state.descriptor)
-            }
+            if state.descriptor >= 0 { unlockAndClose(state.descriptor) }
             (state.temporary, state.descriptor) = (nil, -1)
         }
     }
