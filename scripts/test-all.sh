@@ -41,7 +41,7 @@ examples() { ETCD_SANDBOX_ETCD=${ETCD_SANDBOX_ETCD_35:-$PWD/.tools/etcd-3.5/etcd
 
 part api 4 scripts/check-api.sh
 part releases 7 scripts/test-releases.sh
-part long 10 long_lane
+part long 15 long_lane
 # The system's etcd is 3.4 on Debian 12. Only this part has upgrades from 3.4 to 3.5, and mirrors between them.
 part system-etcd 12 servers_on "$(command -v etcd || echo /usr/bin/etcd)"
 part examples 5 examples

@@ -6,6 +6,7 @@ package final class MemoryPlace: Place {
     private struct State {
         var files: [String: (bytes: [UInt8], metadata: [String: String])] = [:]
         var isAway = false
+        var deniesReading = false
     }
 
     private let state = Mutex(State())
@@ -19,6 +20,13 @@ package final class MemoryPlace: Place {
     package var isAway: Bool {
         get { state.withLock { $0.isAway } }
         set { state.withLock { $0.isAway = newValue } }
+    }
+
+    /// Lets listings and looks at files fail, as with keys that may only write.
+    package func denyReading() { state.withLock { $0.deniesReading = true } }
+
+    private func expectReadable() throws(BackupProblem) {
+        if state.withLock(\.deniesReading) { throw BackupProblem(.denied, "the place denies reading") }
     }
 
     /// The content of a file, also while the place is away.
@@ -37,7 +45,8 @@ package final class MemoryPlace: Place {
     package func list(_ prefix: String, entering enters: @escaping @Sendable (String) -> Bool) throws(BackupProblem)
         -> [StoredFile]
     {
-        try asking {
+        try expectReadable()
+        return try asking {
             $0.files.filter { $0.key.hasPrefix(prefix) }.map {
                 StoredFile(name: $0.key, bytes: Int64($0.value.bytes.count))
             }
@@ -45,6 +54,7 @@ package final class MemoryPlace: Place {
     }
 
     package func facts(of name: String) throws(BackupProblem) -> StoredFacts? {
+        try expectReadable()
         guard let file = try asking({ $0.files[name] }) else { return nil }
         var facts = StoredFacts(bytes: Int64(file.bytes.count), modified: nil)
         facts.metadata = file.metadata
@@ -64,7 +74,7 @@ package final class MemoryPlace: Place {
     }
 
     package func check(_ name: String, replacing: Bool) throws(BackupProblem) {
-        guard try facts(of: name) == nil || replacing else { throw BackupProblem(.place, "\(name) exists") }
+        guard try asking({ $0.files[name] }) == nil || replacing else { throw BackupProblem(.place, "\(name) exists") }
     }
 
     package func create(_ name: String, replacing: Bool, metadata: [String: String]) -> any UnfinishedFile {

@@ -13,9 +13,16 @@ struct RclonePlace: Place {
 
     init(_ remote: String, environment: [String: String]) {
         self.remote = remote
-        // It needs its own variables and those of the clouds, and none of the cluster.
-        self.environment = environment.filter { !$0.key.hasPrefix("ETCD") }
+        self.environment = environment.filter { name, _ in Self.variables.contains { name.uppercased().hasPrefix($0) } }
     }
+
+    /// The beginnings of the variables that rclone and the logins of its backends read. Others can hold the secrets of a
+    /// playbook.
+    private static let variables = [
+        "RCLONE_", "AWS_", "AZURE_", "MSI_", "IDENTITY_", "IMDS_", "GOOGLE_", "GCE_", "CLOUDSDK_", "OS_", "ST_", "OCI_",
+        "HADOOP_", "KRB5", "SSH_", "GNUPG", "GPG_", "PASSWORD_STORE_", "DBUS_", "SSL_", "HTTP_PROXY", "HTTPS_PROXY",
+        "NO_PROXY", "PATH", "HOME", "USER", "LOGNAME", "TMPDIR", "XDG_", "TZ", "LANG", "LC_", "GODEBUG", "GOMEMLIMIT",
+    ]
 
     /// Why this is not the name of a remote; nil if it is one. With other characters, an address could define a remote.
     static func problem(_ remote: String) -> String? {
@@ -153,18 +160,29 @@ struct RclonePlace: Place {
                     throw place.unwritten(name)
                 }
             }
-            guard try await place.output(["moveto", "--ignore-times"], part, name) != nil else {
-                throw place.unwritten(name)
-            }
+            try await move()
             guard !metadata.isEmpty else { return }
             // What killed processes have left.
             let flags = ["delete", "--max-depth", "1", "--min-age", "1d", "--include", ".*" + RclonePlace.unfinished]
             _ = try? await place.output(flags, RclonePlace.parts(name).folder)
         }
 
+        /// Gives the file its name. rclone can fail after it has done that, if it loses the response.
+        private func move() async throws(BackupProblem) {
+            do throws(BackupProblem) {
+                guard try await place.output(["moveto", "--ignore-times"], part, name) != nil else {
+                    throw place.unwritten(name)
+                }
+            } catch {
+                guard try await place.size(of: part) == nil, try await place.size(of: name)?.bytes == written else {
+                    throw error
+                }
+            }
+        }
+
         func discard() async {
             await child.stop()
-            // This task may be cancelled.
+            // In a task of its own, because this one may be cancelled.
             await Task { [place, part] in
                 _ = try? await place.output(
                     [

@@ -27,7 +27,12 @@ extension Follower {
     /// Checks that the place has what the newest changes need, and takes a snapshot if one is due.
     package func keepBase() async throws(StepFailure) {
         guard board.value.isConfirmed else { return }
-        try await StepFailure.wrapping { () async throws(BackupProblem) in try await checkPlace() }
+        do throws(BackupProblem) { try await checkPlace() } catch {
+            guard error.kind == .denied else { throw StepFailure(error) }
+            // Keys that may only write cannot look for the files, and must still store new ones.
+            if !board.value.isChecked { report("\(error.message); files that get lost there are not noticed", false) }
+            board.change { $0.isChecked = true }
+        }
         guard let state = folder.state else { return }
         let offer = try await cluster.offerSnapshot(atLeast: state.start)
         if state.needs(offer, now: settings.now()) { try await takeSnapshot(offer, for: state) }
@@ -62,15 +67,16 @@ extension Follower {
     package func finish() async {
         try? await checkPlace()
         try? await uploadAll()
-        let waiting = (try? await folder.waiting())?.count ?? 0
+        let waiting = (try? await folder.waiting())?.count
         let hasBase = folder.state?.base != nil
         let words = [
             "stopped after revision \(folder.state?.revision ?? 0)",
             status.restorableUntil.map { "a restore is possible until \($0)" },
             hasBase ? nil : "the newest changes cannot be restored, because they have no snapshot",
-            waiting > 0 ? "\(HumanValue.count(waiting, "file")) wait in \(folder.address)" : nil,
+            waiting == 0
+                ? nil : "\(waiting.map { HumanValue.count($0, "file") } ?? "files may") wait in \(folder.address)",
         ]
-        report(words.compactMap(\.self).joined(separator: "; "), waiting > 0 || !hasBase)
+        report(words.compactMap(\.self).joined(separator: "; "), waiting != 0 || !hasBase)
     }
 
     /// Looks for the last snapshot, and each hour for all changes since.

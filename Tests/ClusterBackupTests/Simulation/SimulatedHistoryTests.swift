@@ -18,7 +18,22 @@ struct SimulatedHistoryTests {
     @Test("The same for thousands", arguments: 0..<4)
     func atLength(part: UInt64) async throws { try await Self.judge((40 + part * 500)..<(540 + part * 500)) }
 
-    private static func judge(_ seeds: Range<UInt64>) async throws {
+    @Test("With keys that may only write, the follower still takes its daily snapshots")
+    func onlyWriting() async throws {
+        let (cluster, place) = (SimulatedCluster(try await Self.emptyDatabase()), MemoryPlace())
+        place.denyReading()
+        let follower = SimulatedFollower("a", days: nil, cluster, Places { $0 == "place" ? place : MemoryPlace() })
+        var random = SeededGenerator(seed: 1)
+        await follower.start()
+        for _ in 0..<3 {
+            cluster.change(&random)
+            for _ in 0..<3 { await follower.work() }
+            cluster.pass(milliseconds: 25 * 3_600_000)
+        }
+        #expect(place.names.count { !$0.hasSuffix(".seg") } == 3, "\(place.names)")
+    }
+
+    private static func emptyDatabase() async throws -> EtcdDatabase {
         let bytes: [UInt8] = try await withEtcdCluster(ClusterOptions(members: 1, etcd: EtcdRelease.v35.binary)) {
             cluster in
             try await withEtcdClient(cluster.clientConfiguration) { client in
@@ -27,7 +42,11 @@ struct SimulatedHistoryTests {
         }
         let file = try UnnamedFile()
         try await file.write(bytes)
-        let empty = try withExtendedLifetime(file) { try EtcdDatabase(path: file.path) }
+        return try withExtendedLifetime(file) { try EtcdDatabase(path: file.path) }
+    }
+
+    private static func judge(_ seeds: Range<UInt64>) async throws {
+        let empty = try await emptyDatabase()
         var counts: [String: Int] = [:]
         for seed in seeds {
             let world = SimulatedWorld(seed: seed, empty)
