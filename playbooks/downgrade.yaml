@@ -3,17 +3,19 @@ version: 2
 name: downgrade
 description: Go back to an older release of etcd, one member at a time, the leader last.
 
-# You install the older release on the hosts yourself. The run pauses for each member, says what to do, and continues when
-# the member responds with that release.
-#
-# If the run ends before that, continue it with "etcd-playbook resume", or run the same command again: members that
-# already run the older release are skipped. docs/upgrading.md says which releases can be downgraded, and how.
+# Without a command, the run tells you what to do for each member. If it ends early, resume it or run it again: members
+# that are done are skipped. See docs/upgrading.md.
 
 inputs:
   to:
     type: string
     required: true
     description: The previous minor version, such as 3.5, or an older release of the same one, such as 3.5.26.
+  command:
+    type: list
+    of: string
+    default: []
+    description: Installs the older release on {host}, and restarts etcd there. It needs --allow-command.
   backups:
     type: path
     default: backups
@@ -55,21 +57,19 @@ steps:
       members: all
       where: inputs.to not in [member.version, member.minor_version]
     block:
-      - name: Every member is healthy
-        action: check-health
-        with: {max-lag: 1000}
-        retry: {attempts: 15, backoff: 2s, on: [failed, unreachable, timed-out]}
-
-      - name: Wait until the member runs the older release
-        action: pause
+      - name: Restart the member with the older release
+        action: restart
         with:
+          members: ["id:${{ member.id }}"]
+          command: ${{ inputs.command }}
           message: >-
             Install etcd ${{ steps.check.outputs.install }} on the host of ${{ member.name }} (${{ member.client_url }}),
             which runs ${{ member.version }}. Remove flags that the older release does not know, then restart etcd there,
             with the same data folder. From 3.5 to 3.4, add --next-cluster-version-compatible.
-          until: inputs.to in [member(member.id).version, member(member.id).minor_version] and member(member.id).healthy
-          interval: 2s
-        timeout: ${{ inputs.member_timeout }}
+          until: inputs.to in [member.version, member.minor_version]
+          member-timeout: ${{ inputs.member_timeout }}
+          # One or two members cannot be restarted without an outage.
+          allow-downtime: ${{ len(cluster.voters) < 3 }}
 
       - name: All members hold the same data
         action: check-hash

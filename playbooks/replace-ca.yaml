@@ -9,8 +9,7 @@ description: Replace the CA of a cluster without an outage, in three stages.
 #   issue   every certificate is from the new CA
 #   finish  every member trusts only the new CA
 #
-# The run pauses for each member, says what to do, and continues when the member was restarted. If the run ends before that,
-# continue it with "etcd-playbook resume".
+# Without a command, the run tells you what to do for each member. If it ends early, resume it.
 
 inputs:
   stage:
@@ -22,6 +21,11 @@ inputs:
     type: path
     required: true
     description: A file with the certificate of the new CA.
+  command:
+    type: list
+    of: string
+    default: []
+    description: Changes the files of the stage on {host}, and restarts etcd there. It needs --allow-command.
   member_timeout:
     type: duration
     default: 2h
@@ -38,21 +42,19 @@ steps:
     needs: [health]
     for-each: {members: all}
     block:
-      - name: Wait until the member was restarted
-        action: pause
+      - name: Restart the member
+        action: restart
         with:
+          members: ["id:${{ member.id }}"]
+          command: ${{ inputs.command }}
           message: >-
             On the host of ${{ member.name }} (${{ member.client_url }}), put the certificates of the old and the new
             CA together into the files of --trusted-ca-file and --peer-trusted-ca-file. Then restart etcd there.
-          until: member(member.id).running_since > run.started and member(member.id).healthy
-          interval: 2s
-        timeout: ${{ inputs.member_timeout }}
+          member-timeout: ${{ inputs.member_timeout }}
+          allow-downtime: ${{ len(cluster.voters) < 3 }}
       - name: The member accepts certificates of both CAs
         action: check-certificates
         with: {accepted: "${{ inputs.authority }}", accepted-by: "${{ member.id }}", valid-for: 1h}
-      - name: Every member is healthy
-        action: check-health
-        retry: {attempts: 15, backoff: 2s, on: [failed, unreachable, timed-out]}
 
   # Members read their certificates again for each connection, so they need no restart for this.
   - id: issue
@@ -68,18 +70,16 @@ steps:
     needs: [issue]
     for-each: {members: all}
     block:
-      - name: Wait until the member was restarted
-        action: pause
+      - name: Restart the member
+        action: restart
         with:
+          members: ["id:${{ member.id }}"]
+          command: ${{ inputs.command }}
           message: >-
             On the host of ${{ member.name }} (${{ member.client_url }}), remove the certificate of the old CA from
             the files of --trusted-ca-file and --peer-trusted-ca-file. Then restart etcd there.
-          until: member(member.id).running_since > run.started and member(member.id).healthy
-          interval: 2s
-        timeout: ${{ inputs.member_timeout }}
+          member-timeout: ${{ inputs.member_timeout }}
+          allow-downtime: ${{ len(cluster.voters) < 3 }}
       - name: The member accepts certificates of the new CA only
         action: check-certificates
         with: {accepted: "${{ inputs.authority }}", accepted-by: "${{ member.id }}", accepted-only: true, valid-for: 1h}
-      - name: Every member is healthy
-        action: check-health
-        retry: {attempts: 15, backoff: 2s, on: [failed, unreachable, timed-out]}

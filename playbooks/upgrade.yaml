@@ -3,17 +3,19 @@ version: 2
 name: upgrade
 description: Upgrade etcd, one member at a time, the leader last.
 
-# You install the new release on the hosts yourself. The run pauses for each member, says what to do, and continues when the
-# member responds with the new release.
-#
-# If the run ends before that, continue it with "etcd-playbook resume", or run the same command again: members that
-# already run the new release are skipped. docs/upgrading.md has the details.
+# Without a command, the run tells you what to do for each member. If it ends early, resume it or run it again: members
+# that are done are skipped. See docs/upgrading.md.
 
 inputs:
   to:
     type: string
     required: true
     description: The release to upgrade to, such as 3.6 or 3.5.30.
+  command:
+    type: list
+    of: string
+    default: []
+    description: Installs the new release on {host}, and restarts etcd there. It needs --allow-command.
   backups:
     type: path
     default: backups
@@ -44,23 +46,19 @@ steps:
       members: all
       where: member.version < inputs.to
     block:
-      - name: Every member is healthy
-        action: check-health
-        with: {max-lag: 1000}
-        retry: {attempts: 15, backoff: 2s, on: [failed, unreachable, timed-out]}
-
-      - name: Wait until the member runs the new release
-        action: pause
+      - name: Restart the member with the new release
+        action: restart
         with:
+          members: ["id:${{ member.id }}"]
+          command: ${{ inputs.command }}
           message: >-
             Install etcd ${{ steps.check.outputs.install }}, or a later ${{ steps.check.outputs.minor_version }} release, on
             the host of ${{ member.name }} (${{ member.client_url }}), which runs ${{ member.version }}. Then restart etcd
             there, with the same data folder.
-          until: >-
-            member(member.id).version >= inputs.to and
-            member(member.id).minor_version == steps.check.outputs.minor_version and member(member.id).healthy
-          interval: 2s
-        timeout: ${{ inputs.member_timeout }}
+          until: member.version >= inputs.to and member.minor_version == steps.check.outputs.minor_version
+          member-timeout: ${{ inputs.member_timeout }}
+          # One or two members cannot be restarted without an outage.
+          allow-downtime: ${{ len(cluster.voters) < 3 }}
 
       - name: All members hold the same data
         action: check-hash

@@ -25,6 +25,7 @@ extension Catalog {
         MemberUpdate.self,
         MemberRemove.self,
         MoveLeader.self,
+        Restart.self,
         Defragment.self,
         Snapshot.self,
         Restore.self,

@@ -70,6 +70,7 @@ extension RunOrigin {
         self.person = person
         connection = Connection(request)
         allowsCommands = request.allowsCommands
+        hasTypedCommand = request.hasTypedCommand ? true : nil
         allowsLiteralSecrets = request.allowsLiteralSecrets
         self.isConfirmed = isConfirmed
         self.mayDestroy = mayDestroy

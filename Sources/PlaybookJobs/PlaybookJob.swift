@@ -103,7 +103,7 @@ package struct PlaybookJob: Sendable {
             // At the same time as the observation of the cluster.
             async let begun = state.begin(session.setting.runID, output)
             async let person = JournalPerson.current
-            var plan = await progress.during { await Planner.plan(session.setting) }
+            var plan = await progress.during { await Planner.plan(session.setting, waitingForLock: lockTimeout) }
             if let clash = clash(plan, session) { return clash }
             if let stale = staleness(of: Runner.record(of: plan, session.setting)) {
                 return Outcome(record: Runner.refuse(plan, session.setting, because: stale))
@@ -148,11 +148,11 @@ package struct PlaybookJob: Sendable {
                 var rehearsal = session.rehearsal
                 rehearsal?.compare(planned, with: record)
                 record.rehearsal = rehearsal
+                if record.verdict == .done, let failure = await shortcoming?() {
+                    (record.verdict, record.exitCode, record.error) = (.failed, Verdict.failed.exitCode, failure)
+                    setting.journal?.append(.ended(JournalEnd(record)))
+                }
                 return record
-            }
-            if outcome.record.verdict == .done, let failure = await shortcoming?() {
-                (outcome.record.verdict, outcome.record.exitCode) = (.failed, Verdict.failed.exitCode)
-                outcome.record.error = failure
             }
             outcome.shownPlan = isShown ? planned : nil
             return outcome
@@ -208,8 +208,8 @@ package struct PlaybookJob: Sendable {
         await pruned
         // A run that was stopped while it waited for the lock has no journal.
         let hasJournal = access(journal.path, F_OK) == 0
-        if record.verdict == .done || !hasJournal { try? state.folder(output).removePlaybook(of: id) }
-        guard copied == nil, hasJournal else { return Outcome(record: record) }
+        if record.verdict == .done || record.isShort || !hasJournal { try? state.folder(output).removePlaybook(of: id) }
+        guard copied == nil, hasJournal, !record.isShort else { return Outcome(record: record) }
         return Outcome(record: record, next: NextStep(after: record, state.resumption(of: id), setting.history?.end))
     }
 

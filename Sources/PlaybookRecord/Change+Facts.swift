@@ -120,6 +120,24 @@ extension Change {
                 $0.countsVotes = true
                 $0.settled = .defragment(member, estimate: nil)
             }
+        case .restart(let member, let command, _):
+            ChangeFacts(
+                .blocking, "a restart",
+                "\(member) unavailable" + (command.isEmpty ? " during its restart" : ": \(CommandWords.line(command))"),
+                "\(member) is restarted",
+                guards: [.noCorruption(except: member), .votersHealthy, .votersCaughtUp, .othersHaveQuorum(member)],
+                touches: [.memberStorage(member.id)]
+            ).with {
+                $0.rights = .everyone
+                $0.countsVotes = true
+                $0.pinned = member
+                $0.settled = .restart(member, command: command)
+            }
+        case .memberStart(let name, let command):
+            ChangeFacts(
+                .write, "starting a member", "start of \(name): \(CommandWords.line(command))", "starting \(name)",
+                touches: [.members]
+            ).with { $0.rights = .everyone }
         case .memberAdd(let urls, let learner):
             ChangeFacts(
                 .write, "changing the members",

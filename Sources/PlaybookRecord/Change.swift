@@ -25,11 +25,28 @@ package enum Change: Sendable, Hashable {
     /// A defragmentation: the member is unavailable for about `estimate` seconds and frees about `reclaim` bytes; nil
     /// if unknown.
     case defragment(MemberReference, estimate: Double?, reclaim: Int64? = nil)
+    /// The process of a member is replaced: by a command, or by the operator if that is empty. `since` is when the old
+    /// process was started, by the member's clock; nil if unknown.
+    case restart(MemberReference, command: [String], since: Timestamp? = nil)
+    /// A command starts a new member for the first time.
+    case memberStart(name: String, command: [String])
     case auth(AuthSubject)
     /// Members of this older minor version may join from now on; nil if none may any more.
     case downgrade(to: String?)
     /// A local file is created, replaced or deleted; `source` is the member that its content comes from.
     case file(path: String, source: MemberReference?)
+}
+
+extension Change {
+    /// The member that is unavailable during the change; nil if there is none.
+    package var occupied: MemberReference? {
+        switch self {
+        case .defragment(let member, _, _), .restart(let member, _, _): member
+        default: nil
+        }
+    }
+
+    package var isRestart: Bool { if case .restart = self { true } else { false } }
 }
 
 /// The subject of an authentication change.
@@ -53,17 +70,21 @@ package struct MemberReference: Sendable, Hashable, Codable, CustomStringConvert
     }
 
     package var description: String { name.isEmpty ? "member \(id)" : "\(name) (\(id))" }
+    /// The name, or the id of a member that has none.
+    package var shortName: String { name.isEmpty ? id : name }
 }
 
 extension Change: Codable {
     private enum Key: String, CodingKey {
         case type, key, end, revision, lease, alarm, member, learner, estimateSeconds, reclaimBytes, name, path, target
+        case command, runningSince
         case peerURLs = "peerUrls"
     }
 
     /// The value of `type`.
     private enum Name: String, Codable {
-        case key, keys, revision, lease, alarm, leader, downgrade, file
+        case key, keys, revision, lease, alarm, leader, downgrade, file, restart
+        case memberStart = "member-start"
         case defragment = "occupy"
         case keysWritten = "keys-written"
         case v2Data = "v2-data"
@@ -103,6 +124,13 @@ extension Change: Codable {
             try object.encode(member, forKey: .member)
             try object.encodeIfPresent(estimate, forKey: .estimateSeconds)
             try object.encodeIfPresent(reclaim, forKey: .reclaimBytes)
+        case .restart(let member, let command, let since):
+            try object.encode(member, forKey: .member)
+            try object.encode(command, forKey: .command)
+            try object.encodeIfPresent(since, forKey: .runningSince)
+        case .memberStart(let name, let command):
+            try object.encode(name, forKey: .name)
+            try object.encode(command, forKey: .command)
         case .auth(.role(let name)), .auth(.user(let name)): try object.encode(name, forKey: .name)
         case .auth(.enabled): break
         case .downgrade(let target): try object.encodeIfPresent(target, forKey: .target)
@@ -140,6 +168,14 @@ extension Change: Codable {
             self = .defragment(
                 try member(), estimate: try object.decodeIfPresent(Double.self, forKey: .estimateSeconds),
                 reclaim: try object.decodeIfPresent(Int64.self, forKey: .reclaimBytes))
+        case .restart:
+            self = .restart(
+                try member(), command: try object.decode([String].self, forKey: .command),
+                since: try object.decodeIfPresent(Timestamp.self, forKey: .runningSince))
+        case .memberStart:
+            self = .memberStart(
+                name: try object.decode(String.self, forKey: .name),
+                command: try object.decode([String].self, forKey: .command))
         case .authRole: self = .auth(.role(try object.decode(String.self, forKey: .name)))
         case .authUser: self = .auth(.user(try object.decode(String.self, forKey: .name)))
         case .authEnabled: self = .auth(.enabled)
@@ -166,6 +202,8 @@ extension Change: Codable {
         case .memberUpdate: .memberUpdate
         case .leader: .leader
         case .defragment: .defragment
+        case .restart: .restart
+        case .memberStart: .memberStart
         case .auth(.role): .authRole
         case .auth(.user): .authUser
         case .auth(.enabled): .authEnabled

@@ -1,5 +1,8 @@
 /// Quotes words for a shell.
 package enum CommandWords {
+    /// The words of a command as a shell would take them.
+    package static func line(_ words: [String]) -> String { words.map(quoted).joined(separator: " ") }
+
     /// The word, quoted if a shell requires it.
     package static func quoted(_ word: String) -> String {
         let isPlain =

@@ -38,3 +38,10 @@ extension RunRecord {
     /// The command that resumes the run, if that is worth doing.
     package var advisedResume: String? { needsNewRun ? nil : resume }
 }
+
+extension RunRecord {
+    /// Whether every step has succeeded, and the run has still not done what was asked for. Nothing is left to resume.
+    package var isShort: Bool {
+        verdict == .failed && error != nil && !steps.isEmpty && steps.allSatisfy { $0.status == .succeeded }
+    }
+}

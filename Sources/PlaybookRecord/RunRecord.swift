@@ -161,12 +161,13 @@ package struct FailureRecord: Sendable, Hashable, Codable, Error {
 }
 
 extension RunRecord {
-    /// The same record if a signal stopped the run: the exit code shows the signal, unless the verdict is more
-    /// specific.
+    /// The same record if a signal stopped the run. A step that has failed as well keeps its error.
     package func ended(by signal: Int32?) -> RunRecord {
         guard let signal, verdict != .done else { return self }
         var record = self
-        if verdict == .interrupted, signal == SIGTERM { record.verdict = .terminated }
+        if verdict == .interrupted || [.failed, .stopped].contains(verdict) && error != nil {
+            record.verdict = signal == SIGTERM ? .terminated : .interrupted
+        }
         record.exitCode = 128 + signal
         return record
     }

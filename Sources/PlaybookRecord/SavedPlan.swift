@@ -197,16 +197,17 @@ extension SavedPlan {
 }
 
 extension StepRecord {
-    /// The effects that a plan can predict. A defragmentation transfers the leadership only if the member is the leader
-    /// at that time.
+    /// The effects that a plan can predict. A defragmentation or a restart transfers the leadership only if the member is
+    /// the leader at that time.
     var foreseeableEffects: [EffectRecord] {
-        let occupies = effects.contains { if case .defragment = $0.change { true } else { false } }
+        let occupies = effects.contains { $0.change.occupied != nil }
         return effects.filter { !occupies || !$0.change.isOfLeadership }
     }
 }
 
 extension Change {
-    fileprivate var isOfLeadership: Bool { if case .leader = self { true } else { false } }
+    /// Whether it transfers leadership.
+    package var isOfLeadership: Bool { if case .leader = self { true } else { false } }
 
     /// The change without values that differ between observations.
     package var settled: Change { facts.settled ?? self }

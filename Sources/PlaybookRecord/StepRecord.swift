@@ -97,6 +97,8 @@ package struct EffectRecord: Sendable {
     package var outcome: Outcome
     /// The value that is written, if the plan knows it; only saved plans keep it.
     package var value: ValueDigest?
+    /// Only in a run, for a member that was away and for a transfer of leadership.
+    package var time: EffectTime?
 
     package init(_ effect: Effect, kind: EffectKind, outcome: Outcome) {
         value = effect.value
@@ -118,6 +120,21 @@ package struct EffectRecord: Sendable {
         /// It is unknown whether it was applied.
         case unknown
         case notReached = "not-reached"
+    }
+}
+
+/// When an effect was made.
+package struct EffectTime: Sendable, Hashable, Codable {
+    package var started: Timestamp
+    /// How long it took; nil if its end was not seen.
+    package var seconds: Double?
+    /// The id of the leader just before; nil if unknown.
+    @Exact package var leader: String?
+
+    package init(started: Timestamp, seconds: Double? = nil, leader: String? = nil) {
+        self.started = started
+        self.seconds = seconds
+        self.leader = leader
     }
 }
 
@@ -207,7 +224,7 @@ extension StepRecord: Codable {
 
 extension EffectRecord: Codable {
     private enum Key: String, CodingKey {
-        case id, kind, change, before, after, certainty, reason, outcome
+        case id, kind, change, before, after, certainty, reason, outcome, time
     }
 
     private enum Word: String, Codable {
@@ -229,6 +246,7 @@ extension EffectRecord: Codable {
             try object.encode(reason, forKey: .reason)
         }
         try object.encode(outcome, forKey: .outcome)
+        try object.encodeIfPresent(time, forKey: .time)
     }
 
     package init(from decoder: any Decoder) throws {
@@ -242,6 +260,7 @@ extension EffectRecord: Codable {
         self.init(
             effect, kind: try object.decode(EffectKind.self, forKey: .kind),
             outcome: try object.decode(Outcome.self, forKey: .outcome))
+        time = try object.decodeIfPresent(EffectTime.self, forKey: .time)
     }
 }
 

@@ -129,6 +129,9 @@ package struct ChildLaunch: Sendable {
     package var folder: String?
     /// Whether the child gets its own process group, which Ctrl-C in the terminal does not reach.
     package var ownGroup = true
+    /// Whether the child continues if this process ends, because work that is half done is worse than none. It then has
+    /// no terminal, and `folder` does not apply.
+    package var isIndependent = false
 
     /// A background child with files for its input and output.
     package init(
@@ -185,19 +188,20 @@ extension ChildProcess {
         defer { posix_spawn_file_actions_destroy(&actions) }
         redirect(launch, &actions)
         for descriptor in inheritedDescriptors() { posix_spawn_file_actions_addclose(&actions, descriptor) }
-        var attributes = spawnAttributes(ownGroup: launch.ownGroup)
+        var attributes = spawnAttributes(launch)
         defer { posix_spawnattr_destroy(&attributes) }
 
         let shell = ["setpriv", "--pdeathsig", "KILL", "/bin/sh", "-c", script]
-        let command = shell + ["start", "\(getpid())", launch.folder ?? ".", launch.executable]
+        let command =
+            (launch.isIndependent ? [] : shell + ["start", "\(getpid())", launch.folder ?? "."]) + [launch.executable]
         let environment = launch.environment.map { "\($0.key)=\($0.value)" }
         var pid: pid_t = 0
         let result = withCStrings(command + launch.arguments) { arguments in
-            withCStrings(environment) { posix_spawnp(&pid, "setpriv", &actions, &attributes, arguments, $0) }
+            withCStrings(environment) { posix_spawnp(&pid, command[0], &actions, &attributes, arguments, $0) }
         }
         guard result == 0 else {
-            throw FileProblem(
-                launch.executable, "cannot be started (is setpriv of util-linux installed?)", result)
+            let hint = launch.isIndependent ? "" : " (is setpriv of util-linux installed?)"
+            throw FileProblem(launch.executable, "cannot be started" + hint, result)
         }
         return pid
     }
@@ -214,8 +218,8 @@ extension ChildProcess {
         }
     }
 
-    /// Resets the signal handling, and creates a process group if requested.
-    private static func spawnAttributes(ownGroup: Bool) -> posix_spawnattr_t {
+    /// Resets the signal handling, and creates a process group or a session if requested.
+    private static func spawnAttributes(_ launch: ChildLaunch) -> posix_spawnattr_t {
         var attributes = posix_spawnattr_t()
         posix_spawnattr_init(&attributes)
         posix_spawnattr_setpgroup(&attributes, 0)
@@ -225,7 +229,10 @@ extension ChildProcess {
         var all = sigset_t()
         sigfillset(&all)
         posix_spawnattr_setsigdefault(&attributes, &all)
-        let flags = POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | (ownGroup ? POSIX_SPAWN_SETPGROUP : 0)
+        // POSIX_SPAWN_SETSID, which Swift's Glibc does not show.
+        let ownSession: Int32 = 0x80
+        let apart = launch.isIndependent ? ownSession : launch.ownGroup ? POSIX_SPAWN_SETPGROUP : 0
+        let flags = POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | apart
         posix_spawnattr_setflags(&attributes, Int16(flags))
         return attributes
     }

@@ -49,6 +49,13 @@ package final class UnnamedFile: Sendable {
         try OpenFile.read(descriptor, folder, from: start, count: count)
     }
 
+    /// The last lines of the file that fit into so many bytes; blocks.
+    package func lastLines(within limit: Int) throws(FileProblem) -> [UInt8] {
+        let start = max(Int(lseek(descriptor, 0, SEEK_END)) - limit, 0)
+        let bytes = try read(from: start, count: limit)
+        return start == 0 ? bytes : Array(bytes.drop { $0 != UInt8(ascii: "\n") })
+    }
+
     /// Gives the file the date of what it is a copy of, in seconds since 1970.
     package func setModified(_ seconds: Int) {
         let time = timespec(tv_sec: seconds, tv_nsec: 0)

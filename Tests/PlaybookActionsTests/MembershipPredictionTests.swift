@@ -150,8 +150,11 @@ struct MembershipPredictionTests {
             view.members[index].peerURLs = ["http://10.0.0.\(index + 1):2380"]
             view.members[index].clientURLs = ["http://10.0.0.\(index + 1):2379"]
         }
-        #expect(Self.refusal(try bound(MemberAdd.self, "{\(arguments)}"), view)?.message.contains(message) == true)
-        let again = try bound(MemberAdd.self, "{name: m2, peer-urls: [\"http://10.0.0.2:2380\"]}").predict(view)
+        #expect(
+            Self.refusal(try bound(MemberAdd.self, "{\(arguments)}"), .init(view: view))?.message.contains(message)
+                == true)
+        let again = try bound(MemberAdd.self, "{name: m2, peer-urls: [\"http://10.0.0.2:2380\"]}").predict(
+            .init(view: view))
         #expect(again.effects.isEmpty, "the same member is no other one")
     }
 
@@ -218,7 +221,7 @@ struct MembershipPredictionTests {
         view.members[2].name = ""
         let add = try bound(MemberAdd.self, "{name: m4, peer-urls: [\"http://10.0.0.4:2380\"]}")
         let expected = "m1=http://10.0.0.1:2380,m2=http://10.0.0.2:2380,3=http://10.0.0.3:2380,m4=http://10.0.0.4:2380"
-        #expect(try add.predict(view).outputs.initialCluster == expected)
+        #expect(try add.predict(.init(view: view)).outputs.initialCluster == expected)
     }
 
     @Test("CORRUPT is disarmed before NOSPACE, whose guard wants none")

@@ -15,6 +15,8 @@ package struct PlaybookSession: Sendable {
     package var head = ""
     /// The version of the playbook language.
     package var version = 1
+    /// Restarts members; nil if no command can run.
+    package var control: (any MemberControl)?
 
     package init(client: EtcdClient, catalog: Catalog, secrets: [String: String] = [:]) {
         self.client = client
@@ -42,6 +44,7 @@ package struct PlaybookSession: Sendable {
             started: started)
         setting.clusters = PlainClusters()
         setting.isOnlyPlanned = isOnlyPlanned
+        setting.control = control
         setting.scope.readFile = { path throws(UnreadableContent) in
             guard let content = FileManager.default.contents(atPath: path) else {
                 throw UnreadableContent("no such file")

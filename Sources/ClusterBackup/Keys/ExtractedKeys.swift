@@ -1,7 +1,7 @@
 package import BackupPlaces
 import Digests
 import EtcdClient
-package import EtcdSnapshot
+import EtcdSnapshot
 package import PlaybookEngine
 package import PlaybookLanguage
 import PlaybookRecord

@@ -15,7 +15,7 @@ extension StepFailure: BackupFailure {
             case .cancelled, .database(.cancelled): .cancelled
             }
         self.init(kind, problem.message, help: problem.advice.isEmpty ? nil : problem.advice)
-        isOutsideCluster = true
+        (isOutsideCluster, isOfStore) = (true, true)
     }
 
     package init(_ error: SnapshotError) { self.init(BackupProblem(error)) }

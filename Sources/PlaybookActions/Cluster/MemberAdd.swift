@@ -8,10 +8,14 @@ struct MemberAdd: Action {
     static let name = "member-add"
     static let summary = "Add a member to the cluster, as a learner by default."
     static let discussion = """
-        This step only registers the member. Start etcd on its host yourself afterwards, with the command that \
-        this step outputs. If a member with the same peer URLs exists, it stays unchanged and the step outputs its \
+        Without command, this step only registers the member. Start etcd on its host yourself afterwards, with the \
+        command that this step outputs. If a member with the same peer URLs exists, it stays unchanged and the step outputs its \
         ID; if that member has another name, the step fails. A learner has no vote and cannot endanger quorum. Use \
         member-promote to make it a voter after it has caught up.
+
+        With command, the step also starts the member, unless it runs, and waits until it has joined. The command \
+        runs as that of restart does, with {name} and {host}. It has the variables of the output environment, and \
+        must start etcd in the background.
         """
     static let examples = [
         ActionExample(
@@ -28,6 +32,8 @@ struct MemberAdd: Action {
     @Argument("The name of the new member.") var name: String?
     @Argument("The URLs at which the other members reach it.") var peerUrls: [String]
     @Argument("Whether it joins as a learner, without a vote.") var learner = true
+    @Argument("The program and its arguments that start etcd on the new host.") var command = MemberCommand()
+    @Argument("The time limit for that start.") var memberTimeout = PlaybookDuration.minutes(10)
 
     struct Outputs: OutputSet {
         @Output("The new member's id, in hexadecimal.") var id: String?
@@ -42,37 +48,76 @@ struct MemberAdd: Action {
 
     func validate() -> [FieldProblem] {
         if peerUrls.isEmpty { return [FieldProblem("peer-urls", "a member needs at least one peer URL")] }
+        if !command.isEmpty, name == nil { return [FieldProblem("command", "a member that is started needs a name")] }
+        if command.uses("id") {
+            return [FieldProblem("command", "a new member has no {id} yet", help: "use {name} or {host}")]
+        }
         return PeerURLs.problems(peerUrls, field: "peer-urls")
     }
 
-    func observe(_ cluster: ClusterReader) async throws(StepFailure) -> ClusterView {
-        try await cluster.namedView()
+    struct Observation: Sendable {
+        var view: ClusterView
+        /// The start of the member; nil if the step has no command for it.
+        var start: Effect?
     }
 
-    func predict(_ seen: ClusterView) throws(StepFailure) -> Prediction<Outputs> {
-        if let same = seen.members.first(where: { Set($0.peerURLs) == Set(peerUrls) }), isNamed(same) {
+    func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
+        var seen = Observation(view: try await cluster.namedView())
+        guard let name, !command.isEmpty, !cluster.isRehearsal else { return seen }
+        try cluster.expectAllowed(command.words)
+        let words = try command.words(name: name, peerURL: peerUrls.first, id: "")
+        seen.start = Effect(MemberStart.effectID, .memberStart(name: name, command: words))
+        return seen
+    }
+
+    func predict(_ seen: Observation) throws(StepFailure) -> Prediction<Outputs> {
+        let start = seen.start.map { [$0] } ?? []
+        if let same = existing(in: seen.view) {
             return Prediction(
-                outputs: outputs(same.id, seen), notes: ["\(same.reference) already has these peer URLs"])
+                effects: same.isStarted ? [] : start, outputs: outputs(same.id, seen.view),
+                notes: ["\(same.reference) already has these peer URLs"])
         }
-        try seen.expectFree(peerUrls)
-        if let name, let taken = seen.members.first(where: { $0.name == name || $0.intendedName == name }) {
+        try seen.view.expectFree(peerUrls)
+        if let name, let taken = seen.view.members.first(where: { $0.name == name || $0.intendedName == name }) {
             throw .nameIsTaken(taken)
         }
-        return Prediction(effects: [
-            Effect(
-                "add", .memberAdd(peerURLs: peerUrls, learner: learner),
-                after: "\(name.map { "\($0), " } ?? "")\(promised)")
-        ])
+        let add = Effect(
+            "add", .memberAdd(peerURLs: peerUrls, learner: learner),
+            after: "\(name.map { "\($0), " } ?? "")\(promised)")
+        return Prediction(effects: [add] + start, notes: command.notes)
     }
 
     func act(
-        _ seen: ClusterView, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ seen: Observation, _ prediction: Prediction<Outputs>, through performer: Performer
     ) async throws(StepFailure) -> Outputs {
         guard let effect = prediction.effects.first else { return prediction.outputs }
-        let id = try await performer.changeMembers(effect) { client in
-            try await client.memberAdd(peerURLs: peerUrls, isLearner: learner).member.id
+        let id =
+            if let same = existing(in: seen.view) { same.id } else {
+                try await performer.changeMembers(effect) { client in
+                    try await client.memberAdd(peerURLs: peerUrls, isLearner: learner).member.id
+                }
+            }
+        let view = try await performer.reader.view()
+        if let start = seen.start {
+            let variables = Dictionary(variables(id, view)) { first, _ in first }
+            try await MemberStart(id: id, limit: memberTimeout.duration).make(start, variables, performer)
         }
-        return outputs(id, try await performer.reader.view())
+        return outputs(id, view)
+    }
+
+    /// A command whose end was not seen may still start the member.
+    func settle(_ earlier: [EarlierIntent], _ cluster: ClusterReader) async throws(StepFailure) -> Settlement {
+        guard earlier.last?.outcomes[MemberStart.effectID] == .unknown,
+            let member = existing(in: try await cluster.view()), !member.isStarted
+        else { return .lookAgain }
+        guard cluster.assumption != .done else {
+            return .made(outputs(member.id, try await cluster.view()).known)
+        }
+        return .open("\(name ?? "the member") has not started, but its command may still take effect")
+    }
+
+    private func existing(in view: ClusterView) -> MemberView? {
+        view.members.first { Set($0.peerURLs) == Set(peerUrls) }.flatMap { isNamed($0) ? $0 : nil }
     }
 
     func verify(
@@ -92,21 +137,26 @@ struct MemberAdd: Action {
 
     private var promised: String { Member.words(isLearner: learner, peerURLs: peerUrls) }
 
-    private func outputs(_ id: UInt64, _ view: ClusterView) -> Outputs {
+    /// The variables that etcd is started with.
+    private func variables(_ id: UInt64, _ view: ClusterView) -> [(String, String)] {
         let own = name ?? "NAME"
         // The value for `ETCD_INITIAL_CLUSTER`, which must contain all members. A member that has never started has no
         // name yet, so any name will do.
         let others = view.members.filter { $0.id != id }
             .flatMap { member in member.peerURLs.map { "\(member.isStarted ? member.name : member.hexID)=\($0)" } }
         let cluster = (others + peerUrls.map { "\(own)=\($0)" }).joined(separator: ",")
-        var outputs = Outputs()
-        outputs.id = MemberID.format(id)
-        outputs.name = name
-        outputs.initialCluster = cluster
-        let variables = [
+        return [
             ("ETCD_NAME", own), ("ETCD_INITIAL_CLUSTER", cluster), ("ETCD_INITIAL_CLUSTER_STATE", "existing"),
             ("ETCD_INITIAL_ADVERTISE_PEER_URLS", peerUrls.joined(separator: ",")),
         ]
+    }
+
+    private func outputs(_ id: UInt64, _ view: ClusterView) -> Outputs {
+        let (own, variables) = (name ?? "NAME", variables(id, view))
+        var outputs = Outputs()
+        outputs.id = MemberID.format(id)
+        outputs.name = name
+        outputs.initialCluster = variables.first { $0.0 == "ETCD_INITIAL_CLUSTER" }?.1
         outputs.environment = variables.map { "\($0)=\($1)" }.joined(separator: " ")
         let flags = [("etcd --data-dir", "\(own).etcd")] + addresses(like: view.members.filter { $0.id != id })
         let lines =

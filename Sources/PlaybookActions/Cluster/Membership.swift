@@ -31,6 +31,34 @@ extension ClusterReader {
     }
 }
 
+extension ClusterView {
+    /// The members that the argument `members` selects, each one once.
+    func members(_ choice: AllOrList<MemberSelector>) throws(StepFailure) -> [MemberView] {
+        guard case .some(let selectors) = choice else { return members }
+        var chosen: [MemberView] = []
+        for selector in selectors {
+            let member = try require(selector)
+            if !chosen.contains(where: { $0.id == member.id }) { chosen.append(member) }
+        }
+        return chosen
+    }
+}
+
+extension ClusterReader {
+    /// Whether the argument `where` is true for a member.
+    func holds(_ condition: MemberExpression, for member: MemberView, in view: ClusterView) throws(StepFailure) -> Bool
+    {
+        let reason: String
+        switch condition.evaluate(in: scope(for: member, in: view)) {
+        case .value(let value): return value == .bool(true)
+        case .missing(let words): reason = words
+        case .failed(let finding): reason = finding.message
+        case .unknown(let names): reason = names.joined(separator: ", ")
+        }
+        throw StepFailure(.failed, "where has no value for \(member.reference): \(reason)")
+    }
+}
+
 extension StepFailure {
     /// - Parameter reason: why the change must be sent to the leader.
     static func leaderNotReached(_ leader: MemberView, _ reason: String) -> StepFailure {

@@ -76,6 +76,13 @@ struct MoveLeader: Action {
         return last.isMade || leader == target.id ? .made([:]) : .lookAgain
     }
 
+    /// The transfer before the leader is taken away.
+    static func effect(from leader: MemberView, to target: MemberView, in view: ClusterView) -> Effect {
+        Effect(
+            "move-leader:\(leader.hexID)", .leader(to: target.reference), before: "\(leader.reference)",
+            after: "\(target.reference)", certainty: certainty(from: leader, in: view))
+    }
+
     /// Whether the target is the healthiest voter. It is chosen again when the step runs.
     static func certainty(from leader: MemberView, in view: ClusterView) -> Certainty {
         let others = view.healthyVoters.count { $0.id != leader.id }
@@ -154,12 +161,20 @@ struct MoveLeader: Action {
     }
 
     /// The healthiest voter other than the leader.
-    static func successor(of leader: MemberView, in view: ClusterView) -> MemberView? {
-        func rank(_ member: MemberView) -> (Int, Int, UInt64, Duration, UInt64) {
+    ///
+    /// - Parameter waiting: the members that are still to be taken away. They lead only if no other can.
+    static func successor(of leader: MemberView, in view: ClusterView, waiting: Set<UInt64> = []) -> MemberView? {
+        func rank(_ member: MemberView) -> (Int, Int, Int, UInt64, Duration, UInt64) {
             let slowness = view.slowerDisk(of: member) != nil ? 2 : member.disk?.isSlow == true ? 1 : 0
             let latency = member.status?.latency ?? .zero
-            return (view.unlinked(from: member).count, slowness, view.lag(of: member), latency, member.id)
+            let waits = waiting.contains(member.id) ? 1 : 0
+            return (view.unlinked(from: member).count, slowness, waits, view.lag(of: member), latency, member.id)
         }
         return view.healthyVoters.filter { $0.id != leader.id }.min { rank($0) < rank($1) }
     }
+}
+
+extension ClusterView {
+    /// Whether a member reaches every voter, and has no much slower disk than the leader.
+    func leadsAsWell(_ member: MemberView) -> Bool { unlinked(from: member).isEmpty && slowerDisk(of: member) == nil }
 }

@@ -2,7 +2,7 @@ import PlaybookEngine
 import PlaybookLanguage
 import PlaybookRecord
 
-/// What must be true before the next member may be defragmented. Every voter that worked before returns its status and
+/// What must be true before the next member may be defragmented or restarted. Every voter that worked before returns its status and
 /// serves a linearizable read, the leader has been stable for a while, and the member has reached the leader's raft
 /// index from the start of the wait. A member's `/health` page does not count, because it also responds while the
 /// member is blocked.
@@ -12,11 +12,27 @@ struct ReadinessCheck {
     /// The largest acceptable lag of the member, in raft entries.
     var maxLag: UInt64
     var timeout: Duration
+    /// What was done to the member.
+    var work = "defragmented"
 
-    /// Waits until the cluster is healthy again after `member` was defragmented.
+    /// The argument `settle`.
+    struct Settle: ArgumentSet {
+        @Argument("The time for which the leader must not have changed.") var leaderStable =
+            PlaybookDuration.seconds(1)
+        @Argument("The number of raft entries that the member may be behind.", in: 0...Int64.max) var maxLag: Int64 =
+            100
+        @Argument("The time limit for these conditions.") var timeout = PlaybookDuration.minutes(2)
+
+        var check: ReadinessCheck {
+            ReadinessCheck(
+                leaderStable: leaderStable.duration, maxLag: UInt64(clamping: maxLag), timeout: timeout.duration)
+        }
+    }
+
+    /// Waits until the cluster is healthy again after the work on `member`.
     ///
     /// - Parameters:
-    ///   - before: the cluster before the defragmentation; voters that were already down are not waited for.
+    ///   - before: the cluster before that work; voters that were already down are not waited for.
     ///   - leadership: since when the leader has led, as far as the step has seen.
     /// - Returns: the cluster that is healthy again.
     /// - Throws: `timedOut` with the condition that was not met; `refused` immediately if members have different data.
@@ -34,7 +50,7 @@ struct ReadinessCheck {
             let stable = leadership.duration(at: .now)
             let missing = self.missing(view, member, head ?? 0, stable, down)
             guard let missing else { return view }
-            guard start.duration(to: .now) < timeout else { throw Self.didNotSettle(member, missing, timeout) }
+            guard start.duration(to: .now) < timeout else { throw didNotSettle(member, missing) }
             reader.wait(for: missing)
             // The term shows whether the leader has changed in between, so nothing needs to be read until then.
             try await reader.sleep(max(.milliseconds(100), min(leaderStable - stable, .seconds(1))))
@@ -65,12 +81,12 @@ struct ReadinessCheck {
         return verdict.ruling == .refuses ? .refused(by: verdict) : nil
     }
 
-    private static func didNotSettle(_ member: MemberView, _ missing: String, _ timeout: Duration) -> StepFailure {
+    private func didNotSettle(_ member: MemberView, _ missing: String) -> StepFailure {
         StepFailure(
             .timedOut,
-            "\(PlaybookDuration(timeout)) after \(member.reference) was defragmented, "
+            "\(PlaybookDuration(timeout)) after \(member.reference) was \(work), "
                 + "still waiting for \(missing)",
-            help: "check the members with etcd-playbook health, then run the step again; finished members are skipped")
+            help: "check the members with etcd-playbook health, then resume; finished members are skipped")
     }
 }
 

@@ -61,13 +61,7 @@ struct Defragment: Action {
         case moveLeader = "move-leader"
     }
 
-    struct Settle: ArgumentSet {
-        @Argument("The time for which the leader must not have changed.") var leaderStable =
-            PlaybookDuration.seconds(1)
-        @Argument("The number of raft entries that the member may be behind.", in: 0...Int64.max) var maxLag: Int64 =
-            100
-        @Argument("The time limit for these conditions.") var timeout = PlaybookDuration.minutes(2)
-    }
+    typealias Settle = ReadinessCheck.Settle
 
     struct Outputs: OutputSet {
         @Output("The total space that the members reclaimed.") var reclaimed: ByteSize?
@@ -113,7 +107,7 @@ struct Defragment: Action {
         if seen.remainingShare == nil { seen.longHistory = await cluster.longHistory(in: view) }
         let isPlain = minReclaim == nil && `where` == nil && !view.hasAlarm(.noSpace)
         let hasFreedNothing = isPlain ? await Self.wasNeverCompacted(view, cluster) : false
-        for member in try chosen(view) {
+        for member in try view.members(members) {
             // Releases differ in which of the small gains they skip, so a saved plan decides.
             let maySkip = isPlain && (cluster.isInSavedPlan(effect(on: member)).map { !$0 } ?? hasFreedNothing)
             let reason = try reasonToLeave(member, view, cluster) ?? (maySkip ? smallGain(member, view) : nil)
@@ -193,16 +187,6 @@ struct Defragment: Action {
 
     private var takesAll: Bool { if case .all = members { true } else { false } }
 
-    private func chosen(_ view: ClusterView) throws(StepFailure) -> [MemberView] {
-        guard case .some(let selectors) = members else { return view.members }
-        var chosen: [MemberView] = []
-        for selector in selectors {
-            let member = try view.require(selector)
-            if !chosen.contains(where: { $0.id == member.id }) { chosen.append(member) }
-        }
-        return chosen
-    }
-
     private func reasonToLeave(
         _ member: MemberView, _ view: ClusterView, _ cluster: ClusterReader
     ) throws(StepFailure) -> String? {
@@ -217,14 +201,8 @@ struct Defragment: Action {
             guard takesAll, !member.isWorking else { throw Self.notReached(member) }
             return "it does not respond"
         }
-        if let condition = `where` {
-            switch condition.evaluate(in: cluster.scope(for: member, in: view)) {
-            case .value(.bool(true)): break
-            case .value: return "\(condition.condition.source) is false"
-            case .missing(let reason): throw Self.noValue(member, reason)
-            case .failed(let finding): throw Self.noValue(member, finding.message)
-            case .unknown(let names): throw Self.noValue(member, names.joined(separator: ", "))
-            }
+        if let condition = `where`, try !cluster.holds(condition, for: member, in: view) {
+            return "\(condition.condition.source) is false"
         }
         if let minReclaim, max(status.dbSizeFree, 0) < minReclaim.bytes {
             return "it would reclaim \(ByteSize(status.dbSizeFree)), less than min-reclaim \(minReclaim)"
@@ -310,14 +288,8 @@ struct Defragment: Action {
                 .failed,
                 "there is no other healthy voter to take over leadership while \(leader.reference) is defragmented")
         }
-        guard order == .moveLeader || view.unlinked(from: target).isEmpty && view.slowerDisk(of: target) == nil else {
-            return []
-        }
-        return [
-            Effect(
-                "move-leader:\(leader.hexID)", .leader(to: target.reference), before: "\(leader.reference)",
-                after: "\(target.reference)", certainty: MoveLeader.certainty(from: leader, in: view))
-        ]
+        guard order == .moveLeader || view.leadsAsWell(target) else { return [] }
+        return [MoveLeader.effect(from: leader, to: target, in: view)]
     }
 
     /// - Returns: whether another member leads now.
@@ -361,16 +333,7 @@ struct Defragment: Action {
             help: "use the members' own client URLs, not a load balancer")
     }
 
-    private var gate: ReadinessCheck {
-        let settle = self.settle ?? Settle()
-        return ReadinessCheck(
-            leaderStable: settle.leaderStable.duration, maxLag: UInt64(clamping: settle.maxLag),
-            timeout: settle.timeout.duration)
-    }
-
-    private static func noValue(_ member: MemberView, _ reason: String) -> StepFailure {
-        StepFailure(.failed, "where has no value for \(member.reference): \(reason)")
-    }
+    private var gate: ReadinessCheck { (settle ?? Settle()).check }
 
     private static func notReached(_ member: MemberView) -> StepFailure {
         StepFailure(

@@ -14,7 +14,7 @@ struct Snapshot: Action {
     static let otherNames = ["backup", "save", "snapshot-save"]
     static let summary = "Save a verified snapshot of one member's database to a file or a bucket."
     static let discussion = """
-        The file is written completely or not at all, only its owner can read it, and it appears only if the \
+        The file is written completely or not at all, only its owner can read it in a folder, and it appears only if the \
         SHA-256 digest at the end of the stream matches. A missing folder is created. If the disk has too little \
         space, the step is refused before it writes anything.
 

@@ -338,8 +338,8 @@ package struct ClusterReader: Sendable {
     }
 
     /// The current state of the cluster; nil if no member responds.
-    func viewIfReachable(quotas: Bool = false) async throws(StepFailure) -> ClusterView? {
-        do throws(StepFailure) { return try await view(quotas: quotas, peers: true) } catch {
+    package func viewIfReachable(quotas: Bool = false, peers: Bool = true) async throws(StepFailure) -> ClusterView? {
+        do throws(StepFailure) { return try await view(quotas: quotas, peers: peers) } catch {
             // Certificates may not match for a moment while they are replaced.
             guard [.unreachable, .timedOut].contains(error.kind) || error.code == .tls else { throw error }
             return nil

@@ -79,12 +79,9 @@ package struct Course: Sendable {
         return order.contains { numbers.contains($0.step) }
     }
 
-    /// The members that were possibly still being defragmented when the run was interrupted.
+    /// The members that were possibly still being defragmented or restarted when the run was interrupted.
     var occupied: Set<String> {
-        Set(
-            intents.values.joined().filter(\.isOpen).flatMap(\.intent.effects).compactMap { effect in
-                if case .defragment(let member, _, _) = effect.change { member.id } else { nil }
-            })
+        Set(intents.values.joined().filter(\.isOpen).flatMap(\.intent.effects).compactMap(\.change.occupied?.id))
     }
 
     // MARK: Following it

@@ -157,6 +157,9 @@ package struct RunHistory: Sendable {
         totals[outcome.path, default: [:]].merge((outcome.totals ?? [:]).compactMapValues(\.value)) { $1 }
         guard intents[outcome.path]?.isEmpty == false else { return }
         for (id, word) in outcome.outcomes { intents[outcome.path]?.conclude(id, word) }
+        if outcome.seconds > 0, let last = intents[outcome.path]?.indices.last {
+            intents[outcome.path]?[last].seconds = outcome.seconds
+        }
     }
 
     /// Whether the outcome of a change is unknown.
@@ -238,6 +241,8 @@ package struct EarlierIntent: Sendable {
     package var intent: JournalIntent
     /// By the effects' ids; `unknown` if no outcome was recorded.
     package var outcomes: [String: EffectRecord.Outcome]
+    /// How long the call took; nil if its end was not recorded.
+    var seconds: Double?
 
     package init(_ intent: JournalIntent) {
         self.intent = intent

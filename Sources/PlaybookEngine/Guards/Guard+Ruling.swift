@@ -75,13 +75,16 @@ extension Guard {
         )
     }
 
-    /// A voter that is down does not prevent the defragmentation of another if the operator accepts downtime, or if the
-    /// cluster is out of space, because the defragmentation then is the repair.
+    /// A voter that is down does not prevent work on a member if the operator accepts downtime, or if that work is the
+    /// repair: the cluster is out of space, or the member itself is down.
     private static func accepting(
         _ verdict: (GuardVerdict.Ruling, String), _ effect: Effect, _ view: ClusterView
     ) -> (GuardVerdict.Ruling, String) {
         guard verdict.0 == .refuses else { return verdict }
         if effect.overrides.contains(.downtime) { return (.warns, verdict.1 + "; allow-downtime accepts that") }
+        if case .restart(let member, _, _) = effect.change, view.find(member)?.isWorking == false {
+            return (.warns, verdict.1 + "; the restart of a member that does not work takes nothing away")
+        }
         if view.hasAlarm(.noSpace) { return (.warns, verdict.1 + "; allowed because the cluster is out of space") }
         return (.refuses, verdict.1 + "; fix that first, or set allow-downtime: true to continue anyway")
     }

@@ -25,7 +25,11 @@ extension RunLock {
                     lose("its lease has expired")
                     return
                 }
-                let expires = state.withLock { $0.held?.expires }
+                let expires = state.withLock { state in
+                    // The only member may be away. etcd keeps leases across a restart, and each change checks the key.
+                    if state.awaitsRestart { state.held?.expires = .now + ttl }
+                    return state.held?.expires
+                }
                 if let expires, ContinuousClock.now >= expires {
                     lose("no server has renewed its lease within \(ttl): \(error.message)")
                     return
@@ -34,7 +38,7 @@ extension RunLock {
         }
     }
 
-    /// The client for renewals. It avoids the member that is being defragmented, if there is another.
+    /// The client for renewals. It avoids the member that is unavailable, if there is another.
     private func renewer(_ attempt: Int) -> EtcdClient {
         let others = state.withLock { state -> [EtcdEndpoint] in
             guard let occupied = state.occupied else { return [] }
@@ -54,13 +58,15 @@ extension RunLock {
     package func keepAway<Answer>(
         from effects: [Effect], while call: () async throws -> Answer
     ) async throws -> Answer {
-        let occupied = effects.compactMap { effect -> String? in
-            if case .defragment(let member, _, _) = effect.change { member.id } else { nil }
-        }.first
-        guard let occupied else { return try await call() }
-        state.withLock { $0.occupied = occupied }
-        defer { state.withLock { $0.occupied = nil } }
-        return try await call()
+        guard let occupied = effects.lazy.compactMap(\.change.occupied).first else { return try await call() }
+        let isRestart = effects.contains(where: \.change.isRestart)
+        state.withLock { ($0.occupied, $0.awaitsRestart) = (occupied.id, isRestart) }
+        var isOpen = false
+        defer { state.withLock { ($0.occupied, $0.awaitsRestart) = (nil, isOpen) } }
+        do { return try await call() } catch {
+            isOpen = isRestart && StepFailure(changing: error).kind == .unknown
+            throw error
+        }
     }
 
     /// Updates the current step in the lock's key, if it has changed. The update uses the same member as the renewal,

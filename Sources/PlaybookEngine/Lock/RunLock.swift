@@ -30,8 +30,11 @@ package final class RunLock: Sendable {
         var loss: StepFailure?
         /// The endpoint of each member, by member id.
         var endpoints: [String: EtcdEndpoint] = [:]
-        /// The member that is currently being defragmented, and therefore unavailable.
+        /// The member that a change makes unavailable at the moment.
         var occupied: String?
+        /// Whether a restart is in progress, or may still happen. No other run may begin then, so the lock is left to
+        /// expire.
+        var awaitsRestart = false
     }
 
     let client: EtcdClient
@@ -209,6 +212,11 @@ package final class RunLock: Sendable {
         local?.free()
         var warnings = local == nil ? [] : [LocalLock.warning]
         if let loss { warnings.append(loss.message) }
+        if let held, loss == nil, state.withLock(\.awaitsRestart) {
+            return warnings + [
+                "the run lock remains for \(PlaybookDuration(held.ttl)), because the restart may still happen; resume takes it over"
+            ]
+        }
         guard let held, loss == nil, let error = await revoke(held.lease) else { return warnings }
         return warnings + [
             error.code == .leaseNotFound
@@ -225,7 +233,7 @@ package final class RunLock: Sendable {
         let (held, local) = state.withLock { ($0.held, $0.local) }
         held?.renewing?.cancel()
         local?.free()
-        guard let held else { return }
+        guard let held, !state.withLock(\.awaitsRestart) else { return }
         _ = try? await client.leaseRevoke(held.lease, options: .timeout(limit))
     }
 

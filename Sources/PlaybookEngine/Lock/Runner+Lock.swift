@@ -24,6 +24,10 @@ extension Runner {
             return nil
         } catch {
             _ = await lock.release()
+            if error.kind == .denied, onlyInstructs {
+                setting.warnings.append("other runs are not locked out: \(error.message)")
+                return nil
+            }
             if error.kind == .locked, mayLeaveWork {
                 leaveWork(because: error.message)
                 return nil
@@ -42,6 +46,18 @@ extension Runner {
         let key = LockKey(setting.playbook.lock.key, client)
         guard let held = try? await key.look() else { return }
         leaveWork(because: StepFailure.locked(.key(key.name, held), waited: nil).message)
+    }
+
+    /// Whether the operator makes all changes, so that a user who may only read can lead through them.
+    private var onlyInstructs: Bool {
+        setting.playbook.allSteps.allSatisfy { step in
+            guard step.group == nil, let action = setting.catalog.action(named: step.action) else { return true }
+            return !action.changesCluster || action.waitsForOthers
+        }
+            && plan.steps.flatMap(\.record.effects).allSatisfy { effect in
+                guard case .restart(_, let command, _) = effect.change else { return effect.kind == .file }
+                return command.isEmpty
+            }
     }
 
     private var mayLeaveWork: Bool {

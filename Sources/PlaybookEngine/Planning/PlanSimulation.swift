@@ -27,7 +27,7 @@ package struct PlanSimulation: Sendable {
         case .memberAdd(let urls, let learner): add(urls, learner: learner)
         case .memberPromote(let member): promote(member)
         case .memberRemove(let member): remove(member)
-        case .defragment(let member, _, _): defragment(member, effect.overrides)
+        case .defragment(let member, _, _), .restart(let member, _, _): occupy(member, effect)
         case .alarm(let name, let member): disarm(name, member)
         case .leader(let member): lead(member)
         default: nil
@@ -76,13 +76,13 @@ package struct PlanSimulation: Sendable {
         return recordMoment("\(member) is removed")
     }
 
-    // The member is unavailable only while it is defragmented, so its state does not change.
-    private mutating func defragment(_ member: MemberReference, _ overrides: Set<RiskOverride>) -> String? {
+    // The member is unavailable only during the change, so its state remains.
+    private mutating func occupy(_ member: MemberReference, _ effect: Effect) -> String? {
         guard let target = view.find(member), !target.isLearner else { return nil }
         let available = view.availableVoters(without: target.hexID, required: view.quorum)
-        let moment = QuorumMargin(voters: view.voters.count, available: available, what: "\(member) is defragmented")
+        let moment = QuorumMargin(voters: view.voters.count, available: available, what: effect.change.facts.progress())
         let refusal = remember(moment)
-        return overrides.contains(.downtime) ? nil : refusal
+        return effect.overrides.contains(.downtime) ? nil : refusal
     }
 
     private mutating func disarm(_ name: String, _ member: MemberReference) -> String? {

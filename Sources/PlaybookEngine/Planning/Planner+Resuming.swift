@@ -52,7 +52,7 @@ extension Planner {
         switch settlement {
         case .made: return true
         case .open(_, let hasRest): return setting.assumption == nil || setting.assumption == .done && !hasRest
-        case .lookAgain, .notMade: return false
+        case .lookAgain, .notMade, .partly: return false
         }
     }
 }

@@ -1,6 +1,6 @@
 import EtcdClient
 import PlaybookLanguage
-import PlaybookRecord
+package import PlaybookRecord
 
 /// Which changes the user of a run may make.
 struct UserRights: Sendable {
@@ -68,6 +68,13 @@ struct UserRights: Sendable {
     private static func words(_ keys: [KeyText]) -> String {
         let shown = keys.prefix(5).map(\.description).joined(separator: ", ")
         return keys.count > 5 ? "\(shown), and \(keys.count - 5) more keys" : shown
+    }
+}
+
+extension ClusterReader {
+    /// Whether the user of the run may make this change, as far as its roles show.
+    package func mayMake(_ change: Change, in view: ClusterView) async -> Bool {
+        await UserRights(self).failure(making: [change], on: view.version) == nil
     }
 }
 

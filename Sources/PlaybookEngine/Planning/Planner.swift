@@ -142,7 +142,10 @@ package struct Planner: PlaybookWalk {
             try await checkLease(of: step)
             let action = if let early { early.action } else { try bind(step) }
             planned.refusalInVersion2 = refusalInVersion2(of: step)
-            if try await isOver(action, step, before) { return touched.addUnknown(by: step.title) }
+            if try await isOver(action, step, before) {
+                if waitsForOthers(step) { waitedFor = step.title }
+                return touched.addUnknown(by: step.title)
+            }
             if step.login != nil {
                 uncertainties.append("it runs as another user, and a plan does not log in as that user")
             }
@@ -236,6 +239,7 @@ package struct Planner: PlaybookWalk {
             secrets: setting.secrets, operatorPrompt: setting.operatorPrompt, showsValues: step.showsValues,
             planned: view, expected: expected)
         (context.clusters, context.lockKey) = (setting.clusters, setting.playbook.lock.key)
+        context.control = setting.control
         context.expectsError = step.expectedError != nil
         context.approved = setting.approved
         (context.usesKeys, context.usesValues) = setting.uses(of: step, isReported: setting.isOnlyPlanned)
@@ -251,7 +255,7 @@ package struct Planner: PlaybookWalk {
         context.before = before
         context.deadline = (try? step.timeout?.length(in: scope.current)).map { .now + $0.duration }
         do throws(StepFailure) { return .success(try await action.planned(in: context)) } catch {
-            return .failure(await withOtherSecrets(error, of: action))
+            return .failure(await withOtherSecrets(error, of: action).reported(in: setting.scope.version))
         }
     }
 

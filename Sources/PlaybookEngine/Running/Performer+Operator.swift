@@ -11,29 +11,59 @@ extension Performer {
     package func instruct(
         _ message: String, until condition: BareExpression, interval: Duration
     ) async throws(StepFailure) {
-        var watch = InstructionWatch(excused: context.log.stoppedMembers)
-        var checks = context.checks
-        var hasAsked = false
+        var instruction = Instruction(message, self)
         _ = try await reader.wait(until: condition, interval: interval) { view throws(StepFailure) in
-            let named = view.map { reader.members(namedIn: condition, $0) } ?? []
-            switch watch.see(view, named, at: .now) {
+            try await instruction.see(view, about: view.map { reader.members(namedIn: condition, $0) } ?? [])
+        }
+        context.log.addStoppedMembers(instruction.watch.stopped)
+    }
+
+    /// An instruction that is shown, withdrawn and shown again as the cluster changes.
+    package struct Instruction: Sendable {
+        private let message: String
+        private let performer: Performer
+        private let excused: Set<UInt64>
+        private var checks: [StepAttempts]
+        private var hasAsked = false
+        fileprivate var watch: InstructionWatch
+
+        fileprivate init(_ message: String, _ performer: Performer) {
+            self.init(message, performer, excusing: [])
+            checks = performer.context.checks
+        }
+
+        /// An instruction for which guards and checks have just passed.
+        ///
+        /// - Parameter down: the voters that the guards have accepted to be down.
+        package init(_ message: String, _ performer: Performer, excusing down: Set<UInt64>) {
+            (self.message, self.performer, checks) = (message, performer, [])
+            excused = performer.context.log.stoppedMembers.union(down)
+            watch = InstructionWatch(excused: excused)
+        }
+
+        /// Takes an observation, and tells the operator what follows from it.
+        ///
+        /// - Parameters:
+        ///   - view: nil if no member responds.
+        ///   - members: those that the operator works on.
+        package mutating func see(_ view: ClusterView?, about members: Set<UInt64>) async throws(StepFailure) {
+            let context = performer.context
+            switch watch.see(view, members, at: .now) {
             case .instruction(let note):
                 if !checks.isEmpty, !watch.isRepair {
-                    try await repeated(checks)
+                    try await performer.repeatChecks()
                     // The checks may take minutes, so look at the cluster again.
-                    checks = []
-                    watch = InstructionWatch(excused: context.log.stoppedMembers)
+                    (checks, watch) = ([], InstructionWatch(excused: excused))
                     return
                 }
-                for warning in context.log.takeWarnings() { say(warning) }
-                if let note { say("warning: \(note)") }
-                if hasAsked { say(message) } else { context.log.report(.asked(step: context.step, message)) }
+                for warning in context.log.takeWarnings() { performer.say(warning) }
+                if let note { performer.say("warning: \(note)") }
+                if hasAsked { performer.say(message) } else { context.log.report(.asked(step: context.step, message)) }
                 hasAsked = true
-            case .objection(let text): say(text)
+            case .objection(let text): performer.say(text)
             case nil: break
             }
         }
-        context.log.addStoppedMembers(watch.stopped)
     }
 
     /// Shows a message to the operator and waits for a confirmation.
@@ -45,7 +75,7 @@ extension Performer {
                 .failed, "this step waits for an operator, and there is no terminal: \(message)",
                 help: "run it at a terminal, or set until: on the step")
         }
-        try await repeated(context.checks)
+        try await repeatChecks()
         let lines = context.log.takeWarnings() + [message]
         try await operatorPrompt.confirm(lines.joined(separator: "\n"), watching: reader)
     }
@@ -53,8 +83,8 @@ extension Performer {
     private func say(_ message: String) { context.log.report(.told(step: context.step, message)) }
 
     /// Makes checks again that succeeded before the run was interrupted.
-    private func repeated(_ checks: [StepAttempts]) async throws(StepFailure) {
-        for check in checks {
+    package func repeatChecks() async throws(StepFailure) {
+        for check in context.checks {
             reader.wait(for: "\"\(check.step.title)\", which is checked again after the interruption")
             context.log.restart(check.step.number)
             context.log.dropWarnings(step: check.step.number)

@@ -41,10 +41,13 @@ package struct Performer: Sendable {
             throw refusal
         }
         try await context.takeLockLate(for: effects)
-        let (verdicts, margin) = try await passGuards(effects)
+        let (verdicts, margin, leader) = try await passGuards(effects)
         try await context.intend(effects, verdicts, margin, seen: seen, keys: keys)
         if let margin { context.log.add(margin) }
         for effect in effects { context.log.intend(effect, step: context.step) }
+        for effect in effects where effect.change.isTimed {
+            context.log.setTime(EffectTime(started: .now(), leader: leader), of: effect.id, step: context.step)
+        }
         let start = ContinuousClock.now
         do {
             let client = finishing(effects, try await context.locked(effects))
@@ -54,6 +57,8 @@ package struct Performer: Sendable {
             for effect in made { conclude(effect, .done, since: start) }
             let all = effects + made.filter { !effects.contains($0) }
             await context.conclude(all, since: start) { made.contains($0) ? .done : .notReached }
+            // The links of a new process must be measured again.
+            if made.contains(where: \.change.isRestart) { context.log.links = nil }
             await context.lock?.restore(after: made)
             if made.contains(where: \.disarms) { await context.lock?.takeKey() }
             return answer
@@ -105,8 +110,11 @@ package struct Performer: Sendable {
         try await context.secrets.resolve(reference)
     }
 
-    /// - Returns: the verdicts, and the quorum margin during the changes; nil if they do not concern the members.
-    private func passGuards(_ effects: [Effect]) async throws(StepFailure) -> ([GuardVerdict], QuorumMargin?) {
+    /// - Returns: the verdicts; the quorum margin during the changes, and the id of the leader, if they concern the
+    ///   members.
+    private func passGuards(
+        _ effects: [Effect]
+    ) async throws(StepFailure) -> ([GuardVerdict], QuorumMargin?, leader: String?) {
         for effect in effects {
             let kind = context.severity.kind(of: effect)
             guard let refusal = context.approved?.refusal(of: effect, kind: kind, step: context.step) else { continue }
@@ -114,7 +122,7 @@ package struct Performer: Sendable {
             throw refusal
         }
         let guarded = effects.map { ($0, $0.change.facts.guards) }.filter { !$0.1.isEmpty }
-        guard !guarded.isEmpty else { return ([], nil) }
+        guard !guarded.isEmpty else { return ([], nil, nil) }
         let countsVotes = effects.contains(where: \.change.facts.countsVotes)
         let view = if countsVotes { try await reader.viewOfVoters() } else { try await reader.view(peers: true) }
         try context.expectSameCluster(view)
@@ -131,7 +139,7 @@ package struct Performer: Sendable {
         context.turnAway(from: effects, view)
         var simulation = PlanSimulation(view, at: "before step \(context.step)")
         for effect in effects { _ = simulation.apply(effect) }
-        return (all, simulation.lowestMargin)
+        return (all, simulation.lowestMargin, view.leader?.hexID)
     }
 
     private func conclude(_ effect: Effect, _ outcome: EffectRecord.Outcome, since start: ContinuousClock.Instant) {
@@ -141,6 +149,9 @@ package struct Performer: Sendable {
 }
 
 extension Change {
+    /// Whether reports say when it was made.
+    var isTimed: Bool { occupied != nil || isOfLeadership }
+
     /// Why the change is not allowed, if it writes the key of the run lock.
     func ownLock(_ lockKey: String?) -> StepFailure? {
         guard case .key(let key) = self, let lockKey, key.bytes.elementsEqual(lockKey.utf8) else { return nil }

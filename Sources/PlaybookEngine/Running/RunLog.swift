@@ -34,6 +34,12 @@ package final class RunLog: Sendable {
         package var changed = false
         /// The effects that the step is making with several calls.
         fileprivate var inParts: [String] = []
+        /// The effects for which at least one call has succeeded.
+        fileprivate var applied: Set<String> = []
+        /// Those of them whose other calls were not made.
+        fileprivate var brokenOff: Set<String> = []
+        /// When members were away, and when leadership moved, by the effects' ids.
+        var times: [String: EffectTime] = [:]
         /// What all attempts measured or counted, by the name of the output.
         package fileprivate(set) var totals: [String: Value] = [:]
 
@@ -44,6 +50,23 @@ package final class RunLog: Sendable {
         fileprivate mutating func judge(_ effect: String, _ verdicts: [GuardVerdict]) {
             if !judgedIDs.insert(effect).inserted { judged.removeAll { $0.effect == effect } }
             judged.append((effect, verdicts))
+        }
+
+        /// The records of an effect. One that has failed after some of its calls has two: the part that is done, and
+        /// the rest.
+        func records(of effect: Effect, kind: EffectKind) -> [EffectRecord] {
+            var record = EffectRecord(effect, kind: kind, outcome: outcomes[effect.id] ?? .notReached)
+            record.time = times[effect.id]
+            guard record.outcome == .failed, brokenOff.contains(effect.id) else { return [record] }
+            func share(_ words: String) -> EffectRecord {
+                var share = record
+                share.after = record.after.map { "\(words) \($0)" }
+                if record.after == nil { share.before = record.before.map { "\(words) \($0)" } }
+                return share
+            }
+            var part = share("a part of")
+            (part.id, part.outcome) = (effect.id + ":part", .done)
+            return [part, share("the rest of")]
         }
 
         /// The predicted effects of the last attempt, after earlier effects that were or may have been applied and are
@@ -164,11 +187,19 @@ package final class RunLog: Sendable {
         let changesCluster = effect.change.facts.kind != .file
         state.withLock { state in
             state.steps[step, default: StepLog()].outcomes[effect.id] = outcome
+            if outcome == .done { state.steps[step]?.applied.insert(effect.id) }
+            if let time = state.steps[step]?.times[effect.id], time.seconds == nil {
+                state.steps[step]?.times[effect.id]?.seconds = seconds
+            }
             guard changesCluster, outcome == .done || outcome == .unknown else { return }
             state.hasChanged = true
             if outcome == .done { state.steps[step]?.changed = true }
         }
         sink(.effectEnded(step: step, effect, outcome, seconds: seconds))
+    }
+
+    func setTime(_ time: EffectTime, of effect: String, step: Int) {
+        state.withLock { $0.steps[step, default: StepLog()].times[effect] = time }
     }
 
     func setInParts(_ effects: [Effect], step: Int) {
@@ -183,6 +214,7 @@ package final class RunLog: Sendable {
             guard var log = state.steps[step] else { return false }
             let begun = log.inParts.filter { log.outcomes[$0] != nil }
             for id in begun where log.outcomes[id] == .done { log.outcomes[id] = .failed }
+            log.brokenOff.formUnion(log.applied.intersection(begun))
             log.inParts = []
             state.steps[step] = log
             return !begun.isEmpty && log.changed

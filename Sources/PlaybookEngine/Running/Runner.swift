@@ -283,6 +283,7 @@ package struct Runner: PlaybookWalk {
             step: step.number, scope: scope.current, log: setting.log, secrets: setting.secrets,
             operatorPrompt: setting.operatorPrompt, showsValues: step.showsValues, approved: setting.approved)
         (context.clusters, context.lockKey) = (setting.clusters, setting.playbook.lock.key)
+        context.control = setting.control
         context.expectsError = step.expectedError != nil
         (context.usesKeys, context.usesValues) = setting.uses(of: step)
         context.report = ReportSoFar(
@@ -313,11 +314,8 @@ package struct Runner: PlaybookWalk {
         record.changed = log.changed
         record.notes = result.notes + log.notes
         let severity = Severity(version: setting.scope.version, isInLoop: record.iteration != nil)
-        record.effects = log.effects(with: result.effects).map { effect in
-            let outcome = log.outcomes[effect.id] ?? .notReached
-            return EffectRecord(effect, kind: severity.kind(of: effect), outcome: outcome)
-        }
-        record.error = result.failure.map { FailureRecord($0) }
+        record.effects = log.effects(with: result.effects).flatMap { log.records(of: $0, kind: severity.kind(of: $0)) }
+        record.error = result.failure.map { FailureRecord($0.reported(in: setting.scope.version)) }
         record.status = result.failure.map { StepRecord.Status($0) } ?? .succeeded
         outputs = result.outputs
         if result.failure == nil, step.expectedError == nil { outputs.merge(log.totals) { $1 } }

@@ -27,6 +27,8 @@ package struct StepContext: Sendable {
     var usesKeys = true
     /// Opens other clusters; nil if there are none.
     var clusters: (any ClusterOpening)?
+    /// Runs the commands for members; nil if none can run.
+    var control: (any MemberControl)?
     /// The key of the run lock, which actions do not copy or write.
     var lockKey: String?
     /// Whether the step expects an error, so that it must try its change.

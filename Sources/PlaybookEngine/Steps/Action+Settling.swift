@@ -15,6 +15,9 @@ extension Action {
             case (.notMade, _), (.open, .undone):
                 context.settle { _ in .notReached }
                 return nil
+            case (.partly(let made), _):
+                context.settle { made.contains($0) ? .done : .notReached }
+                return nil
             case (.made(let outputs, let effects), _): return made(outputs, effects, context.carriedOut, in: context)
             case (.open(_, hasRest: true), .done):
                 context.settle { _ in .done }

@@ -183,6 +183,8 @@ package enum Settlement: Sendable {
     case lookAgain
     /// The calls with an unknown outcome were not applied, so the step runs again.
     case notMade
+    /// Of the calls with an unknown outcome, those with these effects were applied. The step runs again for the rest.
+    case partly(made: Set<String>)
     /// The step is finished. These outputs override the predicted ones; if the effects are nil, all predicted effects
     /// were applied.
     case made([String: Value], effects: [Effect]? = nil)

@@ -15,6 +15,8 @@ package struct StepFailure: Error, Sendable, Hashable {
 
     /// Whether it concerns another service than the cluster, such as a webhook.
     package var isOutsideCluster = false
+    /// Whether that service is the store of a backup.
+    package var isOfStore = false
 
     /// Whether it depends on something that is known only at run time, so that a plan cannot be certain.
     package var isOpen = false
@@ -71,6 +73,14 @@ extension StepFailure.Kind {
 
 extension StepFailure {
     package init(_ problem: FileProblem) { self.init(.file, "\(problem)") }
+
+    /// The failure as a run reports it. From version 2, a store that is away counts like a cluster that is away, so
+    /// that a service tries again later.
+    func reported(in version: LanguageVersion) -> StepFailure {
+        var failure = self
+        if version >= .two, isOfStore { failure.isOutsideCluster = false }
+        return failure
+    }
 }
 
 extension StepFailure {

@@ -16,6 +16,8 @@ package struct RunSetting: Sendable {
     package var secrets: any SecretResolving
     /// Opens other clusters that steps name; nil if there are none.
     package var clusters: (any ClusterOpening)?
+    /// Runs the commands for members; nil if none can run.
+    package var control: (any MemberControl)?
     /// Nil if there is no terminal.
     package var operatorPrompt: (any OperatorPrompt)?
     package var runID: String

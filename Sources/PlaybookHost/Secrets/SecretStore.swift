@@ -63,7 +63,7 @@ package final class SecretStore: SecretResolving {
     }
 
     /// The environment for a command, without the run's secrets.
-    private var commandEnvironment: HostEnvironment {
+    var commandEnvironment: HostEnvironment {
         let hidden = secretVariables.withLock { $0 }
         let values = Set(hidden.subtracting(["ETCDCTL_USER"]).compactMap { self.environment[$0] })
         var environment = environment

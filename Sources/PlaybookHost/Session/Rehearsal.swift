@@ -12,6 +12,8 @@ package struct Rehearsal: Sendable {
     package var warnings: [String] = []
     /// How old the backup may be by the schedule of its folder, in seconds.
     package var longestAge: Int64 = 0
+    /// Restarts the member of the copy that has this name; returns why that failed, or nil.
+    package var restart: @Sendable (_ member: String) async -> String? = { "the copy has no member \($0)" }
 
     package init(endpoints: [String], record: RehearsalRecord) {
         self.endpoints = endpoints

@@ -117,6 +117,7 @@ private struct SessionOpening {
             setting.clusters =
                 request.rehearsal == nil
                 ? OtherClusters(secrets, redactor, isFixed: request.fixedCluster != nil) : NoOtherClusters()
+            setting.control = control(secrets)
             setting.warnings = (client?.warnings ?? []) + (request.rehearsal?.warnings ?? []) + request.warnings
             if request.saved?.hasDigests == false { setting.warnings.append(planWithoutDigests) }
             // No other run uses the copy of a rehearsal, and its keys must be those of the snapshot.
@@ -150,6 +151,13 @@ private struct SessionOpening {
             failure.notice = notice ?? (try? RunNotice(playbook, checked.scope, checked.source, secrets))
             throw failure
         }
+    }
+
+    private func control(_ secrets: SecretStore) -> any MemberControl {
+        if let rehearsal = request.rehearsal { return CopyControl(restart: rehearsal.restart) }
+        // A plan that is only shown runs no command, so it needs no permission.
+        let isAllowed = request.allowsCommands || request.hasTypedCommand || request.isOnlyPlanned
+        return MemberCommands(isAllowed: isAllowed, secrets: secrets, redactor: redactor)
     }
 
     /// Whether a secret is written in the playbook, even if only in a comment.
@@ -298,6 +306,8 @@ package struct SessionRequest: Sendable {
     /// What the command has found out before the run, for its plan and its report.
     package var warnings: [String] = []
     package var allowsCommands = false
+    /// Whether the operator has typed the command of the only step.
+    package var hasTypedCommand = false
     package var allowsLiteralSecrets = false
     /// Whether the plan is only shown or saved, and not run.
     package var isOnlyPlanned = false
@@ -315,6 +325,7 @@ package struct SessionRequest: Sendable {
         only = origin.inputs.only
         skip = origin.inputs.skip
         allowsCommands = allowsCommands || origin.allowsCommands
+        hasTypedCommand = origin.hasTypedCommand == true
         allowsLiteralSecrets = allowsLiteralSecrets || origin.allowsLiteralSecrets
         let connection = origin.connection
         if context == nil { clusterFile = clusterFile ?? connection.clusterFile }

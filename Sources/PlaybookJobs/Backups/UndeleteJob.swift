@@ -113,7 +113,8 @@ package struct UndeleteJob: Sendable {
             }
         } catch {
             output.warn("it was not checked whether the keys are back: \(error.message)")
-            return nil
+            // The others were not even tried.
+            wanted.subtract((chosen + found.entries.filter { $0.leftOut == .exists }).map(\.loss.key))
         }
         guard needsAll ? !wanted.isEmpty : wanted.count == keys.count else { return nil }
         let names = keys.filter(wanted.contains).prefix(limit).map { key in

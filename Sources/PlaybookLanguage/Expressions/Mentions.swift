@@ -91,6 +91,15 @@ extension Node {
     /// Whether an expression in `${{ }}` uses the id or the time of the run.
     package var mentionsRun: Bool { holds { $0.mentions(\.isOfRun) } }
 
+    /// Whether its expressions use no other names than inputs.
+    var mentionsOnlyInputs: Bool {
+        !holds { node in
+            node.mentions { mention in
+                if case .path(let path) = mention { !path.hasPrefix("inputs.") } else { mention.isOfCluster }
+            }
+        }
+    }
+
     /// Whether an expression in `${{ }}` of this scalar uses such a name.
     private func mentions(_ fits: (Mention) -> Bool) -> Bool {
         guard let scalar, Template.isTemplate(scalar) else { return false }

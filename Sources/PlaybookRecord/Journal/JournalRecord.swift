@@ -70,6 +70,8 @@ package struct RunOrigin: Sendable, Codable {
     package var person = JournalPerson()
     package var connection = Connection()
     package var allowsCommands = false
+    /// True if the operator has typed the command of the step.
+    package var hasTypedCommand: Bool?
     package var allowsLiteralSecrets = false
     /// Whether all prompts were confirmed in advance.
     package var isConfirmed = false

@@ -49,7 +49,7 @@ package enum GuardManual {
     /// One change of each kind that has guards.
     private static let changes: [(change: Change, words: String)] = [
         (.file(path: "", source: member), "`snapshot`"), (.revision(0), "`compact`"),
-        (.defragment(member, estimate: nil), "`defragment`"),
+        (.defragment(member, estimate: nil), "`defragment`"), (.restart(member, command: []), "`restart`"),
         (.alarm(name: "NOSPACE", member: member), "`alarm-disarm`"),
         (.leader(to: member), "a transfer of leadership"),
         (.memberAdd(peerURLs: [], learner: true), "adding a learner"),
@@ -67,7 +67,9 @@ package enum GuardManual {
             .votersHealthy,
             "Every voter works. A member can be added or promoted if those that work remain a majority; older releases "
                 + "add one only if all work.",
-            override: "for `defragment`, `allow-downtime: true`; it only warns under a NOSPACE alarm"),
+            override:
+                "for `defragment` and `restart`, `allow-downtime: true`; it only warns under a NOSPACE alarm, or if the member to restart is down"
+        ),
         Entry(
             .votersCaughtUp, "No voter is more than 5,000 raft entries behind the leader.",
             override: "`allow-downtime: true`; it only warns under a NOSPACE alarm"),

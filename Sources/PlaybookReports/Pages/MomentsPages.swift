@@ -33,7 +33,8 @@ extension Page {
             gap()
         }
         guard !record.backups.isEmpty || record.histories.contains(where: { !$0.spans.isEmpty }) else { return }
-        let command = "etcd-playbook snapshot restore \(record.place)"
+        let key = record.backups.last?.path.hasSuffix(".age") == true ? " --decrypt-with KEY-FILE" : ""
+        let command = "etcd-playbook snapshot restore \(record.place)\(key)"
         prose(
             record.histories.isEmpty
                 ? "To restore the newest: \(command)" : "To restore one: \(command) --at TIME, or --revision NUMBER")

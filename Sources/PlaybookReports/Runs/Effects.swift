@@ -8,6 +8,7 @@ struct EffectText {
     /// `+` creates, `-` deletes, `~` changes, `!` makes a member unavailable.
     var sign: String {
         if effect.kind == .blocking { return "!" }
+        if case .memberStart = effect.change { return "+" }
         return switch (effect.before, effect.after) {
         case (nil, .some): "+"
         case (.some, nil): "-"
@@ -28,6 +29,10 @@ struct EffectText {
         // Reports are written afterwards, so use the past tense.
         if case .defragment(let member, _, _) = effect.change, effect.outcome == .done {
             return "\(member) was defragmented"
+        }
+        if case .restart(let member, let command, _) = effect.change, effect.outcome == .done {
+            let away = effect.time?.seconds.map { ", away for \(HumanValue.duration($0))" } ?? ""
+            return "\(member) was restarted\(away)" + (command.isEmpty ? "" : ": \(CommandWords.line(command))")
         }
         return effect.change.facts.subject()
     }

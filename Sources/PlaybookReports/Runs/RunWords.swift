@@ -115,13 +115,12 @@ enum PlanSummary {
     /// "m1, m2 and m3 are unavailable in turn, for 90ms to 2.9s each"
     private static func downtime(_ record: RunRecord, _ effects: [EffectRecord]) -> String? {
         var members: [MemberReference] = []
-        for case .defragment(let member, _, _) in effects.map(\.change) where !members.contains(member) {
-            members.append(member)
-        }
-        let names = members.map { $0.name.isEmpty ? $0.id : $0.name }
+        for member in effects.compactMap(\.change.occupied) where !members.contains(member) { members.append(member) }
+        let names = members.map(\.shortName)
+        let work = effects.contains(where: \.change.isRestart) ? "restarted" : "defragmented"
         guard let last = names.last else { return nil }
         let longest = RunFigures(record: record).longestDowntime.map { "for \(HumanValue.downtime($0.seconds))" }
-        guard names.count > 1 else { return "\(last) is unavailable \(longest ?? "while it is defragmented")" }
+        guard names.count > 1 else { return "\(last) is unavailable \(longest ?? "while it is \(work)")" }
         let who =
             names.count > mostNames
             ? "\(names.count) members" : names.dropLast().joined(separator: ", ") + " and \(last)"
@@ -200,6 +199,10 @@ enum Ending {
     /// A rejected attempt to resume a run changes nothing, but the run's earlier changes remain.
     static func words(_ record: RunRecord) -> String {
         let isCluster = !record.savedFiles.isEmpty
+        let isOfBackup = record.steps.contains { $0.error?.kind == Verdict.unreachable.rawValue && $0.usesStore }
+        if record.verdict == .unreachable, isOfBackup, record.cluster != nil {
+            return "the store or a member cannot be reached, the cluster is unchanged"
+        }
         return words(
             record.verdict, record.hasChanges ? "nothing more" : isCluster ? "nothing in the cluster" : "nothing")
     }
@@ -243,4 +246,8 @@ extension RunRecord {
 
     /// The local files that the run wrote.
     fileprivate var savedFiles: [String] { kind == .run ? steps.flatMap(\.savedFiles) : [] }
+}
+
+extension StepRecord {
+    fileprivate var usesStore: Bool { ["snapshot", "export", "import", "restore", "restore-keys"].contains(action) }
 }

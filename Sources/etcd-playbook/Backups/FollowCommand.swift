@@ -35,7 +35,7 @@ struct FollowCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Where the changes and snapshots are stored: a folder, or s3://BUCKET/NAME. Each cluster needs its own.",
+            "Where the changes and snapshots are stored: a folder, s3://BUCKET/NAME or rclone:REMOTE:PATH. Each cluster needs its own.",
             valueName: "place"),
         completion: .directory, transform: backupOption)
     var to: String

@@ -23,7 +23,8 @@ struct SnapshotListCommand: ReportingCommand {
             """
     )
 
-    @ArgumentParser.Argument(help: "The folder, or s3://BUCKET/NAME.", completion: .directory, transform: backupOption)
+    @ArgumentParser.Argument(
+        help: "The folder, s3://BUCKET/NAME or rclone:REMOTE:PATH.", completion: .directory, transform: backupOption)
     var place: String
 
     @OptionGroup(title: "Output")
@@ -58,7 +59,8 @@ struct SnapshotChangesCommand: ReportingCommand {
             """
     )
 
-    @ArgumentParser.Argument(help: "The folder, or s3://BUCKET/NAME.", completion: .directory, transform: backupOption)
+    @ArgumentParser.Argument(
+        help: "The folder, s3://BUCKET/NAME or rclone:REMOTE:PATH.", completion: .directory, transform: backupOption)
     var place: String
 
     @ArgumentParser.Argument(help: "The key, or an object of Kubernetes, as in: secret shop/database")

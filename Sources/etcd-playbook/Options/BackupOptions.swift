@@ -49,7 +49,8 @@ struct DecryptionOptions: ParsableArguments {
         guard let keyFile else { return BackupReader(places) }
         guard let text = readFile(keyFile, limit: 1 << 20) else {
             guard AgeSecrets.occur(in: keyFile) else {
-                throw SessionFailure(.inputMissing, "\(keyFile) cannot be read", help: "check --decrypt-with")
+                let reason = isRegularFile(keyFile) ? "cannot be read by this user" : "does not exist, or is no file"
+                throw SessionFailure(.inputMissing, "\(keyFile) \(reason)", help: "check --decrypt-with")
             }
             throw SessionFailure(
                 .inputMissing, "--decrypt-with takes the path of a file, not the secret key itself",

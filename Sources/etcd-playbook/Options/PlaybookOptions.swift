@@ -24,7 +24,7 @@ struct PlaybookOptions: ParsableArguments {
         completion: .stepName)
     var skip: [String] = []
 
-    @Flag(help: .rare("Allow the playbook to read secrets from commands."))
+    @Flag(help: "Allow the commands of the playbook: those that restart members, and those that print secrets.")
     var allowCommand = false
 
     @Flag(help: .rare("Allow passwords written in the playbook. For sandboxes and tests only."))

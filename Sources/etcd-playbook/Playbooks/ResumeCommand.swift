@@ -46,7 +46,7 @@ struct ResumeCommand: AsyncParsableCommand {
         transform: InputSetting.init)
     var settings: [InputSetting] = []
 
-    @Flag(help: "Allow the playbook to read secrets from commands.")
+    @Flag(help: "Allow the commands of the playbook: those that restart members, and those that print secrets.")
     var allowCommand = false
 
     @OptionGroup(title: "Limits")
@@ -131,6 +131,9 @@ struct ResumeCommand: AsyncParsableCommand {
 
     private func check(_ history: RunHistory) throws(SessionFailure) {
         guard history.header.playbook.path != PlaybookFiles.inputName else { throw .fromInput }
+        if case let record = history.record, record.isShort, let error = record.error {
+            throw SessionFailure(.failed, "run \(record.run.id) has no step left; \(error.message)", help: error.help)
+        }
         let isComplete = !history.header.origin.lacksInputs || !settings.isEmpty
         guard isComplete else { throw .lacksInputs }
         guard history.header.origin.lacksInputs || settings.isEmpty else { throw .hasInputs }

@@ -33,6 +33,9 @@ struct ExampleTrial: Sendable {
         .merging(access) { $1 }.merging(releases) { $1 }.merging(v2) { $1 }
 
     private static let releases = [
+        "Restart every member over ssh.": ExampleTrial(suite: "RestartTests"),
+        "Ask the operator to install a newer release on each member that needs it.": ExampleTrial(
+            suite: "UpgradeRunTests"),
         "Fail if a certificate expires within 60 days.": ExampleTrial(suite: "ReplacedAuthorityTests"),
         "Check whether the cluster can be upgraded to etcd 3.5.": ExampleTrial(next: "3.6"),
         "Check that an upgrade to etcd 3.5 is complete.": ExampleTrial(suite: "UpgradeRunTests"),

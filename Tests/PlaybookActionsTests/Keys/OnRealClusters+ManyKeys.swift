@@ -118,7 +118,10 @@ extension OnRealClusters.ManyKeys {
             request.countOnly = true
             let found = Int(try await session.client.get(request).count)
             #expect((1..<count).contains(found))
-            #expect(step.changed && !step.effects.isEmpty && step.effects.allSatisfy { $0.outcome == .failed })
+            let parts = step.effects.filter { $0.id.hasSuffix(":part") }
+            let rest = step.effects.filter { !$0.id.hasSuffix(":part") }
+            #expect(step.changed && !rest.isEmpty && rest.allSatisfy { $0.outcome == .failed })
+            #expect(parts.map(\.change) == rest.map(\.change) && parts.allSatisfy { $0.outcome == .done })
             let note = try #require(step.notes.first { $0.hasPrefix("only a part of the keys was changed") })
             if action == "delete" { #expect(note.hasSuffix(": \(count - found) deleted")) }
             try await session.client.delete(DeleteRequest(.prefix(old)))

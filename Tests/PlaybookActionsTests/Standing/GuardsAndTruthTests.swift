@@ -13,8 +13,8 @@ extension OnRealClusters {
         @Test(
             "The cluster serves after a change, and the stated margin was not above the real one",
             arguments: [
-                (Trouble.frozen, [GuardedChange.addVoter, .removeTroubled]),
-                (.cutOffFromOne, [.moveLeader, .defragment, .removeHealthy]),
+                (Trouble.frozen, [GuardedChange.addVoter, .restart, .removeTroubled]),
+                (.cutOffFromOne, [.moveLeader, .defragment, .restart, .removeHealthy]),
                 (.diskStalled, [.defragment]), (.diskSlow, [.moveLeader, .moveToTroubled]),
             ])
         func briefly(trouble: Trouble, changes: [GuardedChange]) async throws {
@@ -30,7 +30,7 @@ extension OnRealClusters {
 
 /// The changes that have guards. The last two leave fewer members.
 enum GuardedChange: CaseIterable {
-    case snapshot, compact, addRole, moveLeader, moveToTroubled, defragment, addVoter, promote, update
+    case snapshot, compact, addRole, moveLeader, moveToTroubled, defragment, restart, addVoter, promote, update
     case removeHealthy, removeTroubled
 }
 
@@ -158,12 +158,13 @@ private struct GuardTrial {
     private mutating func meet(_ change: GuardedChange) async throws {
         let leader = try await leader()
         let others = working.filter { $0 !== troubled }
+        let takesLeader = [.removeHealthy, .restart].contains(change) && trouble == .cutOffFromOne
         let healthy =
-            change == .removeHealthy && trouble == .cutOffFromOne ? leader : others.randomElement(using: &random)?.name
+            takesLeader ? leader : others.randomElement(using: &random)?.name
         let step = try step(change, healthy: healthy ?? "")
         let (plan, record) = try await withClient(of: endpoints) { client in
             var session = PlaybookSession(client: client)
-            session.version = 2
+            (session.version, session.control) = (2, SandboxControl(cluster))
             let planned = try await session.plan(step)
             return (planned.record, await planned.run())
         }
@@ -190,7 +191,7 @@ private struct GuardTrial {
             try await lead(heir)
         }
         try await expectServing("after \(step)")
-        if [.moveLeader, .moveToTroubled, .defragment].contains(change), trouble != .cutOffFromTool {
+        if [.moveLeader, .moveToTroubled, .defragment, .restart].contains(change), trouble != .cutOffFromTool {
             #expect(try await self.leader() != troubled.name, place)
             #expect(!record.steps.flatMap(\.effects).contains { $0.id == "move-back" }, place)
         }
@@ -206,6 +207,7 @@ private struct GuardTrial {
             case .moveLeader: ("move-leader", "")
             case .moveToTroubled: ("move-leader", "to: 'name:\(troubled.name)'")
             case .defragment: ("defragment", "min-reclaim: 0B")
+            case .restart: ("restart", "members: ['name:\(healthy)'], command: [restart, '{name}']")
             case .addVoter: ("member-add", "name: new, learner: false, peer-urls: ['\(try cluster.freePeerURL())']")
             case .promote: ("member-promote", "member: 'name:learner'")
             case .update:
@@ -223,7 +225,7 @@ private struct GuardTrial {
     private mutating func apply(_ change: Change) -> Int {
         var during = truth
         switch change {
-        case .defragment(let member, _, _):
+        case .defragment(let member, _, _), .restart(let member, _, _):
             during.down.insert(member.name)
             return during.margin
         case .memberAdd:

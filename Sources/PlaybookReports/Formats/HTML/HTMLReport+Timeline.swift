@@ -58,19 +58,26 @@ extension HTMLReport {
         let rows = tree.steps.compactMap { shown in spans.share(of: shown.step).map { row(shown, $0) } }
         let missed = tree.leaves.count { spans.share(of: $0.step) == nil }
         let rest: Markup = missed == 0 ? "" : "<p class=\"faint\">\(HumanValue.count(missed, "step")) not reached</p>\n"
-        let ticks = spans.ticks.map { tick -> Markup in
-            "<span style=\"left:\(Self.percent(tick / spans.seconds))\">\(HumanValue.duration(tick))</span>"
-        }
         return section(
             "Timeline", "timeline",
             """
             <ol class="timeline">
             \(Markup.joined(rows))\
             </ol>
-            <div class="axis" aria-hidden="true"><div><span style="left:0%">0s</span>\(Markup.joined(ticks))</div></div>
+            \(Self.axis(spans.seconds))
             \(rest)
 
             """)
+    }
+
+    /// The axis below bars of time.
+    static func axis(_ seconds: Double) -> Markup {
+        let ticks = Timeline.ticks(for: seconds).map { tick -> Markup in
+            "<span style=\"left:\(Self.percent(tick / seconds))\">\(HumanValue.duration(tick))</span>"
+        }
+        return """
+            <div class="axis" aria-hidden="true"><div><span style="left:0%">0s</span>\(Markup.joined(ticks))</div></div>
+            """
     }
 
     private func row(_ shown: ShownStep, _ share: (start: Double, length: Double)) -> Markup {
@@ -124,7 +131,9 @@ struct Timeline {
     }
 
     /// Three to five round numbers for the axis, in seconds.
-    var ticks: [Double] {
+    var ticks: [Double] { Self.ticks(for: seconds) }
+
+    static func ticks(for seconds: Double) -> [Double] {
         let steps = [
             0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1800, 3600,
         ]

@@ -29,7 +29,7 @@ package struct HTMLReport {
 
     private var main: Markup {
         let findings = HTMLFindings.list(record.diagnostics.map { ShownFinding($0) })
-        return messages + resumption + rehearsal + tiles + timeline + middle + guards + steps
+        return messages + resumption + rehearsal + tiles + lanes + timeline + middle + guards + steps
             + section("Findings in the playbook", "findings", findings)
     }
 

@@ -79,6 +79,10 @@ enum HTMLStyle {
         }
         .timeline .good .bar { background: var(--good-fill); } .timeline .bad .bar { background: var(--bad-fill); }
         .timeline .doubtful .bar { background: var(--doubtful-fill); }
+        .timeline .bar.away, .legend .away { background: var(--doubtful-fill); }
+        .timeline .bar.lost, .legend .lost { background: var(--bad-fill); }
+        .timeline .bar.leads, .legend .leads { background: var(--used); }
+        .timeline .bar.leads { top: 32%; bottom: 32%; }
         .axis { font-size: 0.76rem; color: var(--faint); }
         .axis div { grid-column: 2; position: relative; height: 1.4rem; }
         .axis span { position: absolute; top: 0.15rem; transform: translateX(-50%); white-space: nowrap; }

@@ -1,0 +1,49 @@
+import PlaybookEngine
+import PlaybookLanguage
+import PlaybookRecord
+import SystemTools
+
+extension MemberCommand {
+    /// The words for one member.
+    ///
+    /// - Throws: `refused` if a value from the cluster is not safe in a command.
+    func words(name: String, peerURL: String?, id: String) throws(StepFailure) -> [String] {
+        do throws(UnsafeValue) {
+            return try filled(with: ["name": name, "host": peerURL.map(Self.host) ?? "", "id": id])
+        } catch {
+            throw StepFailure(
+                .refused, "{\(error.placeholder)} would be \"\(error.value)\", which is not safe in a command",
+                help: "a placeholder takes only letters, digits and . _ : -, and begins with neither . nor -; "
+                    + "use another placeholder", restsOn: [.members])
+        }
+    }
+
+    /// The host of a URL, without brackets. Commands get that of the peer URL, because client URLs are often 127.0.0.1.
+    static func host(of url: String) -> String {
+        let address = url.firstRange(of: "://").map { url[$0.upperBound...] } ?? url[...]
+        let host = address.prefix(upTo: address.lastIndex(of: ":") ?? address.endIndex)
+        return String(host.hasPrefix("[") && host.hasSuffix("]") ? host.dropFirst().dropLast() : host)
+    }
+
+    /// Warnings for the plan.
+    var notes: [String] {
+        strayPlaceholders.map {
+            "warning: \($0) stays as it is in the command; placeholders are {name}, {host} and {id}"
+        }
+    }
+}
+
+extension StartedCommand {
+    /// Whether it has ended with another exit code than 0.
+    var hasFailed: Bool { status.map { $0 != .exited(0) } ?? false }
+
+    /// How it has ended, with its last lines: "its command ended with exit code 1: …".
+    func words() async -> String {
+        let lines = await lastLines()
+        return "its command " + (status.map { "ended with \($0)" } ?? "has not ended")
+            + (lines.isEmpty ? "" : ": " + lines.joined(separator: " | "))
+    }
+}
+
+/// How long a failed command may still take effect. `ssh HOST reboot` ends with 255 before etcd stops.
+let graceOfFailedCommand = Duration.seconds(15)

@@ -1,0 +1,234 @@
+import PlaybookEngine
+import PlaybookLanguage
+import PlaybookRecord
+
+/// What shows that a member has a new process. Health does not: the old one serves until it stops.
+struct RestartProof {
+    /// When the old process was started, by the member's own clock; nil if it was down, or does not show that.
+    private let since: Timestamp?
+    private let until: MemberExpression?
+
+    init(_ since: Timestamp?, _ until: MemberExpression?) { (self.since, self.until) = (since, until) }
+
+    /// Start times are derived from the boot time of the host, which moves a little if its clock is set.
+    static let leastDifference = Duration.seconds(2)
+
+    /// Without a start time, the member was down or `until` was false.
+    func holds(for member: MemberView, in view: ClusterView, _ cluster: ClusterReader) -> Bool {
+        guard let since else { return member.isHealthy && isMet(for: member, in: view, cluster) }
+        guard let now = member.runningSince else { return false }
+        return max(now.since(since), since.since(now)) > Self.leastDifference
+    }
+
+    /// Whether `until` is true, or absent.
+    func isMet(for member: MemberView, in view: ClusterView, _ cluster: ClusterReader) -> Bool {
+        until.map { $0.evaluate(in: cluster.scope(for: member, in: view)) == .value(.bool(true)) } ?? true
+    }
+}
+
+/// Restarts one member, and watches the cluster until that is proven or has failed.
+struct RestartWatch: Sendable {
+    let member: MemberView
+    /// The cluster just before.
+    let before: ClusterView
+    /// The instruction, if there is no command.
+    let message: String
+    let until: MemberExpression?
+    /// The time limit for the restart.
+    let limit: Duration
+    /// The time limit for `until` after it.
+    let conditionLimit: Duration
+    let performer: Performer
+
+    private var cluster: ClusterReader { performer.reader }
+
+    /// What a command has done.
+    private struct Result: Sendable {
+        /// Whether the member has restarted.
+        var isDone: Bool
+        /// Another member that has restarted.
+        var other: MemberView?
+        var command = ""
+    }
+
+    /// Makes the effect, and waits for `until`.
+    func restart(_ effect: Effect) async throws(StepFailure) {
+        guard case .restart(_, let words, _) = effect.change else { return }
+        try await letAge()
+        let result = try await performer.perform([effect], made: { made($0, effect) }) { _ in
+            guard !words.isEmpty || cluster.isRehearsal else { return try await instruct(effect) }
+            // A run that is told to stop keeps its lock until the member is back.
+            return try await performer.finishing { try await run(words, effect) }
+        }
+        if let other = result.other {
+            let what = result.isDone ? "as well as" : "instead of"
+            throw StepFailure(
+                .failed, "\(other.reference) has restarted \(what) \(member.reference); \(result.command)",
+                help: "check that the command reaches only the host of the member that it is given, and why "
+                    + "\(other.name) has restarted")
+        }
+        try await awaitCondition()
+    }
+
+    private func made(_ result: Result, _ effect: Effect) -> [Effect] {
+        let other = result.other.map { Effect("also-restarted:\($0.hexID)", .restart($0.reference, command: [])) }
+        return (result.isDone ? [effect] : []) + (other.map { [$0] } ?? [])
+    }
+
+    /// Waits until the start time of a process that has just started differs enough from that of the next one.
+    private func letAge() async throws(StepFailure) {
+        guard let age = member.runningSince.map(Timestamp.now().since) else { return }
+        let enough = RestartProof.leastDifference + .seconds(1.5)
+        if age >= .zero, age < enough { try await cluster.sleep(enough - age) }
+    }
+
+    // MARK: Waiting
+
+    /// The time in which the old process did not serve, and the new one not yet.
+    private struct Absence {
+        private var lastServed = Timestamp.now()
+        private var hasLeft = false
+        private(set) var back: Timestamp?
+
+        mutating func see(isHealthy: Bool, isNew: Bool) {
+            if isNew || !isHealthy { hasLeft = true } else if !hasLeft { lastServed = .now() }
+            back = isNew && isHealthy ? back ?? .now() : nil
+        }
+
+        func note(_ effect: Effect, _ performer: Performer) {
+            let seconds = (back ?? .now()).since(lastServed) / .seconds(1)
+            performer.noteAbsence(effect, from: lastServed, seconds: hasLeft ? max(seconds, 0) : 0)
+        }
+    }
+
+    /// - Returns: whether the old process still serves.
+    private func look(_ view: ClusterView?, _ absence: inout Absence) -> Bool {
+        guard let view, let now = view.member(member.id) else {
+            absence.see(isHealthy: false, isNew: false)
+            return false
+        }
+        let isNew = RestartProof(member.runningSince, until).holds(for: now, in: view, cluster)
+        absence.see(isHealthy: now.isHealthy, isNew: isNew)
+        return now.isHealthy && !isNew
+    }
+
+    private func run(_ words: [String], _ effect: Effect) async throws(StepFailure) -> Result {
+        var absence = Absence()
+        defer { absence.note(effect, performer) }
+        let command = try await performer.start(words, for: member.name)
+        var end = ContinuousClock.now + limit
+        var failed: ContinuousClock.Instant?
+        var isEnded = false
+        while true {
+            // Read first: only a look after the end of the command shows all that it has done.
+            let hasEnded = command.status != nil
+            if command.hasFailed { failed = failed ?? .now }
+            let view = try? await cluster.viewIfReachable(quotas: true, peers: false)
+            let isOld = look(view, &absence)
+            let other = view.flatMap(restartedOther)
+            if hasEnded, absence.back != nil || other != nil {
+                let words = await command.words()
+                if command.hasFailed, other == nil { performer.note("\(member.reference) is back, although \(words)") }
+                return Result(isDone: absence.back != nil, other: other, command: words)
+            }
+            if isOld, let failed, min(failed + graceOfFailedCommand, end) <= .now {
+                throw StepFailure(
+                    .failed, "\(member.reference) was not restarted: \(await command.words())",
+                    help: "correct the cause, then resume. To use another command, start a new run instead")
+            }
+            if ContinuousClock.now >= end, !hasEnded, !isEnded, absence.back != nil {
+                // ssh can hang after a reboot. The member must outlive its end.
+                await command.stop()
+                (isEnded, end) = (true, .now + .seconds(5))
+            } else if ContinuousClock.now >= end || Task.isCancelled {
+                throw await gaveUp(isOld: isOld, view, command)
+            }
+            cluster.wait(for: absence.back != nil ? "the command to end" : waiting(isOld: isOld))
+            try? await cluster.sleep(.milliseconds(200))
+        }
+    }
+
+    private func instruct(_ effect: Effect) async throws(StepFailure) -> Result {
+        var absence = Absence()
+        defer { absence.note(effect, performer) }
+        var instruction = newInstruction
+        let end = ContinuousClock.now + limit
+        while true {
+            let view = try await cluster.viewIfReachable(quotas: true)
+            let isOld = look(view, &absence)
+            let unmet = absence.back == nil ? nil : unmet(in: view)
+            if absence.back != nil, unmet == nil { return Result(isDone: true) }
+            guard ContinuousClock.now < end else {
+                let late = "\(member.reference) \(isOld ? "was not restarted" : "did not come back")"
+                throw StepFailure(
+                    .timedOut, unmet ?? "\(late) within \(PlaybookDuration(limit))",
+                    help: "resume the run, and follow its instruction; member-timeout sets the time")
+            }
+            try await instruction.see(view, about: [member.id])
+            cluster.wait(for: unmet ?? waiting(isOld: isOld))
+            try await cluster.sleep(.milliseconds(500))
+        }
+    }
+
+    /// Waits until `until` is true for the restarted member.
+    func awaitCondition() async throws(StepFailure) {
+        guard until != nil else { return }
+        let end = ContinuousClock.now + conditionLimit
+        while let unmet = unmet(in: try await cluster.viewIfReachable(quotas: true)) {
+            guard ContinuousClock.now < end else {
+                throw StepFailure(.timedOut, unmet, help: "correct that on its host, restart it there, and resume")
+            }
+            cluster.wait(for: unmet)
+            try await cluster.sleep(.milliseconds(500))
+        }
+    }
+
+    /// Why `until` is not true for the restarted member; nil if it is.
+    private func unmet(in view: ClusterView?) -> String? {
+        guard let until else { return nil }
+        guard let view, let now = view.member(member.id) else { return "\(member.reference) does not respond" }
+        let scope = cluster.scope(for: now, in: view)
+        guard until.evaluate(in: scope) != .value(.bool(true)) else { return nil }
+        let found = until.condition.operands.compactMap { operand -> String? in
+            guard case .value(let value) = operand.evaluate(in: scope) else { return nil }
+            return "; \(operand.source) is \(value.inMessage)"
+        }
+        return "\(member.reference) has restarted, but \(until.condition.source) is false\(found.joined())"
+    }
+
+    private var newInstruction: Performer.Instruction {
+        Performer.Instruction(message, performer, excusing: Set(before.voters.filter { !$0.isWorking }.map(\.id)))
+    }
+
+    private func restartedOther(in view: ClusterView) -> MemberView? {
+        view.members.first { now in
+            guard now.id != member.id, let since = before.member(now.id)?.runningSince else { return false }
+            return RestartProof(since, nil).holds(for: now, in: view, cluster)
+        }
+    }
+
+    // MARK: Words
+
+    private func waiting(isOld: Bool) -> String { "\(member.reference) to \(isOld ? "stop" : "come back")" }
+
+    /// The outcome is unknown, because the command may still take effect.
+    private func gaveUp(isOld: Bool, _ view: ClusterView?, _ command: any StartedCommand) async -> StepFailure {
+        let time = Task.isCancelled ? "in time" : "within \(PlaybookDuration(limit))"
+        let down = (view?.members ?? []).filter {
+            $0.id != member.id && !$0.isReachable && before.member($0.id)?.isReachable == true
+        }
+        let rest =
+            down.map { "; \($0.reference) has stopped" }.joined()
+            + (view?.hasQuorum == true ? "; the cluster serves" : "; the cluster does not serve this host")
+        let words = await command.words()
+        guard isOld else {
+            return StepFailure(
+                .unknown, "\(member.reference) did not come back \(time)\(rest); \(words)",
+                help: "find the cause on its host, in the log of etcd. Start it there, then resume")
+        }
+        return StepFailure(
+            .unknown, "\(member.reference) was not restarted \(time)\(rest); \(words)",
+            help: "check that the command restarts etcd on that member's host. To run it again, resume with "
+                + "--assume undone")
+    }
+}

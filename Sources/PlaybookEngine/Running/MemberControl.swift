@@ -1,0 +1,81 @@
+package import PlaybookRecord
+package import SystemTools
+
+/// Runs the commands that restart and start members.
+package protocol MemberControl: Sendable {
+    /// Whether the members are the copy of a rehearsal, which restarts them itself and runs no command.
+    var isRehearsal: Bool { get }
+    /// Whether the operator has allowed the commands of the playbook.
+    var isAllowed: Bool { get }
+
+    /// Starts a command for a member.
+    ///
+    /// - Parameters:
+    ///   - member: its name.
+    ///   - variables: are added to the environment.
+    /// - Throws: `failed` if nothing was started.
+    func start(
+        _ words: [String], for member: String, variables: [String: String]
+    ) async throws(StepFailure) -> any StartedCommand
+}
+
+/// A command that was started.
+package protocol StartedCommand: Sendable {
+    /// How it has ended; nil while it runs.
+    var status: ExitStatus? { get }
+    /// The last lines that it has printed, without secrets.
+    func lastLines() async -> [String]
+    /// Ends it, and what it has started.
+    func stop() async
+}
+
+extension ClusterReader {
+    /// Whether this is the copy of a rehearsal.
+    package var isRehearsal: Bool { context.control?.isRehearsal == true }
+
+    /// Whether the step is only planned, so that it must not wait.
+    package var isPlanning: Bool { context.planned != nil }
+
+    /// What the operator has said about calls with an unknown outcome; nil if nothing.
+    package var assumption: Assumption? { context.assumption }
+
+    /// Throws `configuration` unless the run may start this command.
+    package func expectAllowed(_ words: [String]) throws(StepFailure) {
+        guard let program = words.first, context.control?.isAllowed != true else { return }
+        throw StepFailure(
+            .configuration, "the step runs the command \(program), which is not allowed",
+            help: "check the command with plan, then pass --allow-command")
+    }
+}
+
+extension Performer {
+    /// Starts the command of an effect. Only the call of ``perform(_:seen:_:)`` may do that.
+    package func start(
+        _ words: [String], for member: String, variables: [String: String] = [:]
+    ) async throws(StepFailure) -> any StartedCommand {
+        try reader.expectAllowed(words)
+        guard let control = context.control else { throw StepFailure(.configuration, "no command can run here") }
+        return try await control.start(words, for: member, variables: variables)
+    }
+
+    /// Does work to its end, also if the run is told to stop. Only the time limit of the step cancels it.
+    package func finishing<Answer: Sendable>(
+        _ work: @escaping @Sendable () async throws -> Answer
+    ) async throws -> Answer {
+        // Child tasks would be cancelled with the run.
+        let task = Task { try await work() }
+        let limit = Task { [cut = context.cut] in
+            while !cut.isSet { try await Task.sleep(for: .milliseconds(100), clock: .continuous) }
+            task.cancel()
+        }
+        defer { limit.cancel() }
+        return try await task.value
+    }
+
+    /// Records for the report when the member of an effect was really away, within the longer time of its call.
+    package func noteAbsence(_ effect: Effect, from start: Timestamp, seconds: Double) {
+        let leader = context.log.log(of: context.step).times[effect.id]?.leader
+        context.log.setTime(
+            EffectTime(started: start, seconds: seconds, leader: leader), of: effect.id, step: context.step)
+    }
+}

@@ -1,0 +1,77 @@
+import Glibc
+import PlaybookEngine
+import PlaybookRecord
+import SystemTools
+
+/// Runs the commands that restart and start members: on this host, without a shell, a terminal or secrets.
+struct MemberCommands: MemberControl {
+    let isAllowed: Bool
+    let secrets: SecretStore
+    let redactor: Redactor
+    let isRehearsal = false
+
+    func start(
+        _ words: [String], for member: String, variables: [String: String]
+    ) async throws(StepFailure) -> any StartedCommand {
+        let environment = secrets.commandEnvironment.variables.filter { !Self.isOfStore($0.key) }
+        do throws(FileProblem) {
+            // Not a pipe: a program would die at its next line of output once this process has ended.
+            let output = try UnnamedFile()
+            var launch = ChildLaunch(
+                words.first ?? "", Array(words.dropFirst()), environment: environment.merging(variables) { $1 },
+                output: output.path, errors: output.path)
+            launch.isIndependent = true
+            return Running(child: try await ChildProcess.start(launch), output: output, redactor: redactor)
+        } catch {
+            let hasSpaces = words.first?.contains(" ") == true
+            throw StepFailure(
+                .failed, "\(error)",
+                help: hasSpaces
+                    ? "no shell is used: write each argument as a word of its own"
+                    : "check the name of the program and PATH; it runs on this host")
+        }
+    }
+
+    private static func isOfStore(_ variable: String) -> Bool {
+        variable.hasPrefix("RCLONE_")
+            || ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"].contains(variable)
+    }
+
+    private struct Running: StartedCommand {
+        let child: ChildProcess
+        let output: UnnamedFile
+        let redactor: Redactor
+
+        var status: ExitStatus? { child.exitStatus }
+
+        func lastLines() async -> [String] {
+            let bytes = await FileThread.shared.run { [output] in try? output.lastLines(within: 64 << 10) }
+            return redactor.redact(String(decoding: bytes ?? [], as: UTF8.self)).split(whereSeparator: \.isNewline)
+                .suffix(5).map { String($0.prefix(300)) }
+        }
+
+        func stop() async {
+            child.signal(SIGTERM)
+            if await child.wait(within: .seconds(5)) == nil { await child.kill() }
+        }
+    }
+}
+
+/// Restarts the members of a rehearsal's copy, whatever the command of a step is.
+struct CopyControl: MemberControl {
+    let restart: @Sendable (_ member: String) async -> String?
+    let isRehearsal = true
+    let isAllowed = true
+
+    func start(_ words: [String], for member: String, variables: [String: String]) async -> any StartedCommand {
+        Ended(problem: await restart(member))
+    }
+
+    private struct Ended: StartedCommand {
+        let problem: String?
+
+        var status: ExitStatus? { .exited(problem == nil ? 0 : 1) }
+        func lastLines() -> [String] { problem.map { [$0] } ?? [] }
+        func stop() {}
+    }
+}

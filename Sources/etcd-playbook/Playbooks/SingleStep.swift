@@ -1,0 +1,126 @@
+import ArgumentParser
+import PlaybookActions
+import PlaybookEngine
+import PlaybookHost
+import PlaybookJobs
+import PlaybookLanguage
+import PlaybookRecord
+
+/// A playbook with one step, from words on the command line.
+struct SingleStep {
+    private let action: String
+    /// The arguments in the form of a playbook.
+    private var lines: [String] = []
+    /// The keys of the step itself, in the same form.
+    private var settings: [String] = []
+    private var warnings: [String] = []
+
+    private static let stepKeys = ["show-values", "timeout"]
+
+    private var hasCommand: Bool { lines.contains { $0.hasPrefix("      command: ") } }
+
+    init(_ name: String, _ arguments: [InputSetting], command: [String] = []) throws {
+        let actions = Catalog.all.declarations
+        guard let declaration = actions.first(where: { $0.name == name || $0.otherNames.contains(name) }) else {
+            let near = NearMiss.of(name, among: actions.map(\.name)).map { "did you mean \"\($0)\"? " } ?? ""
+            throw ValidationError("unknown action \"\(name)\"; \(near)etcd-playbook explain actions lists them all")
+        }
+        action = declaration.name
+        let fields = declaration.arguments
+        for argument in arguments {
+            if Self.stepKeys.contains(argument.name), !fields.contains(where: { $0.name == argument.name }),
+                !argument.text.contains(where: \.isNewline)
+            {
+                settings.append("    \(argument.name): \(argument.text)")
+                continue
+            }
+            guard let field = fields.first(where: { $0.name == argument.name }) else {
+                let near =
+                    NearMiss.of(argument.name, among: fields.map(\.name)).map { "did you mean \"\($0)\"? " } ?? ""
+                throw ValidationError(
+                    "\(action) has no argument \"\(argument.name)\"; \(near)see etcd-playbook explain \(action)")
+            }
+            guard !argument.text.contains(where: \.isNewline) || field.shape.isText else {
+                throw ValidationError("the value of \(argument.name) must be in one line")
+            }
+            // An empty variable of the shell must not turn `encrypt-for=$KEY` into a backup without encryption.
+            guard field.shape.isText || argument.text.contains(where: { !$0.isWhitespace && $0 != "," }) else {
+                throw ValidationError("the value of \(argument.name) is empty; write a value, or remove the argument")
+            }
+            if field.shape.isText, argument.text.contains(/^\{\s*(base64|hex)\s*:.*\}$/) {
+                warnings.append(
+                    "\(argument.name) is taken as text, with the braces; only a playbook decodes base64 and hex")
+            }
+            lines.append("      \(argument.name): \(field.shape.yaml(argument.text))")
+        }
+        guard !command.isEmpty else { return }
+        guard fields.contains(where: { $0.name == "command" }), !hasCommand else {
+            throw ValidationError("\(action) takes no \(hasCommand ? "second " : "")command; remove the words after --")
+        }
+        let words = command.map { JSONValue.string($0.replacing("${{", with: "$${{")) }
+        lines.append("      command: \(JSONValue.array(words).line)")
+    }
+
+    var playbook: String {
+        let head = ["version: 1", "name: \(action)", "steps:", "  - action: \(action)"]
+        return (head + settings + (lines.isEmpty ? [] : ["    with:"]) + lines).joined(separator: "\n") + "\n"
+    }
+
+    private var origin: PlaybookOrigin {
+        var origin = PlaybookOrigin(name: action)
+        for (index, line) in playbook.split(separator: "\n").enumerated() where line.hasPrefix("    ") {
+            let head = line.prefix { $0 != ":" }
+            origin.arguments[index + 1] = (String(head.drop { $0 == " " }), head.count + 2)
+        }
+        return origin
+    }
+
+    /// - Parameter file: the file that the step writes; `{context}` in it stands for the name of each cluster.
+    func run(_ confirmation: ConfirmationOptions, _ surroundings: RunSurroundings, writing file: String? = nil)
+        async throws
+    {
+        // An expression can make a name for each cluster, too.
+        let paths = file?.contains("${{") == false ? [file] : []
+        try await surroundings.run(confirmation, reading: [], writing: paths, origin: origin) {
+            output, context throws(SessionFailure) in
+            for warning in warnings { output.warn(warning) }
+            let file = try KeptPlaybook(
+                file == nil && !hasCommand ? playbook : pathOfContext(playbook, context), name: action,
+                in: surroundings.state.folder(output))
+            var request = SessionRequest(path: file.path)
+            request.hasTypedCommand = hasCommand
+            return (request, { file.remove(after: $0) })
+        }
+    }
+}
+
+extension ArgumentShape {
+    /// Whether every value is text.
+    fileprivate var isText: Bool {
+        switch self {
+        case .text, .bytes, .choice, .scalar(.string), .scalar(.bytes), .expression: true
+        case .literal(let shape): shape.isText
+        default: false
+        }
+    }
+
+    /// A value from the command line as a playbook has it. Text is quoted, so that `007` and `yes` stay text.
+    fileprivate func yaml(_ text: String) -> String {
+        switch self {
+        case _ where isText: JSONValue.string(text).line
+        case .literal(let shape): shape.yaml(text)
+        case .list(let element) where !text.hasPrefix("["):
+            "[" + text.split(separator: ",").map { element.yaml(String($0)) }.joined(separator: ", ") + "]"
+        case .either(let shapes) where text.contains(",") && !text.hasPrefix("{"):
+            shapes.first { if case .list = $0 { true } else { false } }?.yaml(text) ?? text
+        case .either(let shapes) where shapes.count == 2 && text.first.map("[{$".contains) == false:
+            // "all", or a list of one.
+            if case .choice(let words) = shapes[0], !words.contains(text), case .list = shapes[1] {
+                shapes[1].yaml(text)
+            } else {
+                text
+            }
+        default: text
+        }
+    }
+}

@@ -1,0 +1,235 @@
+import EtcdClient
+import EtcdSandbox
+import Foundation
+import SystemTools
+import TestSupport
+import Testing
+
+/// The situations in which a loop over the members loses the quorum, or reports a false success.
+@Suite("Restarts with a command", .startsProcesses)
+struct RestartTests {
+    @Test("Each member is restarted once, the leader last, and the report shows it")
+    func plain() async throws {
+        try await withEtcdCluster(.three) { cluster in
+            let (hosts, leader) = (try MemberHosts(cluster), try await cluster.leader().name)
+            let plan = try await hosts.restart("--dry-run")
+            #expect(plan.code == 0 && plan.text.contains("host.sh \(leader)") && hosts.calls == [], "\(plan.text)")
+            #expect(plan.text.contains("Lowest quorum margin: 0"), "\(plan.text)")
+            try await hosts.serving(hosts.restartProcess) {
+                let run = try await hosts.tool(
+                    ["do", "restart", "--report", "html=run.html", "--report", "json=run.json", "--"] + hosts.command,
+                    adding: ["AWS_SECRET_ACCESS_KEY": "of-the-store", "KUBECONFIG": "kept"])
+                #expect(run.code == 0, "\(run.text)")
+            }
+            #expect(hosts.calls.sorted() == ["m1", "m2", "m3"] && hosts.calls.last == leader)
+            #expect(hosts.fewestRunning >= 2)
+            #expect(hosts.variables.contains("KUBECONFIG=kept") && !hosts.variables.contains("of-the-store"))
+            let page = try #require(readFile(hosts.folder.file("run.html"), limit: 1 << 20))
+            #expect(
+                page.ranges(of: "class=\"bar away\"").count == 3 && page.ranges(of: "class=\"bar leads\"").count >= 2)
+            let report = try #require(readFile(hosts.folder.file("run.json"), limit: 1 << 20))
+            #expect(try await JSONSchemaCheck.problems(in: [report], against: "report.schema.json") == [])
+        }
+    }
+
+    @Test("A command that returns before etcd stops takes no second member away")
+    func returnsEarly() async throws {
+        try await withEtcdCluster(.three) { cluster in
+            let hosts = try MemberHosts(cluster, waits: false)
+            try await hosts.serving { name in
+                try await Task.sleep(for: .seconds(5))
+                try await hosts.member(name).terminate()
+                try await Task.sleep(for: .seconds(2))
+                try await hosts.member(name).start()
+            } _: {
+                let run = try await hosts.restart()
+                #expect(run.code == 0 && cluster.members.allSatisfy(\.isRunning), "\(run.text)")
+            }
+            #expect(hosts.calls.count == 3 && hosts.fewestRunning >= 2)
+        }
+    }
+
+    @Test("A reboot that kills etcd has worked, although its command ends with 255")
+    func reboot() async throws {
+        try await withEtcdCluster(.three) { cluster in
+            let hosts = try MemberHosts(cluster, ending: "echo closed by remote host; exit 255")
+            try await hosts.serving { name in
+                #expect(try await !hosts.member(name).isLeader())
+                try await hosts.member(name).kill()
+                try await hosts.member(name).start()
+            } _: {
+                let run = try await hosts.restart()
+                #expect(run.code == 0 && run.text.contains("exit code 255: closed by remote host"), "\(run.text)")
+            }
+            #expect(hosts.calls.count == 3 && hosts.fewestRunning >= 2)
+        }
+    }
+
+    @Test("While a member is down, only that member is restarted")
+    func oneIsDown() async throws {
+        try await withEtcdCluster(.three) { cluster in
+            let (hosts, down) = (try MemberHosts(cluster), try await cluster.followers()[0])
+            await down.kill()
+            try await hosts.serving(hosts.restartProcess) {
+                let all = try await hosts.restart()
+                #expect(all.code == 3 && all.text.contains("voters-healthy") && hosts.calls == [], "\(all.text)")
+                let repair = try await hosts.restart("members=\(down.name)")
+                #expect(repair.code == 0 && hosts.calls == [down.name], "\(repair.text)")
+            }
+            #expect(await down.isHealthy() && hosts.fewestRunning >= 2)
+        }
+    }
+
+    @Test("Runs on all hosts at once take turns, and one that does not wait is locked out")
+    func atTheSameTime() async throws {
+        try await withEtcdCluster(.three) { cluster in
+            let hosts = try MemberHosts(cluster)
+            try await hosts.serving { name in
+                if hosts.calls.count == 1 {
+                    let second = try await hosts.restart()
+                    #expect(second.code == 75, "\(second.text)")
+                }
+                try await hosts.member(name).terminate()
+                try await Task.sleep(for: .seconds(3))
+                try await hosts.member(name).start()
+            } _: {
+                try await withThrowingTaskGroup(of: Void.self) { group in
+                    for (index, member) in cluster.members.enumerated() {
+                        group.addTask {
+                            // The last one starts while a member is down.
+                            try await eventually("a member is down", within: .seconds(200)) {
+                                index < 2 || hosts.fewestRunning < 3
+                            }
+                            let run = try await hosts.restart("members=\(member.name)", "--lock-timeout", "30m")
+                            #expect(run.code == 0, "\(run.text)")
+                        }
+                    }
+                    try await group.waitForAll()
+                }
+            }
+            #expect(hosts.calls.sorted() == ["m1", "m2", "m3"] && hosts.fewestRunning >= 2)
+        }
+    }
+
+    @Test("A command that does nothing stops the run at the first member, and the lock remains")
+    func doesNothing() async throws {
+        try await withEtcdCluster(.three) { cluster in
+            let hosts = try MemberHosts(cluster, waits: false)
+            let run = try await hosts.restart("member-timeout=3s")
+            #expect(run.code == 5 && run.text.contains("was not restarted within 3s"), "\(run.text)")
+            let other = try await hosts.restart()
+            #expect(other.code == 75, "\(other.text)")
+            let id = try #require(run.text.firstMatch(of: /resume (2\S+)/)?.1)
+            let resumed = try await hosts.tool(["resume", String(id)])
+            #expect(resumed.code == 5 && resumed.text.contains("--assume") && hosts.calls.count == 1, "\(resumed.text)")
+        }
+    }
+
+    @Test("A command that fails, or does not exist, has restarted nothing")
+    func fails() async throws {
+        try await withEtcdCluster(.three) { cluster in
+            let hosts = try MemberHosts(cluster, waits: false, ending: "echo no route to host >&2; exit 1")
+            let run = try await hosts.restart("member-timeout=3s")
+            #expect(run.code == 1 && run.text.contains("exit code 1: no route to host"), "\(run.text)")
+            #expect(run.text.contains("the cluster is unchanged") && hosts.calls.count == 1, "\(run.text)")
+            let missing = try await hosts.tool(["do", "restart", "--", "no-such-program", "{name}"])
+            #expect(missing.code == 1 && missing.text.contains("no-such-program cannot be started"), "\(missing.text)")
+            let same = try await hosts.tool(["do", "restart", "--", "true", "{host}"])
+            #expect(same.code == 3 && same.text.contains("would get the same command: true 127.0.0.1"), "\(same.text)")
+        }
+    }
+
+    @Test("A command that reaches the wrong host stops the run")
+    func wrongHost() async throws {
+        try await withEtcdCluster(.three) { cluster in
+            let (hosts, leader) = (try MemberHosts(cluster), try await cluster.leader().name)
+            try await hosts.serving { _ in
+                try await hosts.restartProcess(leader)
+            } _: {
+                let run = try await hosts.restart()
+                #expect(run.code == 1 && run.text.contains("has restarted instead of"), "\(run.text)")
+                #expect(!run.text.contains("the cluster is unchanged"), "\(run.text)")
+            }
+            #expect(hosts.calls.count == 1 && hosts.fewestRunning >= 2)
+        }
+    }
+
+    @Test("If etcd does not start, the others are untouched, and resume continues after the repair")
+    func doesNotStart() async throws {
+        try await withEtcdCluster(.three) { cluster in
+            let hosts = try MemberHosts(cluster)
+            try await hosts.serving { name in
+                if hosts.calls.count == 1 {
+                    try await hosts.member(name).terminate()
+                } else {
+                    try await hosts.restartProcess(name)
+                }
+            } _: {
+                let run = try await hosts.restart("member-timeout=20s")
+                #expect(run.code == 5 && run.text.contains("did not come back within 20s"), "\(run.text)")
+                try #require(hosts.calls.count == 1)
+                try await hosts.member(hosts.calls[0]).start()
+                let resumed = try await hosts.tool(["resume"])
+                #expect(resumed.code == 0, "\(resumed.text)")
+            }
+            #expect(hosts.calls.sorted() == ["m1", "m2", "m3"] && hosts.fewestRunning >= 2)
+        }
+    }
+
+    @Test("The command outlives the tool, and resume does not run it again", arguments: [SIGKILL, SIGINT])
+    func interrupted(signal: Int32) async throws {
+        try await withEtcdCluster(.three) { cluster in
+            let hosts = try MemberHosts(cluster, ending: "echo more; echo \"$1\" >> ended")
+            let tool = try await BuiltCommand.start(
+                ["do", "restart", "--"] + hosts.command, environment: hosts.environment)
+            try await hosts.serving { name in
+                try await hosts.member(name).terminate()
+                if hosts.calls.count == 1 {
+                    tool.signal(signal)
+                    try await Task.sleep(for: .seconds(2))
+                }
+                try await hosts.member(name).start()
+            } _: {
+                let status = await tool.wait(within: .seconds(240))
+                #expect(
+                    status == (signal == SIGINT ? .exited(130) : .signalled(SIGKILL)), "\(tool.output)\(tool.errors)")
+                #expect(hosts.calls.count == 1 && (signal == SIGKILL || tool.output.contains("was restarted")))
+                let resumed = try await hosts.tool(["resume"])
+                #expect(resumed.code == 0, "\(resumed.text)")
+            }
+            #expect(hosts.calls.sorted() == ["m1", "m2", "m3"] && hosts.fewestRunning >= 2)
+            #expect(readFile(hosts.folder.file("ended"), limit: 100)?.split(separator: "\n").count == 3)
+        }
+    }
+
+    @Test("The only member needs allow-downtime, and the lock outlasts its absence")
+    func onlyMember() async throws {
+        try await withEtcdCluster(.one) { cluster in
+            let hosts = try MemberHosts(cluster)
+            #expect(try await hosts.restart().code == 3)
+            let steps = """
+                version: 2
+                name: one
+                lock: {ttl: 5s}
+                steps:
+                  - {action: restart, with: {allow-downtime: true, command: \(hosts.command)}}
+                  - {action: put, with: {key: after, value: x}}
+                """
+            try steps.write(toFile: hosts.folder.file("one.yaml"), atomically: true, encoding: .utf8)
+            let forbidden = try await hosts.tool(["run", "one.yaml"])
+            #expect(forbidden.code == 78 && forbidden.text.contains("--allow-command"), "\(forbidden.text)")
+            #expect(try await hosts.tool(["plan", "one.yaml", "--out", "one.plan"]).code == 0)
+            let rehearsed = try await hosts.tool(["rehearse", "one.yaml"])
+            #expect(rehearsed.code == 0 && rehearsed.text.contains("was restarted"), "\(rehearsed.text)")
+            #expect(hosts.calls == [])
+            try await hosts.serving { name in
+                try await hosts.member(name).terminate()
+                try await Task.sleep(for: .seconds(8))
+                try await hosts.member(name).start()
+            } _: {
+                let run = try await hosts.tool(["run", "one.plan", "--allow-command"])
+                #expect(run.code == 0 && !run.text.contains("lock was lost"), "\(run.text)")
+            }
+        }
+    }
+}

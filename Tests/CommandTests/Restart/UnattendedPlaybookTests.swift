@@ -1,0 +1,45 @@
+import EtcdClient
+import EtcdSandbox
+import Foundation
+import SystemTools
+import TestSupport
+import Testing
+
+extension ShippedPlaybookRunTests {
+    @Test("upgrade needs no operator if it has a command", .only(.v35, from: "3.5.2", before: "3.6"))
+    func unattendedUpgrade() async throws {
+        try await withEtcdCluster(.three(.v351)) { cluster in
+            let hosts = try MemberHosts(cluster)
+            try await hosts.serving { name in
+                try await hosts.member(name).restart(etcd: EtcdRelease.v35.binary)
+            } _: {
+                let arguments = ["run", path("upgrade"), "--set", "to=\(EtcdRelease.v35.version)"] + hosts.input
+                let run = try await hosts.tool(arguments)
+                #expect(run.code == 0, "\(run.text)")
+                #expect(try await hosts.tool(arguments).code == 0)
+            }
+            #expect(hosts.calls.sorted() == ["m1", "m2", "m3"] && hosts.fewestRunning >= 2)
+        }
+    }
+
+    @Test("add-member starts the member with a command, which gets its variables")
+    func unattendedMember() async throws {
+        try await withEtcdCluster(.one) { cluster in
+            let (hosts, url) = (try MemberHosts(cluster), try cluster.freePeerURL())
+            func run(_ name: String) async throws -> (code: Int32, text: String) {
+                let inputs = ["--set", "name=\(name)", "--set", "peer_url=\(url)", "--confirm", "add-member"]
+                return try await hosts.tool(["run", path("add-member")] + inputs + hosts.input)
+            }
+            let unsafe = try await run("a;b")
+            #expect(unsafe.code == 3 && unsafe.text.contains("not safe in a command"), "\(unsafe.text)")
+            try await hosts.serving { name in
+                _ = try await cluster.addProcess(name: name, peerURL: url)
+            } _: {
+                let added = try await run("m2")
+                #expect(added.code == 0, "\(added.text)")
+                #expect(try await run("m2").code == 0)
+            }
+            #expect(hosts.calls == ["m2"] && hosts.variables.contains("ETCD_INITIAL_ADVERTISE_PEER_URLS=\(url)"))
+        }
+    }
+}
