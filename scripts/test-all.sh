@@ -38,6 +38,9 @@ part() {
 long_lane() { scripts/install-stores.sh && scripts/test.sh long; }
 servers_on() { ETCD_PLAYBOOK_TEST_ETCD=$1 scripts/test.sh servers; }
 examples() { ETCD_SANDBOX_ETCD=${ETCD_SANDBOX_ETCD_35:-$PWD/.tools/etcd-3.5/etcd} scripts/outside-package.sh; }
+diagnosis() {
+    ETCD_SANDBOX_ETCD=${ETCD_SANDBOX_ETCD_35:-$PWD/.tools/etcd-3.5/etcd} python3 -B Tests/Diagnosis/main.py
+}
 
 part api 4 scripts/check-api.sh
 part releases 7 scripts/test-releases.sh
@@ -45,6 +48,7 @@ part long 15 long_lane
 # The system's etcd is 3.4 on Debian 12. Only this part has upgrades from 3.4 to 3.5, and mirrors between them.
 part system-etcd 12 servers_on "$(command -v etcd || echo /usr/bin/etcd)"
 part examples 5 examples
+part diagnosis 16 diagnosis
 for etcd in ${ETCD_PLAYBOOK_TEST_OTHERS:-}; do part "$etcd" 12 servers_on "$etcd"; done
 if [ -z "${ETCD_PLAYBOOK_TEST_OTHERS:-}" ]; then
     summary+=("Left out: other releases of etcd, because ETCD_PLAYBOOK_TEST_OTHERS names none")

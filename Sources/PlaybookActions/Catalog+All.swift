@@ -44,6 +44,7 @@ extension Catalog {
         RoleGrantPermission.self,
         RoleRevokePermission.self,
         CheckHealth.self,
+        Diagnose.self,
         CheckHash.self,
         CheckCertificates.self,
         CheckUpgrade.self,

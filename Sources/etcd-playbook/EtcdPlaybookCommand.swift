@@ -30,7 +30,8 @@ struct EtcdPlaybookCommand: AsyncParsableCommand {
             CommandGroup(
                 name: "Cluster",
                 subcommands: [
-                    HealthCommand.self, UsageCommand.self, CheckUpgradeCommand.self, LockCommand.self,
+                    HealthCommand.self, DiagnoseCommand.self, UsageCommand.self, CheckUpgradeCommand.self,
+                    LockCommand.self,
                     ContextCommand.self, SandboxCommand.self,
                 ]),
             CommandGroup(

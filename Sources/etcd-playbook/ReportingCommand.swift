@@ -13,20 +13,26 @@ protocol ReportingCommand: AsyncParsableCommand, Sendable {
     func page(_ record: Record) -> Page
     /// Why a record that is shown is bad news; nil if it is not.
     func failure(in record: Record) -> SessionFailure?
+    /// The exit code of a record that says everything itself.
+    func exitCode(of record: Record) -> Int32
 }
 
 extension ReportingCommand {
     func failure(in record: Record) -> SessionFailure? { nil }
+    func exitCode(of record: Record) -> Int32 { 0 }
 
     @concurrent func run() async throws {
         let output = CommandOutput(options)
+        var code: Int32 = 0
         do throws(SessionFailure) {
             let record = try await output.untilStopped { () async throws(SessionFailure) in
                 try await self.record(output)
             }
             try output.show(record, page: page)
             if let failure = failure(in: record) { throw failure }
-        } catch { throw ExitCode(output.fail(error)) }
+            code = exitCode(of: record)
+        } catch { code = output.fail(error) }
+        if code != 0 { throw ExitCode(code) }
     }
 }
 

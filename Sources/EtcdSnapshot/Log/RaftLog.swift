@@ -25,12 +25,16 @@ struct RaftLog {
 
     /// The id of the cluster.
     private(set) var cluster: UInt64 = 0
+    /// The id of the member.
+    private(set) var member: UInt64 = 0
     /// The entries after the given index. Their indexes follow each other.
     private(set) var entries: [Entry] = []
     /// The commit index of the last hard state.
     private(set) var committed: UInt64 = 0
     private(set) var end = End.complete
 
+    /// Whether no entry was read.
+    var isEmpty: Bool { previous.index == 0 && snapshot == 0 }
     /// Whether the log has more than could be read.
     var endsEarly: Bool { end != .complete }
 
@@ -83,7 +87,7 @@ struct RaftLog {
         checksum = earlier
         return second.bytes.withUnsafeBytes { bytes in
             guard let record = verify(bytes), record.kind == .metadata else { return nil }
-            cluster = record.data.integers[2] ?? 0
+            (member, cluster) = (record.data.integers[1] ?? 0, record.data.integers[2] ?? 0)
             return (earlier, second.next)
         }
     }

@@ -30,7 +30,7 @@ struct MemberStart: Sendable {
                 if command.hasFailed { performer.note("\(name) has started, although \(await command.words())") }
                 return
             }
-            let help = "find the cause on its host, in the log of etcd. Its data folder must be empty"
+            let help = "on its host, run etcd-playbook diagnose"
             if let failed, members != nil, min(failed + graceOfFailedCommand, end) <= .now {
                 throw StepFailure(.failed, "\(name) has not started: \(await command.words())", help: help)
             }

@@ -224,7 +224,7 @@ struct RestartWatch: Sendable {
         guard isOld else {
             return StepFailure(
                 .unknown, "\(member.reference) did not come back \(time)\(rest); \(words)",
-                help: "find the cause on its host, in the log of etcd. Start it there, then resume")
+                help: "on its host, run etcd-playbook diagnose. Start it there, then resume")
         }
         return StepFailure(
             .unknown, "\(member.reference) was not restarted \(time)\(rest); \(words)",

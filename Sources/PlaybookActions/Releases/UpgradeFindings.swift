@@ -403,8 +403,13 @@ extension TargetRelease {
             || line == "3.5" && argument.hasSuffix("logger=capnslog")
     }
 
+    /// Whether this minor version or an earlier one has removed the flag of an argument.
+    func lacks(_ argument: String) -> Bool {
+        Self.removed.keys.compactMap { TargetRelease($0) }.contains { $0.minor <= minor && $0.removes(argument) }
+    }
+
     /// The arguments that this minor version has in place of removed ones.
-    fileprivate func replacements(of arguments: [String]) -> [String] {
+    func replacements(of arguments: [String]) -> [String] {
         guard line == "3.7" else { return [] }
         let features = arguments.compactMap { argument in
             Self.features[Self.name(of: argument)].map { "\($0)=\(argument.hasSuffix("=false") ? "false" : "true")" }

@@ -93,7 +93,8 @@ extension ClusterView {
             "\($0.reference) is listed as a voter but has no vote, because of an etcd bug with new peer URLs; remove it and add it again"
         }
         warnings += missingLinks.map {
-            $0 + ", so the cluster tolerates fewer failures: check the network between their peer URLs"
+            $0
+                + ", so the cluster tolerates fewer failures: check the network between their peer URLs, or run etcd-playbook diagnose"
         }
         warnings += members.compactMap { $0.fullness(isTooLate: hasAlarm(.noSpace)) }
         if hasAlarm(.noSpace) { warnings.append("the cluster rejects writes: \(Self.reclaimSpace)") }

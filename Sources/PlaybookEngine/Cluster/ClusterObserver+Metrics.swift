@@ -6,12 +6,29 @@ extension ClusterObserver {
     func metrics(of members: [MemberView]) async -> [ServerMetrics?] {
         await concurrently(members) { member in
             guard let endpoint = member.endpoint else { return nil }
-            return await metrics(at: endpoint)
+            return await metrics(of: member.id, at: endpoint)
         }
     }
 
-    func metrics(at endpoint: EtcdEndpoint) async -> ServerMetrics? {
-        try? await client.serverMetrics(of: endpoint, options: .timeout(patience))
+    /// The metrics of a member. With `--listen-client-http-urls`, as in k3s and rke2, its client URL does not serve them.
+    /// Those distributions, like kubeadm, have them on port 2381. A page elsewhere counts only if it has the member's id.
+    func metrics(of id: UInt64, at endpoint: EtcdEndpoint) async -> ServerMetrics? {
+        @Sendable func page(_ endpoint: EtcdEndpoint, _ limit: Duration) async -> ServerMetrics? {
+            try? await client.serverMetrics(of: endpoint, options: .timeout(limit))
+        }
+        func own(_ page: ServerMetrics?) -> ServerMetrics? {
+            page?.samples("etcd_server_id").contains { $0.labels["server_id"] == String(id, radix: 16) } == true
+                ? page : nil
+        }
+        let known = metricsEndpoints.filter { $0.host == endpoint.host }
+        for other in known.isEmpty ? metricsEndpoints : known {
+            if let page = own(await page(other, patience)) { return page }
+        }
+        let start = ContinuousClock.now
+        if let page = await page(endpoint, patience) { return page }
+        // A member that was silent would be so at its other port, too.
+        guard endpoint.port == 2379, start.duration(to: .now) < patience else { return nil }
+        return own(await page(EtcdEndpoint(usesTLS: false, host: endpoint.host, port: 2381), .seconds(1)))
     }
 
     /// Adds what only the members' metrics show: which members have a vote, and what they have done with their raft logs.
@@ -24,6 +41,7 @@ extension ClusterObserver {
                 view.members[index].isLearner = true
                 view.members[index].isMislisted = true
             }
+            view.members[index].diskSinceStart = metrics[index].flatMap { Histogram($0, Histogram.logSyncs)?.speed }
             view.members[index].raftLog = metrics[index].flatMap { RaftLogCounts($0) }
         }
     }

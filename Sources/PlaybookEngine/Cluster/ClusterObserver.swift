@@ -6,6 +6,8 @@ package struct ClusterObserver: Sendable {
     package let client: EtcdClient
     /// How long one member may take to respond.
     package let patience: Duration
+    /// Where members serve their metrics, if not at their client URLs.
+    package var metricsEndpoints: [EtcdEndpoint] = []
 
     package init(_ client: EtcdClient, patience: Duration = .seconds(5)) {
         self.client = client
@@ -137,8 +139,8 @@ package struct ClusterObserver: Sendable {
     }
 
     private func completed(_ answer: Answer, tryingReads: Bool, metrics: Bool) async -> Answer {
-        guard answer.header != nil else { return answer }
-        async let page = metrics ? self.metrics(at: answer.endpoint) : nil
+        guard let id = answer.header?.memberID else { return answer }
+        async let page = metrics ? self.metrics(of: id, at: answer.endpoint) : nil
         var answer = answer
         let status = answer.status
         if tryingReads, status?.isLearner != true, status?.leader != 0 {

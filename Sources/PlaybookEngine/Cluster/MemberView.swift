@@ -30,6 +30,8 @@ package struct MemberView: Sendable, Equatable {
     package var missingLinks: Set<UInt64> = []
     /// How fast it syncs its log; nil if unknown, or if this was not requested.
     package var disk: DiskSpeed?
+    /// The same since its process was started.
+    var diskSinceStart: DiskSpeed?
     /// Whether something responds at one of its peer URLs. Nil if this was not requested, or if this host reaches the peer
     /// URL of no member.
     package var respondsToPeers: Bool?

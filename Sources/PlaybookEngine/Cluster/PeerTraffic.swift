@@ -15,8 +15,7 @@ package struct PeerTraffic: Sendable {
         var isConnected: [String: Bool]
         var received: [String: Double]
         var sent: [String: Double]
-        /// How often it has synced its log, how often within 16 ms, and how many seconds that took in all.
-        var syncs: (count: Double, fast: Double, seconds: Double)
+        var syncs: Histogram?
 
         package init(_ metrics: ServerMetrics, at time: ContinuousClock.Instant, taking delay: Duration = .zero) {
             func values(_ name: String, by label: String) -> [String: Double] {
@@ -29,11 +28,7 @@ package struct PeerTraffic: Sendable {
             isConnected = values("etcd_network_active_peers", by: "Remote").mapValues { $0 > 0 }
             received = values("etcd_network_peer_received_bytes_total", by: "From")
             sent = values("etcd_network_peer_sent_bytes_total", by: "To")
-            let sync = "etcd_disk_wal_fsync_duration_seconds"
-            syncs = (
-                metrics.value(sync + "_count") ?? 0, values(sync + "_bucket", by: "le")["0.016"] ?? 0,
-                metrics.value(sync + "_sum") ?? 0
-            )
+            syncs = Histogram(metrics, Histogram.logSyncs)
         }
     }
 
@@ -96,11 +91,16 @@ package struct PeerTraffic: Sendable {
 
     /// What its log syncs have taken since the first reading; nil if there was none.
     package var disk: DiskSpeed? {
-        guard let first = readings.first?.syncs, let last = readings.last?.syncs, last.count > first.count,
-            let count = Int(exactly: last.count - first.count), let fast = Int(exactly: last.fast - first.fast),
-            count < 1 << 32, (0...count).contains(fast), (0..<3_600).contains(last.seconds - first.seconds)
-        else { return nil }
-        return DiskSpeed(syncs: count, slow: count - fast, mean: .seconds(last.seconds - first.seconds) / count)
+        guard let first = readings.first?.syncs, let last = readings.last?.syncs else { return nil }
+        return last.since(first).speed
+    }
+
+    /// Whether the first and the last reading of a follower lack the link heartbeats of one of so many members. That is
+    /// only a suspicion: ``hasLinks(to:)`` needs more readings.
+    func seemsToLackLink(of members: Int) -> Bool {
+        guard let first = readings.first, let last = readings.last, let senders = Self.senders(from: first, to: last)
+        else { return false }
+        return senders < Double(members) - 0.4
     }
 
     // A heartbeat at the edge of the period can falsify one count.

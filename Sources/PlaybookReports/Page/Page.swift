@@ -39,6 +39,10 @@ package struct Page {
         case table(TextTable, indent: Int = 0)
         /// A command for a shell, with one flag per line.
         case command([String])
+        /// Lines for a shell, which are never wrapped.
+        case lines([String])
+        /// A drawing, which only HTML shows.
+        case picture(Markup)
         /// The whole report of a plan or run.
         case report(RunRecord)
     }

@@ -155,7 +155,11 @@ struct ConnectionOptions: ParsableArguments {
     func client(
         _ output: CommandOutput, readsOnly: Bool = false, flags: ConnectionSettings? = nil
     ) async throws(SessionFailure) -> EtcdClient {
-        let plan = try plan(output, readsOnly: readsOnly, flags: flags)
+        try await client(of: plan(output, readsOnly: readsOnly, flags: flags), output)
+    }
+
+    /// A client for a connection. The caller closes it.
+    func client(of plan: ConnectionPlan, _ output: CommandOutput) async throws(SessionFailure) -> EtcdClient {
         do throws(StepFailure) {
             let configuration = try await plan.settings.configuration(SecretStore(output.environment, output.redactor))
             for warning in plan.warnings + configuration.warnings { output.warn(warning) }

@@ -4,6 +4,7 @@ import PlaybookEngine
 import PlaybookHost
 import PlaybookJobs
 import PlaybookLanguage
+import PlaybookRecord
 import PlaybookReports
 
 /// `explain`: the manual of actions, of guards and of the codes of findings, and the schema of playbooks.
@@ -25,7 +26,7 @@ struct ExplainCommand: ParsableCommand {
     )
 
     @ArgumentParser.Argument(
-        help: "An action, a guard, the code of a finding, or one of: actions, guards, codes, schema.",
+        help: "An action, a guard, a cause, the code of a finding, or one of: actions, guards, causes, codes, schema.",
         completion: .manualTopic)
     var topic: String?
 
@@ -76,23 +77,27 @@ struct SchemaCommand: ParsableCommand {
 
 /// A part of the manual.
 enum ManualTopic {
-    case actions, guards, codes, schema
+    case actions, guards, causes, codes, schema
+    case cause(Cause)
     case action(String)
     case rule(String)
     case code(DiagnosticCode)
 
     private static let parts: [String: ManualTopic] = [
-        "actions": .actions, "guards": .guards, "codes": .codes, "schema": .schema,
+        "actions": .actions, "guards": .guards, "causes": .causes, "codes": .codes, "schema": .schema,
     ]
 
     /// All words that name a topic.
     static var names: [String] {
-        parts.keys.sorted() + Catalog.all.declarations.map(\.name) + GuardManual.names + DiagnosticCode.all.map(\.id)
+        parts.keys.sorted() + Catalog.all.declarations.map(\.name) + GuardManual.names + Cause.allCases.map(\.rawValue)
+            + DiagnosticCode.all.map(\.id)
     }
 
     init(_ name: String) throws {
         if let topic = Self.parts[name] ?? DiagnosticCode.named(name).map(Self.code) {
             self = topic
+        } else if let cause = Cause(rawValue: name) {
+            self = .cause(cause)
         } else if GuardManual.names.contains(name) {
             self = .rule(name)
         } else if name.last?.isNumber == true, !name.contains("-") {
@@ -128,6 +133,10 @@ enum ManualTopic {
         case .guards:
             try output.finish(
                 showing: format == .text ? GuardManual.text(of: GuardManual.names, style: style) : GuardManual.markdown)
+        case .causes:
+            try output.finish(
+                showing: format == .text ? CauseManual.text(of: Cause.allCases, style: style) : CauseManual.markdown)
+        case .cause(let cause): try output.finish(showing: CauseManual.text(of: [cause], style: style))
         case .rule(let name): try output.finish(showing: GuardManual.text(of: [name], style: style))
         case .action(let name): try output.finish(showing: actions.page(of: name, style: style) ?? "")
         case .code(let code): try output.finish(showing: codes.page(of: code, style: style))
@@ -149,7 +158,7 @@ struct ManualOptions: ParsableArguments {
 
     func check(_ topic: ManualTopic) throws {
         switch (format, topic) {
-        case (.text, _), (_, .actions), (_, .guards), (_, .codes): break
+        case (.text, _), (_, .actions), (_, .guards), (_, .causes), (_, .codes): break
         default: throw ValidationError("markdown prints all actions, guards or codes: remove --format")
         }
     }

@@ -33,6 +33,7 @@ struct ExampleTrial: Sendable {
         .merging(access) { $1 }.merging(releases) { $1 }.merging(v2) { $1 }
 
     private static let releases = [
+        "Fail if something slows the cluster down during ten seconds.": ExampleTrial(suite: "DiagnoseTests"),
         "Restart every member over ssh.": ExampleTrial(suite: "RestartTests"),
         "Ask the operator to install a newer release on each member that needs it.": ExampleTrial(
             suite: "UpgradeRunTests"),

@@ -83,6 +83,19 @@ enum HTMLStyle {
         .timeline .bar.lost, .legend .lost { background: var(--bad-fill); }
         .timeline .bar.leads, .legend .leads { background: var(--used); }
         .timeline .bar.leads { top: 32%; bottom: 32%; }
+        .diagnosis { display: grid; grid-template-columns: repeat(auto-fit, minmax(17rem, 1fr)); gap: 0.5rem 2rem; }
+        .diagnosis svg { display: block; width: 100%; max-width: 22rem; } .diagnosis .legend { margin: 0.5rem 0; }
+        .diagnosis line { stroke: var(--faint); stroke-width: 2; } .diagnosis .slow { stroke: var(--doubtful-fill); stroke-width: 5; }
+        .diagnosis .broken { stroke: var(--bad-fill); stroke-width: 3; stroke-dasharray: 7 6; }
+        .diagnosis .unseen { stroke: var(--line); stroke-dasharray: 2 5; }
+        .diagnosis circle { fill: var(--card); stroke: var(--faint); stroke-width: 2; }
+        .diagnosis .culprit circle { stroke: var(--bad-fill); stroke-width: 5; }
+        .diagnosis text { fill: var(--text); font-size: 12px; font-weight: 600; text-anchor: middle; }
+        .diagnosis .small { fill: var(--faint); font-size: 10px; font-weight: 400; }
+        .reads { margin: 0; padding: 0; list-style: none; font-size: 0.86rem; }
+        .reads div { display: flex; gap: 1px; align-items: flex-end; height: 2.6rem; margin-bottom: 0.4rem; background: var(--track); }
+        .reads i { flex: 1; min-height: 2px; } .reads .leads { background: var(--used); }
+        .reads .away { background: var(--doubtful-fill); } .reads .lost { background: var(--bad-fill); }
         .axis { font-size: 0.76rem; color: var(--faint); }
         .axis div { grid-column: 2; position: relative; height: 1.4rem; }
         .axis span { position: absolute; top: 0.15rem; transform: translateX(-50%); white-space: nowrap; }

@@ -11,7 +11,9 @@ extension Page {
 
     private static func markdown(_ part: Part) -> String? {
         switch part {
-        case .gap: nil
+        case .gap, .picture: nil
+        case .lines(let lines):
+            (["```"] + lines.map { VisibleText.line($0).replacing("```", with: "") } + ["```"]).joined(separator: "\n")
         case .heading(let title): "### \(MarkdownText.of(title))"
         case .prose(let prose):
             (prose.label.isEmpty ? "" : "**\(MarkdownText.of(prose.label))** ") + MarkdownText.of(prose.text)

@@ -95,6 +95,8 @@ extension TextPage {
     fileprivate mutating func add(_ part: Page.Part) {
         switch part {
         case .gap: line()
+        case .picture: break
+        case .lines(let lines): for text in lines { line("    " + VisibleText.line(text)) }
         case .heading(let title): line(style.paint(VisibleText.line(title), .strong))
         case .prose(let prose):
             let label = VisibleText.of(prose.label).replacing("\n", with: " ")

@@ -1,0 +1,22 @@
+import SystemTools
+
+/// Whose write-ahead log a folder has.
+package struct LogOwner: Sendable, Equatable {
+    package var member: UInt64
+    package var cluster: UInt64
+    /// Whether it has no entry, as after a first start that has failed.
+    package var isEmpty: Bool
+    /// What is damaged in its first file; nil if nothing.
+    package var damage: String?
+
+    package init(member: UInt64, cluster: UInt64, isEmpty: Bool = false) {
+        (self.member, self.cluster, self.isEmpty) = (member, cluster, isEmpty)
+    }
+
+    /// Reads the first file of the log; nil if there is none. The member may be running.
+    package init?(folder: String) throws(SnapshotError) {
+        guard isFolder(folder), let log = try RaftLog(folder: folder, after: .max) else { return nil }
+        self.init(member: log.member, cluster: log.cluster, isEmpty: log.isEmpty && log.end == .complete)
+        if case .damaged(let file, let place) = log.end { damage = "\(file) is damaged at byte \(place)" }
+    }
+}

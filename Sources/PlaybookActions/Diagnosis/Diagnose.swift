@@ -1,0 +1,64 @@
+import EtcdClient
+import PlaybookEngine
+import PlaybookLanguage
+import PlaybookRecord
+
+/// `diagnose`: fails if a member is at fault, and says why.
+struct Diagnose: Action {
+    static let name = "diagnose"
+    static let summary =
+        "Observe the members, and fail with the cause if the cluster is slow or a member is in trouble."
+    static let discussion = """
+        It changes no data, and does what the command diagnose does for a running cluster. Each finding is a note of \
+        the step. A plan does not observe.
+        """
+    static let examples = [
+        ActionExample(
+            "Fail if something slows the cluster down during ten seconds.",
+            """
+            - action: diagnose
+            """)
+    ]
+    static let changesCluster = false
+
+    @Argument("How long to observe, in periods of ten seconds.") var `for` = PlaybookDuration.seconds(10)
+    @Argument("The URLs at which members serve their metrics, if not at their client URLs.") var metrics: [String] = []
+
+    struct Outputs: OutputSet {
+        @Output("The causes that were noted, and are no problems.") var notes: [String]?
+        @Output("The causes that were excluded.") var excluded: [String]?
+    }
+
+    func validate() -> [FieldProblem] {
+        metrics.filter { (try? EtcdEndpoint($0)) == nil }.map {
+            FieldProblem("metrics", "\"\($0)\" is not a URL", help: "write it as in http://10.0.0.1:2381")
+        }
+    }
+
+    func observe(_ cluster: ClusterReader) async throws(StepFailure) {}
+
+    func predict(_ seen: Void) throws(StepFailure) -> Prediction<Outputs> { Prediction() }
+
+    func act(
+        _ seen: Void, _ prediction: Prediction<Outputs>, through performer: Performer
+    ) async throws(StepFailure) -> Outputs {
+        performer.reader.wait(for: "the end of the observation")
+        let record = try await Diagnosis.run(
+            performer.reader, for: self.for.duration, metrics: metrics.compactMap { try? EtcdEndpoint($0) })
+        for finding in record.findings {
+            let words =
+                ["\(finding.cause.rawValue): \(finding.problem).", finding.figures]
+                + finding.symptoms.map { "Symptom: \($0)." }
+            performer.note((words + ["Now: \(finding.now). Later: \(finding.later)."]).joined(separator: " "))
+        }
+        for gap in record.unchecked { performer.note("not checked: \(gap)") }
+        if let first = record.problems.first {
+            throw StepFailure(
+                .failed, record.problems.map { "\($0.cause.rawValue): \($0.problem)" }.joined(separator: "; "),
+                help: first.now)
+        }
+        var outputs = Outputs()
+        (outputs.notes, outputs.excluded) = (record.findings.map(\.cause.rawValue), record.excluded.map(\.rawValue))
+        return outputs
+    }
+}

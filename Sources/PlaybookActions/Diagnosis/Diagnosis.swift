@@ -1,0 +1,86 @@
+package import EtcdClient
+package import PlaybookEngine
+package import PlaybookRecord
+
+/// Observes a cluster period by period, and collects what the rules find.
+package struct Diagnosis: Sendable {
+    package private(set) var record = DiagnosisRecord()
+    private var periods = 0
+    /// In how many periods each finding was made.
+    private var counts: [Int] = []
+    private var unsure: Set<Cause> = []
+
+    package init() {}
+
+    /// - Parameters:
+    ///   - length: how long to observe; at least one period.
+    ///   - metrics: where members serve their metrics, if not at their client URLs.
+    ///   - view: the cluster, if it was just read.
+    package static func run(
+        _ cluster: ClusterReader, for length: Duration, metrics: [EtcdEndpoint], from view: ClusterView? = nil
+    ) async throws(StepFailure) -> DiagnosisRecord {
+        let probe = ClusterProbe(cluster, metrics: metrics)
+        var diagnosis = Diagnosis()
+        var known = view
+        for number in 0..<max(Int((length / ObservedPeriod.length - 0.01).rounded(.up)), 1) {
+            if number > 0 || known == nil {
+                // If no member responds any more, the probes show that.
+                do throws(StepFailure) { known = try await probe.view() } catch {
+                    if known == nil || error.kind == .cancelled { throw error }
+                }
+            }
+            guard let known else { continue }
+            var period = try await probe.period(of: known)
+            if period.members.contains(where: { PeriodRules.isHeavy(MemberFigures($0, in: period)) }) {
+                period.busiest = await probe.busiestPrefix()
+            }
+            diagnosis.add(period)
+        }
+        return diagnosis.result
+    }
+
+    package mutating func add(_ period: ObservedPeriod) {
+        let rules = PeriodRules(period)
+        periods += 1
+        (record.cluster, record.seconds) = (String(period.view.id, radix: 16), record.seconds + period.seconds)
+        let problems = record.problems.count
+        for finding in rules.findings {
+            if let index = record.findings.firstIndex(where: {
+                $0.cause == finding.cause && $0.members == finding.members
+            }) {
+                counts[index] += 1
+                if finding.severity == .problem { record.findings[index] = finding }
+            } else {
+                record.findings.append(finding)
+                counts.append(1)
+            }
+        }
+        // The table has the figures of the latest period with a new problem, and the picture all periods.
+        let keepsFigures = problems > 0 && record.problems.count == problems
+        record.members = rules.records.map { new in
+            let old = record.members.first { $0.id == new.id }
+            var member = keepsFigures ? old ?? new : new
+            let (before, now) = (old?.reads ?? [], new.responds ? new.reads : Array(repeating: -1, count: 20))
+            member.reads = before + Array(repeating: 0, count: 20 * (periods - 1) - before.count) + now
+            return member
+        }
+        for gap in rules.gaps {
+            unsure.formUnion(gap.causes)
+            if !gap.reason.isEmpty, !record.unchecked.contains(gap.reason) { record.unchecked.append(gap.reason) }
+        }
+    }
+
+    package var result: DiagnosisRecord {
+        var result = record
+        for index in counts.indices where periods > 1 {
+            result.findings[index].figures += " That was so in \(counts[index]) of \(periods) periods of 10s."
+        }
+        result.findings = result.problems + result.findings.filter { $0.severity == .note }
+        let found = Set(result.findings.map(\.cause))
+        let disk: Set<Cause> = found.isDisjoint(with: [.slowDisk, .diskStalls]) ? [] : [.slowDisk, .diskStalls]
+        // Without a leader, a cluster does nothing that could be measured.
+        let isIdle = found.contains(.noQuorum) || !result.members.contains(where: \.responds)
+        result.excluded = isIdle ? [] : PeriodRules.causes.filter { !found.union(unsure).union(disk).contains($0) }
+        return result
+    }
+}

@@ -1,0 +1,180 @@
+import EtcdClient
+import EtcdSnapshot
+package import PlaybookEngine
+package import PlaybookRecord
+import SystemTools
+
+/// Why the member of this host does not come up. The rules are pure functions of what was read, in their order.
+extension LocalMember {
+    /// Whether the cluster lists it, by its id, its URL or its name.
+    package func isListed(in view: ClusterView) -> Bool {
+        listed(in: view) != nil || view.members.contains { $0.name == name }
+    }
+
+    private var name: String { settings.name }
+
+    private func listed(in view: ClusterView) -> MemberView? {
+        log.flatMap { view.member($0.member) }
+            ?? view.members.first { !Set($0.peerURLs).isDisjoint(with: settings.peerURLs) }
+    }
+
+    /// - Parameter view: the cluster as the other members know it; nil if none responds.
+    /// - Returns: nil if the member runs, and nothing on this host is wrong.
+    package func finding(in view: ClusterView?) -> Finding? {
+        if let early = ofHost { return early }
+        if let view, let identity = ofIdentity(view) { return identity }
+        if let data = ofData(view) { return data }
+        if let view, log?.isEmpty != false, let join = ofJoining(view) { return join }
+        if let room, room < 64 << 20 {
+            return finding(
+                .diskFull, "the disk of \(name) is full",
+                "\(settings.dataFolder) has \(HumanValue.size(room)) free; etcd needs 64MiB for a new log file.",
+                now: "free space there, but delete nothing in member/wal", later: "give etcd a file system of its own")
+        }
+        guard process == nil else { return nil }
+        return finding(
+            .notRunning, "etcd does not run on this host, and nothing that was checked prevents it",
+            "Its flags, its ports and its data folder fit"
+                + (view == nil ? "; no other member responds." : " the member list."),
+            now: "start it; if it ends again, read the last lines of its log", later: "let a service manager restart it"
+        )
+    }
+
+    private func finding(_ cause: Cause, _ problem: String, _ figures: String, now: String, later: String) -> Finding {
+        Finding(cause, [name], problem, figures: figures, now: now, later: later)
+    }
+
+    private var ofHost: Finding? {
+        if let rejectedFlags {
+            return finding(
+                .unknownFlag, "etcd does not start with the flags of \(name)", rejectedFlags + ".",
+                now: "correct them in \(settings.path)", later: "before an upgrade, run etcd-playbook check-upgrade")
+        }
+        if process == nil, let file = missingFiles.first {
+            return finding(
+                .missingFile, "a file that \(name) needs does not exist", "--\(file.flag) is \(file.path).",
+                now: "put the file there, or correct the path in \(settings.path)",
+                later: "back up the certificates of the members")
+        }
+        guard let port = takenPorts.first else { return nil }
+        return finding(
+            .portTaken, "another program has a port of \(name)", "\(port.by) listens at \(port.url).",
+            now: "stop that program, or give \(name) another port",
+            later: "keep that program from starting on this host")
+    }
+
+    private func ofIdentity(_ view: ClusterView) -> Finding? {
+        guard let log, log.member != 0 else { return nil }
+        let byURL = view.members.first { !Set($0.peerURLs).isDisjoint(with: settings.peerURLs) }
+        let later = "never start a member that joins with --initial-cluster-state new, or with old data"
+        guard log.cluster == view.id else {
+            return finding(
+                .ownCluster, "the data folder of \(name) belongs to another cluster",
+                "It has the cluster ID \(String(log.cluster, radix: 16)), and the other members have \(String(view.id, radix: 16)). "
+                    + "It may hold writes that clients have made there.", now: moveAside(view, then: join(view, byURL)),
+                later: later)
+        }
+        guard let own = view.member(log.member) else {
+            let id = String(log.member, radix: 16)
+            guard let byURL else {
+                return finding(
+                    .removed, "\(name) was removed from the cluster",
+                    "The member list has neither its ID \(id) nor its peer URL.",
+                    now: moveAside(view, then: join(view, nil)), later: "stop etcd on a host when its member is removed"
+                )
+            }
+            return finding(
+                .oldData, "\(name) was added again, but its data folder has an earlier identity",
+                "The folder has the ID \(id), and the member list has \(byURL.hexID) at its peer URL.",
+                now: moveAside(view, then: join(view, byURL)), later: later)
+        }
+        // A proxy can be between the advertised URL and the listener.
+        let ports = Set(settings.peerListeners.compactMap { try? EtcdEndpoint($0).port })
+        let isElsewhere =
+            Set(own.peerURLs).isDisjoint(with: settings.peerURLs)
+            && (settings.values["initial-advertise-peer-urls"] != nil
+                || ports.isDisjoint(with: own.peerURLs.compactMap { try? EtcdEndpoint($0).port }))
+            && Set(own.peerURLs).isDisjoint(with: settings.peerListeners)
+        guard isElsewhere else { return nil }
+        let urls = (settings.values["initial-advertise-peer-urls"] == nil ? settings.peerListeners : settings.peerURLs)
+            .joined(separator: ",")
+        return finding(
+            .addressChanged, "the other members look for \(name) at another address",
+            "The member list has \(own.peerURLs.joined(separator: ",")), and \(settings.path) has \(urls).",
+            now: "etcd-playbook do member-update member=id:\(own.hexID) peer-urls=\(CommandWords.quoted(urls))",
+            later: "update the member list whenever an address changes; the flag counts only at the first start")
+    }
+
+    private func ofData(_ view: ClusterView?) -> Finding? {
+        if let locker {
+            return finding(
+                .locked, "another process has locked the database of \(name)", "\(locker) holds \(settings.database).",
+                now: "stop that process", later: "open only copies of the database with other programs")
+        }
+        return damage.map { damage in
+            finding(
+                .damaged, "the data of \(name) is damaged", damage + ".", now: moveAside(view, then: replacement),
+                later: "check the disk of this host")
+        }
+    }
+
+    /// The folder has no data.
+    private func ofJoining(_ view: ClusterView) -> Finding? {
+        guard let own = listed(in: view) else {
+            return finding(
+                .notAdded, "\(name) is not a member of the cluster",
+                "The member list does not have \(settings.peerURLs.joined(separator: ",")).", now: join(view, nil),
+                later: "add a member before you start it")
+        }
+        guard !own.isHealthy else { return nil }
+        guard !own.isStarted else {
+            return finding(
+                .dataLost, "\(name) is a member of the cluster, but its data folder is new",
+                "etcd cannot take the old identity again, whatever --initial-cluster-state says.",
+                now: log == nil ? replacement : moveAside(view, then: replacement),
+                later: "keep \(settings.dataFolder) on a disk that outlives the host or the pod")
+        }
+        let later = "start a new member with the variables that member-add prints"
+        guard Set(settings.initialCluster.map(\.url)) == Set(view.members.flatMap(\.peerURLs)) else {
+            return finding(
+                .wrongList, "--initial-cluster of \(name) differs from the member list",
+                "It has \(settings.values["initial-cluster"] ?? "no value").", now: join(view, own), later: later)
+        }
+        guard !settings.joinsExisting else { return nil }
+        return finding(
+            .wrongState, "\(name) would start a new cluster instead of joining",
+            "--initial-cluster-state is not existing.",
+            now: join(view, own), later: later)
+    }
+
+    // MARK: Cures
+
+    /// Data is given up only while the others have a quorum.
+    private func moveAside(_ view: ClusterView?, then next: String) -> String {
+        guard view?.hasQuorum == true else {
+            return
+                "keep \(settings.dataFolder) as it is, because the other members have no quorum that this host can see. "
+                + "Start them; if they are gone for good: etcd-playbook init recover-quorum"
+        }
+        return "stop etcd, and move \(settings.dataFolder) aside. Then \(next)"
+    }
+
+    private var replacement: String {
+        let (name, url) = (CommandWords.quoted(name), CommandWords.quoted(settings.peerURLs.first ?? ""))
+        return "replace the member:\netcd-playbook init replace-member\netcd-playbook run replace-member.yaml "
+            + "--set failed=\(name) --set name=\(name) --set peer_url=\(url)"
+    }
+
+    /// How it becomes the member that the list has at its URL, or a new one.
+    private func join(_ view: ClusterView, _ own: MemberView?) -> String {
+        guard let own else {
+            return "add it, start it as that command says, and promote it:\netcd-playbook do member-add "
+                + "name=\(CommandWords.quoted(name)) peer-urls=\(CommandWords.quoted(settings.peerURLs.joined(separator: ",")))"
+        }
+        guard !own.isStarted else { return replacement }
+        let list = view.members.flatMap { member in
+            member.peerURLs.map { "\(member.id == own.id ? name : member.reference.shortName)=\($0)" }
+        }
+        return "start it with:\n--initial-cluster-state existing --initial-cluster \(list.joined(separator: ","))"
+    }
+}

@@ -1,0 +1,138 @@
+package import EtcdClient
+import EtcdSnapshot
+import Glibc
+package import PlaybookEngine
+import SystemTools
+
+/// What this host shows of its member: flags, ports, and the data folder. Nothing is changed.
+package struct LocalMember: Sendable {
+    let settings: MemberSettings
+    /// What etcd says about its flags; nil if it takes them, or if that is unknown.
+    var rejectedFlags: String?
+    /// The files of certificates and keys that do not exist, by their flags.
+    var missingFiles: [(flag: String, path: String)] = []
+    /// The URLs at which other programs listen.
+    var takenPorts: [(url: String, by: HostProcess)] = []
+    /// The member's own process; nil if it does not run.
+    var process: HostProcess?
+    /// Another process that has locked the database.
+    var locker: HostProcess?
+    var log: LogOwner?
+    /// What is wrong with the database or the log; nil if nothing, or if the member runs.
+    var damage: String?
+    /// The bytes that are free for the data folder.
+    var room: Int64?
+    /// Where the other members may serve clients.
+    package private(set) var others: [String] = []
+    /// What could not be checked, and why.
+    package private(set) var unchecked: [String] = []
+
+    init(unread settings: MemberSettings) { self.settings = settings }
+
+    /// Looks at the host.
+    ///
+    /// - Throws: `configuration` if the settings or the data folder are closed to this user.
+    package static func read(_ settings: MemberSettings) async throws(StepFailure) -> LocalMember {
+        guard !settings.hasOpenValues else {
+            throw StepFailure(
+                .configuration, "\(settings.path) has values that are set only when etcd starts",
+                help: "write the real values into a copy, and name it with --etcd-config")
+        }
+        guard access(settings.dataFolder + "/member", R_OK | X_OK) == 0 || errno != EACCES else {
+            throw StepFailure(
+                .configuration, "\(settings.dataFolder) cannot be read by this user", help: "run this with sudo")
+        }
+        var member = await BlockingThread.run {
+            var member = LocalMember(unread: settings)
+            member.readProcesses()
+            member.readFolder()
+            return member
+        }
+        if member.process == nil { await member.readFlags() }
+        return member
+    }
+
+    /// Whether this member would respond at an endpoint.
+    package func serves(_ endpoint: EtcdEndpoint) -> Bool {
+        (settings.clientURLs + settings.listeners).compactMap { try? EtcdEndpoint($0) }.contains { own in
+            let isLocal = ["127.0.0.1", "localhost", "::1"].contains(endpoint.host)
+            return own.port == endpoint.port
+                && (own.host == endpoint.host || isLocal && ["0.0.0.0", "::", "localhost"].contains(own.host))
+        }
+    }
+
+    private mutating func readProcesses() {
+        let listeners = settings.listeners.compactMap { url -> (url: String, by: HostProcess)? in
+            guard let endpoint = try? EtcdEndpoint(url), endpoint.socketPath == nil else { return nil }
+            return HostProcess.listening(at: endpoint.host, port: endpoint.port).map { (url, $0) }
+        }
+        // etcd listens before it opens its database. k3s and its like have it built in.
+        let own = listeners.first?.url == settings.peerListeners.first ? listeners.first?.by : nil
+        process = listeners.map(\.by).first { $0.hasOpen(settings.database) }
+        if process == nil, let own, own.name == "etcd", listeners.allSatisfy({ $0.by == own }),
+            !isRegularFile(settings.database)
+        {
+            process = own
+        }
+        takenPorts = listeners.filter { $0.by != process }
+        locker = HostProcess.locking(settings.database).flatMap { $0 == process ? nil : $0 }
+        missingFiles = settings.files.filter { access($0.path, F_OK) != 0 && errno == ENOENT }
+    }
+
+    private mutating func readFolder() {
+        room = AtomicFile.room(for: settings.dataFolder + "/member")
+        let port = settings.clientURLs.first.flatMap { try? EtcdEndpoint($0) }
+        others = settings.initialCluster.filter { $0.name != settings.name }.compactMap { entry in
+            guard let port, let peer = try? EtcdEndpoint(entry.url) else { return nil }
+            return EtcdEndpoint(usesTLS: port.usesTLS, host: peer.host, port: port.port).description
+        }
+        do throws(SnapshotError) {
+            log = try LogOwner(folder: settings.logFolder)
+            guard process == nil, locker == nil, let log, !log.isEmpty else { return }
+            damage = log.damage
+            guard isRegularFile(settings.database) else { return damage = "\(settings.database) is missing" }
+            let database = try EtcdDatabase(path: settings.dataFolder)
+            let members = try database.verify().summary.members
+            damage = damage ?? database.log?.damage
+            others = members.filter { $0.id != log.member }.flatMap(\.clientURLs) + others
+        } catch {
+            if error.kind == .damaged {
+                damage = error.message
+            } else {
+                unchecked.append("the data folder: \(error.message)")
+            }
+        }
+    }
+
+    /// Lets etcd itself read the flags: with `--version`, it ends after that.
+    private mutating func readFlags() async {
+        let arguments = settings.arguments.filter { !$0.contains(/^-+version/) }
+        guard !arguments.isEmpty else { return }
+        let release = settings.release.flatMap { TargetRelease(minorOf: $0) }
+        if let release, case let removed = arguments.filter(release.lacks), !removed.isEmpty {
+            let others = release.replacements(of: removed)
+            rejectedFlags =
+                "etcd \(release.line) has no \(removed.joined(separator: " "))"
+                + (others.isEmpty ? "" : "; it has \(others.joined(separator: " ")) instead")
+            return
+        }
+        let program = settings.program ?? "etcd"
+        guard program == "etcd" || program.hasSuffix("/etcd"), let version = await Self.run(program, []),
+            release.map({ version.text.contains("etcd Version: \($0.line).") }) ?? true,
+            let answer = await Self.run(program, arguments)
+        else { return unchecked.append("misspelt flags: this host has no etcd program of the member's release") }
+        if !answer.isGood { rejectedFlags = "etcd says: \(answer.text.prefix { !$0.isNewline }.prefix(300))" }
+    }
+
+    private static func run(_ program: String, _ arguments: [String]) async -> (isGood: Bool, text: String)? {
+        guard let output = try? UnnamedFile() else { return nil }
+        let launch = ChildLaunch(
+            program, ["--version"] + arguments, environment: ProcessEnvironment.current.filter { $0.key == "PATH" },
+            output: output.path, errors: output.path)
+        guard let child = try? await ChildProcess.start(launch) else { return nil }
+        let status = await child.wait(within: .seconds(10))
+        await child.kill()
+        guard let status, status != .exited(127), let bytes = try? output.read(from: 0, count: 4096) else { return nil }
+        return (status == .exited(0), String(decoding: bytes, as: UTF8.self))
+    }
+}

@@ -1,0 +1,89 @@
+import PlaybookEngine
+import PlaybookRecord
+
+/// What the probes and the metrics of one period say about a member.
+struct MemberFigures {
+    let observed: ObservedPeriod.Member
+    /// What it has counted during the period; nil without metrics, and after a restart.
+    let counted: MemberCounters?
+    private let seconds: Double
+    /// How long each ping took beyond the usual time, without the pauses of this host.
+    private let delays: [Double]
+
+    init(_ observed: ObservedPeriod.Member, in period: ObservedPeriod) {
+        self.observed = observed
+        counted = observed.first.flatMap { observed.last?.since($0) }
+        seconds = period.seconds
+        let usual = Self.quantile(0.1, of: observed.pings) ?? 0
+        delays = observed.pings.map { ping in
+            let own = period.ownPauses.map {
+                max(min($0.start + $0.seconds, ping.start + ping.seconds) - max($0.start, ping.start), 0)
+            }
+            return ping.seconds - min(usual, 0.3) - own.reduce(0, +)
+        }
+    }
+
+    var view: MemberView { observed.view }
+    var name: String { view.reference.shortName }
+    var responds: Bool { observed.pings.contains(where: \.isAnswered) }
+    var wasRestarted: Bool { observed.first != nil && observed.last != nil && counted == nil }
+    /// Whether it responds, and most of its reads do not.
+    var failsReads: Bool {
+        responds && !observed.reads.isEmpty && 5 * observed.reads.count(where: \.isAnswered) <= observed.reads.count
+    }
+
+    /// The share of the time that pings of over 100 ms fill.
+    var pausedShare: Double { min(delays.filter { $0 > 0.1 }.reduce(0, +) / seconds, 1) }
+    var longestPause: Double { delays.max() ?? 0 }
+    var medianRead: Double? { Self.quantile(0.5, of: observed.reads) }
+    /// Whether reads take over 100 ms beyond the way from this host.
+    var readsSlowly: Bool { (medianRead ?? 0) - (Self.quantile(0.1, of: observed.pings) ?? 0) > 0.1 }
+
+    /// What the fastest reads take beyond the way from this host: the way to the leader, and that to its majority.
+    var distance: Double? {
+        guard observed.reads.count(where: \.isAnswered) >= 5, let read = Self.quantile(0.1, of: observed.reads),
+            let ping = Self.quantile(0.1, of: observed.pings)
+        else { return nil }
+        return read - ping
+    }
+
+    /// How much of a metric it has counted each second.
+    func rate(_ metric: MemberCounters.Metric) -> Double? { counted?[metric].map { $0 / seconds } }
+    func calls(_ methods: String...) -> Double { methods.reduce(0) { $0 + (counted?.calls[$1] ?? 0) } }
+    var writesPerSecond: Double { (rate(.puts) ?? 0) + (rate(.deletes) ?? 0) }
+
+    private static func quantile(_ share: Double, of probes: [ObservedPeriod.Probe]) -> Double? {
+        let times = probes.filter(\.isAnswered).map(\.seconds).sorted()
+        return times.isEmpty ? nil : times[Int(Double(times.count - 1) * share + 0.5)]
+    }
+
+    /// The figures for the report.
+    func record(in cluster: ClusterView) -> DiagnosedMember {
+        var record = DiagnosedMember(view.reference, role: MemberRecord(view, in: cluster).role, responds: responds)
+        guard responds else { return record }
+        (record.logSync, record.commit) = (counted?.logSyncs?.mean, counted?.commits?.mean)
+        (record.paused, record.read) = ((pausedShare * 100).rounded(), medianRead)
+        record.sends = rate(.sentBytes).map { Int64(max($0, 0)) }
+        record.watchers = observed.last?[.watchers].map { Int64($0) }
+        record.missingLinks = view.missingLinks.map { String($0, radix: 16) }.sorted()
+        record.reads = (0..<20).map { part in
+            let (start, end) = (Double(part) * seconds / 20, Double(part + 1) * seconds / 20)
+            let reads = observed.reads.filter { $0.start < end && $0.start + $0.seconds >= start }
+            return reads.allSatisfy(\.isAnswered) ? reads.map(\.seconds).max() ?? 0 : -1
+        }
+        return record
+    }
+}
+
+/// Numbers in the words of findings.
+enum Amount {
+    static func time(_ seconds: Double) -> String { HumanValue.duration(seconds) }
+    static func whole(_ number: Double) -> String { "\(Int64(number.rounded()))" }
+    static func percent(_ share: Double) -> String { "\(whole(share * 100))%" }
+    static func size(_ bytes: Double) -> String { HumanValue.size(Int64(max(bytes, 0))) }
+
+    /// "m1, m2 and m3"
+    static func list(_ names: [String]) -> String {
+        names.count < 2 ? names.joined() : names.dropLast().joined(separator: ", ") + " and " + names[names.count - 1]
+    }
+}

@@ -1,0 +1,181 @@
+package import PlaybookEngine
+import SystemTools
+import YAMLSyntax
+
+/// How etcd is started on this host, from a static pod, a unit of systemd, a file of variables, or etcd's own YAML.
+package struct MemberSettings: Sendable {
+    package let path: String
+    /// By the names of the flags.
+    private(set) var values: [String: String] = [:]
+    /// The words after the program, if it has a command line. etcd rejects only unknown flags, not unknown variables.
+    private(set) var arguments: [String] = []
+    /// The path of the program of a unit.
+    private(set) var program: String?
+    /// The release in the image of a pod.
+    private(set) var release: String?
+    /// The folders of a pod, and where they are on the host.
+    private var mounts: [(inside: String, host: String)] = []
+    /// The folder that stands for `/`.
+    private let root: String
+
+    /// Where distributions keep the file.
+    private static let usualPaths = [
+        "/etc/kubernetes/manifests/etcd.yaml", "/var/lib/rancher/k3s/server/db/etcd/config",
+        "/var/lib/rancher/rke2/server/db/etcd/config", "/etc/etcd.env", "/etc/etcd/etcd.conf.yml",
+        "/etc/etcd/etcd.conf",
+        "/etc/systemd/system/etcd.service", "/etc/default/etcd",
+    ]
+
+    /// The first of the usual files that names a member; nil if there is none that this user may read.
+    package static func find(below root: String) -> MemberSettings? {
+        usualPaths.lazy.compactMap { try? MemberSettings(path: root + $0, root: root) }.first
+    }
+
+    package init(path: String, root: String = "") throws(StepFailure) {
+        (self.path, self.root) = (path, root)
+        try read(path)
+        // With this flag, etcd ignores all other flags and variables.
+        if let file = values["config-file"] {
+            values = [:]
+            try read(onHost(file))
+        }
+        guard values["name"] != nil || values["data-dir"] != nil else {
+            throw StepFailure(
+                .configuration, "\(path) names neither a member nor its data folder",
+                help: "name the static pod, the unit of systemd, the file of ETCD_ variables, or etcd's YAML file")
+        }
+    }
+
+    private mutating func read(_ path: String) throws(StepFailure) {
+        guard isRegularFile(path), let text = readFile(path, limit: 1 << 20) else {
+            throw StepFailure(.configuration, "\(path) cannot be read", help: "check the path, or run this with sudo")
+        }
+        let lines = text.replacing(/\\\r?\n/, with: " ").split(whereSeparator: \.isNewline).map {
+            $0.drop { $0.isWhitespace }
+        }
+        if lines.contains(where: { $0.contains(/^(export +)?ETCD_[A-Z_]+=|^ExecStart=/) }) { return readUnit(lines) }
+        var options = YAMLOptions.strict
+        options.seesTypography = false
+        guard let node = YAMLDocument.parse(text, name: path, options: options).root else { return }
+        guard let containers = node["spec"]?["containers"]?.items else { return readYAML(node) }
+        guard let etcd = containers.first(where: { $0["name"]?.scalar?.text == "etcd" }) ?? containers.first else {
+            return
+        }
+        readPod(etcd, volumes: node["spec"]?["volumes"]?.items ?? [])
+    }
+
+    private mutating func readYAML(_ node: Node) {
+        for entry in node.entries ?? [] {
+            if let text = entry.value.scalar?.text, !text.isEmpty { values[entry.key] = text }
+        }
+        for (section, prefix) in [("client-transport-security", ""), ("peer-transport-security", "peer-")] {
+            for entry in node[section]?.entries ?? [] {
+                if let text = entry.value.scalar?.text, !text.isEmpty { values[prefix + entry.key] = text }
+            }
+        }
+    }
+
+    private mutating func readPod(_ container: Node, volumes: [Node]) {
+        for variable in container["env"]?.items ?? [] {
+            set(variable["name"]?.scalar?.text ?? "", variable["value"]?.scalar?.text ?? "")
+        }
+        let words = ((container["command"]?.items ?? []) + (container["args"]?.items ?? [])).compactMap(\.scalar?.text)
+        setArguments(words.drop { !$0.hasPrefix("-") })
+        release = container["image"]?.scalar?.text.firstMatch(of: /:v?(3\.\d+\.\d+)/).map { String($0.1) }
+        for mount in container["volumeMounts"]?.items ?? [] {
+            let volume = volumes.first { $0["name"]?.scalar?.text == mount["name"]?.scalar?.text }
+            guard let inside = mount["mountPath"]?.scalar?.text, let host = volume?["hostPath"]?["path"]?.scalar?.text
+            else {
+                continue
+            }
+            mounts.append((inside, host))
+        }
+    }
+
+    /// Reads a unit, or a file of variables.
+    private mutating func readUnit(_ lines: [Substring]) {
+        var command: [String] = []
+        for line in lines {
+            guard let (_, name, rest) = line.wholeMatch(of: /(?:export +)?([A-Za-z_]+)=(.*)/)?.output else { continue }
+            switch name {
+            case "ExecStart": command = Self.words(rest)
+            case "Environment":
+                for word in Self.words(rest) {
+                    set(String(word.prefix { $0 != "=" }), String(word.drop { $0 != "=" }.dropFirst()))
+                }
+            case "EnvironmentFile":
+                let text = readFile(root + rest.drop { $0 == "-" }, limit: 1 << 20) ?? ""
+                readUnit(text.split(whereSeparator: \.isNewline).filter { $0.hasPrefix("ETCD_") })
+            default: set(String(name), Self.words(rest).joined(separator: " "))
+            }
+        }
+        guard let first = command.first else { return }
+        program = first
+        // Variables that only systemd knows cannot be checked.
+        setArguments(command.dropFirst().filter { !$0.hasPrefix("$") }[...])
+    }
+
+    private static func words(_ line: Substring) -> [String] {
+        line.matches(of: /(?:"[^"]*"|'[^']*'|[^\s"'])+/).map { String($0.output.filter { $0 != "\"" && $0 != "'" }) }
+    }
+
+    private mutating func set(_ variable: String, _ value: String) {
+        guard variable.hasPrefix("ETCD_"), !value.isEmpty else { return }
+        values[variable.dropFirst(5).lowercased().replacing("_", with: "-")] = value
+    }
+
+    private mutating func setArguments(_ words: ArraySlice<String>) {
+        arguments = Array(words)
+        values.merge(Self.flags(in: words)) { $1 }
+    }
+
+    /// The flags of a command line, as `--name=value` or `--name value`.
+    static func flags(in words: ArraySlice<String>) -> [String: String] {
+        var (flags, rest) = ([String: String](), words)
+        while let word = rest.popFirst() {
+            guard word.hasPrefix("-") else { continue }
+            let parts = word.drop { $0 == "-" }.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
+            let next = parts.count == 1 && rest.first?.hasPrefix("-") == false ? rest.popFirst() : nil
+            flags[String(parts[0])] = parts.count == 2 ? String(parts[1]) : next ?? "true"
+        }
+        return flags
+    }
+
+    // MARK: With etcd's defaults
+
+    package var name: String { values["name"] ?? "default" }
+    var dataFolder: String { onHost(values["data-dir"] ?? "\(name).etcd") }
+    var logFolder: String { values["wal-dir"].map(onHost) ?? dataFolder + "/member/wal" }
+    var database: String { dataFolder + "/member/snap/db" }
+    var peerURLs: [String] { urls("initial-advertise-peer-urls", or: "http://localhost:2380") }
+    var peerListeners: [String] { urls("listen-peer-urls", or: "http://localhost:2380") }
+    var clientURLs: [String] { urls("advertise-client-urls", or: "http://localhost:2379") }
+    var listeners: [String] {
+        peerListeners + urls("listen-client-urls", or: "http://localhost:2379") + urls("listen-metrics-urls", or: "")
+    }
+    var joinsExisting: Bool { values["initial-cluster-state"] == "existing" }
+    /// The entries of `--initial-cluster`.
+    var initialCluster: [(name: String, url: String)] {
+        urls("initial-cluster", or: "").map {
+            (String($0.prefix { $0 != "=" }), String($0.drop { $0 != "=" }.dropFirst()))
+        }
+    }
+    /// The files of certificates and keys, by their flags.
+    var files: [(flag: String, path: String)] {
+        values.filter { $0.key.contains(/(cert|key|ca)-file$/) && $0.value.hasPrefix("/") }.sorted { $0.key < $1.key }
+            .map { ($0.key, onHost($0.value)) }
+    }
+    /// Whether a value is known only when etcd starts, such as `$(POD_IP)` or `%H`.
+    var hasOpenValues: Bool {
+        ([name, dataFolder] + peerURLs + listeners).contains { $0.contains("$") || $0.contains(/%[a-zA-Z]/) }
+    }
+
+    private func urls(_ flag: String, or byDefault: String) -> [String] {
+        (values[flag] ?? byDefault).split(separator: ",").map { $0.filter { !$0.isWhitespace } }
+    }
+
+    private func onHost(_ path: String) -> String {
+        let mount = mounts.filter { (path + "/").hasPrefix($0.inside + "/") }.max { $0.inside.count < $1.inside.count }
+        return root + (mount.map { $0.host + path.dropFirst($0.inside.count) } ?? path)
+    }
+}

@@ -1,0 +1,149 @@
+package import EtcdClient
+import PlaybookRecord
+
+/// Observes the members for a period, and changes no data.
+///
+/// Each member gets about eight pings and four reads a second, and its metrics are read twice. An idle cluster syncs
+/// nothing, so the list of alarms is read too: that is an entry in the raft log.
+package struct ClusterProbe: Sendable {
+    private var observer: ClusterObserver
+    private var client: EtcdClient { observer.client }
+
+    /// - Parameter metrics: where members serve their metrics, if not at their client URLs.
+    package init(_ cluster: ClusterReader, metrics: [EtcdEndpoint]) {
+        // A member that hangs must not double the time.
+        observer = ClusterObserver(cluster.context.overview ?? cluster.client, patience: .seconds(3))
+        observer.metricsEndpoints = metrics
+    }
+
+    /// The cluster, for ``period(of:)``.
+    package func view() async throws(StepFailure) -> ClusterView {
+        try await observer.observe(tryingReads: false, peers: true)
+    }
+
+    package func period(of view: ClusterView) async throws(StepFailure) -> ObservedPeriod {
+        let start = ContinuousClock.now
+        let end = start + ObservedPeriod.length
+        async let ownPauses = Self.ownPauses(start, end)
+        async let entries: Void = addEntries(view, start, end)
+        let results = await concurrently(view.members) { await observe($0, start, end) }
+        var period = ObservedPeriod(view)
+        (period.members, period.ownPauses) = (results.map(\.member), await ownPauses)
+        await entries
+        guard !Task.isCancelled else { throw .stopped }
+        try await addLinks(to: &period, results.map(\.pages), results.map(\.traffic))
+        return period
+    }
+
+    private func observe(
+        _ view: MemberView, _ start: ContinuousClock.Instant, _ end: ContinuousClock.Instant
+    ) async -> (member: ObservedPeriod.Member, pages: ServerMetrics?, traffic: PeerTraffic) {
+        var member = ObservedPeriod.Member(view)
+        guard let endpoint = view.endpoint else { return (member, nil, PeerTraffic()) }
+        let pinned = client.pinned(to: endpoint)
+        async let pings = Self.probes(every: 125, start, end) { options throws(EtcdError) in
+            _ = try await pinned.memberList(linearizable: false, options: options)
+        }
+        async let reads = Self.probes(every: 250, start, view.isLearner ? start : end) { options throws(EtcdError) in
+            var request = GetRequest(key: "health")
+            request.countOnly = true
+            _ = try await pinned.get(request, options: options)
+        }
+        async let arguments = client.serverArguments(of: endpoint, options: .timeout(observer.patience))
+        let first = await observer.metrics(of: view.id, at: endpoint)
+        try? await Task.sleep(until: end, clock: .continuous)
+        let last = await observer.metrics(of: view.id, at: endpoint)
+        (member.first, member.last) = (first.map(MemberCounters.init), last.map(MemberCounters.init))
+        (member.pings, member.reads, member.arguments) = await (pings, reads, arguments)
+        let readings = [(first, start), (last, end)].compactMap { page, time in
+            page.map { PeerTraffic.Reading($0, at: time) }
+        }
+        return (member, last, PeerTraffic(readings))
+    }
+
+    /// Makes one call after the other. The pauses are random, so that they cannot keep step with a member's own.
+    private static func probes(
+        every milliseconds: Int, _ start: ContinuousClock.Instant, _ end: ContinuousClock.Instant,
+        _ call: (CallOptions) async throws(EtcdError) -> Void
+    ) async -> [ObservedPeriod.Probe] {
+        var probes: [ObservedPeriod.Probe] = []
+        while ContinuousClock.now < end, !Task.isCancelled {
+            let begun = ContinuousClock.now
+            var options = CallOptions.timeout(max(begun.duration(to: end), .seconds(1)))
+            options.maxRetries = 0
+            var isAnswered = true
+            do throws(EtcdError) { try await call(options) } catch {
+                // A member asks the leader before it checks the permission, and a learner rejects most calls.
+                isAnswered = error.outcome == .refused && error.code != .noLeader
+            }
+            probes.append(
+                .init(
+                    start: start.duration(to: begun) / .seconds(1), seconds: begun.duration(to: .now) / .seconds(1),
+                    isAnswered: isAnswered))
+            let next = ContinuousClock.now + .milliseconds(Int.random(in: milliseconds / 2...milliseconds * 3 / 2))
+            try? await Task.sleep(until: min(next, end), clock: .continuous)
+        }
+        return probes
+    }
+
+    private func addEntries(_ view: ClusterView, _ start: ContinuousClock.Instant, _ end: ContinuousClock.Instant) async
+    {
+        let asked = view.leader?.endpoint.map { client.pinned(to: $0) } ?? client
+        _ = await Self.probes(every: 600, start, end) { options throws(EtcdError) in
+            _ = try await asked.alarms(options: options)
+        }
+    }
+
+    private static func ownPauses(
+        _ start: ContinuousClock.Instant, _ end: ContinuousClock.Instant
+    ) async -> [ObservedPeriod.Probe] {
+        var pauses: [ObservedPeriod.Probe] = []
+        while ContinuousClock.now < end {
+            let due = ContinuousClock.now + .milliseconds(20)
+            guard (try? await Task.sleep(until: due, clock: .continuous)) != nil else { break }
+            let late = due.duration(to: .now) / .seconds(1)
+            if late > 0.02 { pauses.append(.init(start: start.duration(to: due) / .seconds(1), seconds: late)) }
+        }
+        return pauses
+    }
+
+    /// Adds the missing links. If one seems to be missing, they are measured as for the guards, which takes longer.
+    private func addLinks(
+        to period: inout ObservedPeriod, _ pages: [ServerMetrics?], _ traffic: [PeerTraffic]
+    ) async throws(StepFailure) {
+        var view = period.view
+        ClusterObserver.addClosedLinks(pages, to: &view)
+        let working = view.members.count(where: \.isWorking)
+        let suspects = zip(view.members, traffic).count {
+            $0.missingLinks.isEmpty && $1.seemsToLackLink(of: working - 1)
+        }
+        let allServe = period.members.allSatisfy {
+            !$0.view.isReachable || $0.reads.contains(where: \.isAnswered) || $0.view.isLearner
+        }
+        if suspects > 0, allServe { try await observer.addLinks(to: &view, remembering: RunLog()) }
+        for index in view.members.indices { period.members[index].view.missingLinks = view.members[index].missingLinks }
+    }
+
+    /// The prefix with the most writes during half a second, and its share; nil if the user may not watch all keys.
+    package func busiestPrefix() async -> (prefix: String, share: Double)? {
+        var counts: [[UInt8]: Int] = [:]
+        var total = 0
+        try? await ClusterReader(outsideOfRuns: client).updates(of: WatchRequest(.prefix([])), for: .milliseconds(500))
+        {
+            for event in $0.events.prefix(max(20_000 - total, 0)) {
+                let key = event.keyValue.key
+                total += 1
+                for end in key.indices.dropFirst().filter({ key[$0] == UInt8(ascii: "/") }).prefix(4) {
+                    counts[Array(key[...end]), default: 0] += 1
+                }
+                counts[key, default: 0] += 1
+            }
+        }
+        // The longest one that has most of the writes; otherwise the largest.
+        let most = counts.filter { 2 * $0.value > total }.max { $0.key.count < $1.key.count }
+        guard let best = most ?? counts.max(by: { ($0.value, $0.key.count) < ($1.value, $1.key.count) }) else {
+            return nil
+        }
+        return ("\(KeyText(best.key))", Double(best.value) / Double(total))
+    }
+}

@@ -1,0 +1,44 @@
+/// What was measured on a cluster during ten seconds. The rules of `diagnose` need nothing else.
+package struct ObservedPeriod: Sendable {
+    /// One call to a member. Times are in seconds.
+    package struct Probe: Sendable, Equatable {
+        /// When it began, from the start of the period.
+        package var start: Double
+        package var seconds: Double
+        package var isAnswered: Bool
+
+        package init(start: Double, seconds: Double, isAnswered: Bool = true) {
+            (self.start, self.seconds, self.isAnswered) = (start, seconds, isAnswered)
+        }
+    }
+
+    package struct Member: Sendable {
+        /// The member at the start, and its links at the end.
+        package var view: MemberView
+        /// Its metrics at both ends; nil if they could not be read.
+        package var first: MemberCounters?
+        package var last: MemberCounters?
+        /// Calls that need only its process.
+        package var pings: [Probe] = []
+        /// Linearizable reads, which need the leader and its majority.
+        package var reads: [Probe] = []
+        /// The command line of its process; nil if it does not show it.
+        package var arguments: [String]?
+
+        package init(_ view: MemberView) { self.view = view }
+    }
+
+    /// Six periods of link heartbeats, so that each link sends the same number.
+    package static let length = PeerTraffic.period * 6
+
+    /// The cluster at the start.
+    package var view: ClusterView
+    package var members: [Member]
+    package var seconds = ObservedPeriod.length / .seconds(1)
+    /// The times at which this host itself did not run in time.
+    package var ownPauses: [Probe] = []
+    /// The prefix with the most writes, and its share; nil unless there were many writes and the user may watch them.
+    package var busiest: (prefix: String, share: Double)?
+
+    package init(_ view: ClusterView) { (self.view, members) = (view, view.members.map(Member.init)) }
+}

@@ -1,0 +1,38 @@
+/// What `diagnose` can find. A name never gets a new meaning.
+package enum Cause: String, Sendable, Hashable, Codable, CaseIterable {
+    // A cluster that runs.
+    case memberDown = "member-down"
+    case noQuorum = "no-quorum"
+    case maintenance
+    case largeReads = "large-reads"
+    case manyWatchers = "many-watchers"
+    case stuckWatchers = "stuck-watchers"
+    case leasePerWrite = "lease-per-write"
+    case heavyWrites = "heavy-writes"
+    case paused
+    case slowDisk = "slow-disk"
+    case diskStalls = "disk-stalls"
+    case slowLink = "slow-link"
+    case noLink = "no-link"
+    case quota
+    case corrupt
+    case timingFlags = "timing-flags"
+    case notFound = "cause-not-found"
+
+    // A member that does not come up.
+    case unknownFlag = "unknown-flag"
+    case missingFile = "missing-file"
+    case portTaken = "port-taken"
+    case ownCluster = "own-cluster"
+    case removed
+    case oldData = "old-data"
+    case addressChanged = "address-changed"
+    case locked = "database-locked"
+    case damaged
+    case notAdded = "not-added"
+    case dataLost = "data-lost"
+    case wrongList = "wrong-list"
+    case wrongState = "wrong-state"
+    case diskFull = "disk-full"
+    case notRunning = "not-running"
+}

@@ -1,0 +1,83 @@
+/// The result of `diagnose`.
+package struct DiagnosisRecord: Sendable, Codable {
+    /// Raised when a field changes its meaning or is removed.
+    package private(set) var schemaVersion = 1
+    @Exact package private(set) var kind = "diagnosis"
+    package private(set) var verdict = Verdict.done
+    package private(set) var exitCode: Int32 = 0
+    /// The id of the cluster, in lower-case hexadecimal; nil if no member responded.
+    @Exact package var cluster: String?
+    /// How long the members were observed.
+    package var seconds = 0.0
+    package var members: [DiagnosedMember] = []
+    /// Problems first.
+    package var findings: [Finding] = [] {
+        didSet {
+            verdict = problems.isEmpty ? .done : .failed
+            exitCode = verdict.exitCode
+        }
+    }
+    /// The causes that were looked for on every member that responds, and not found.
+    package var excluded: [Cause] = []
+    /// What could not be checked, and why.
+    package var unchecked: [String] = []
+
+    package init() {}
+
+    package var problems: [Finding] { findings.filter { $0.severity == .problem } }
+}
+
+/// The figures of one member. Those that could not be measured are nil.
+package struct DiagnosedMember: Sendable, Hashable, Codable {
+    @Exact package var id: String
+    package var name: String
+    package var role: MemberRecord.Role
+    package var responds: Bool
+    /// The mean time of a sync of its log, and of a commit of its database.
+    package var logSync: Double?
+    package var commit: Double?
+    /// The percentage of the time in which its process did not respond.
+    package var paused: Double?
+    /// The median time of a linearizable read.
+    package var read: Double?
+    /// Bytes a second that it sends to clients.
+    package var sends: Int64?
+    package var watchers: Int64?
+    /// The slowest read in each part of the observation; -1 if one failed, 0 if there was none.
+    package var reads: [Double] = []
+    /// The ids of the members that it does not reach.
+    @Exact package var missingLinks: [String] = []
+
+    package init(_ member: MemberReference, role: MemberRecord.Role, responds: Bool) {
+        (id, name, self.role, self.responds) = (member.id, member.shortName, role, responds)
+    }
+}
+
+/// One cause, with its evidence and its remedies.
+package struct Finding: Sendable, Hashable, Codable {
+    package enum Severity: String, Sendable, Codable {
+        case problem
+        /// It may be intended, and harms nothing yet.
+        case note
+    }
+
+    package var cause: Cause
+    package var severity = Severity.problem
+    /// The names of the members at fault.
+    package var members: [String]
+    /// What is wrong.
+    package var problem: String
+    /// What shows it.
+    package var figures: String
+    /// What follows from it.
+    package var symptoms: [String] = []
+    /// What to do now.
+    package var now: String
+    /// What prevents it.
+    package var later: String
+
+    package init(_ cause: Cause, _ members: [String], _ problem: String, figures: String, now: String, later: String) {
+        (self.cause, self.members, self.problem) = (cause, members, problem)
+        (self.figures, self.now, self.later) = (figures, now, later)
+    }
+}

@@ -1,0 +1,66 @@
+package import PlaybookRecord
+
+/// The manual of the causes that `diagnose` finds.
+package enum CauseManual {
+    /// The entries of some causes, for a terminal.
+    package static func text(of causes: [Cause], style: ReportStyle = .plain) -> String {
+        var page = TextPage(style)
+        for (index, cause) in causes.enumerated() {
+            if index > 0 { page.line() }
+            page.line(style.paint("cause \(cause.rawValue)", .strong))
+            page.prose(cause.rule.filter { $0 != "`" })
+        }
+        return page.text
+    }
+
+    /// The table in `docs/diagnose.md`.
+    package static var markdown: String {
+        "| cause | found if |\n| --- | --- |\n" + Cause.allCases.map { "| `\($0.rawValue)` | \($0.rule) |\n" }.joined()
+    }
+}
+
+extension Cause {
+    fileprivate var rule: String {
+        switch self {
+        case .memberDown: "A member responds neither to this host nor to the others. Run `diagnose` on its host."
+        case .noQuorum: "No member has a leader."
+        case .maintenance:
+            "A member is defragmented, compacts 10,000 values or more, or sends a snapshot. It is a note unless the member is slow."
+        case .largeReads: "A member sends over 5 MB a second to clients, and over 1 MB for each read."
+        case .manyWatchers: "A member has 1,000 watchers or more, and sends over 100 events for each write."
+        case .stuckWatchers: "A member has watchers that are behind, at the start and at the end."
+        case .leasePerWrite: "Five or more leases are granted each second, and at least one for every two writes."
+        case .heavyWrites:
+            "There are 500 writes or 2 MB a second. It is a note unless reads are slow. The prefix is named if the user may watch all keys."
+        case .paused:
+            "Calls that need only a member's process took over 100 ms for a fifth of the time, while this host ran."
+        case .slowDisk: "Half of a member's log syncs took over 16 ms, or half of its commits over 32 ms."
+        case .diskStalls:
+            "One sync took over 512 ms, three took over 128 ms, or none ended, while the process responded."
+        case .slowLink:
+            "A round trip between the leader and a follower, or its majority, takes over 30 ms. Up to 150 ms it is a note."
+        case .noLink: "Two followers do not reach each other, or a member does not reach the leader."
+        case .quota:
+            "NOSPACE is raised, a database has 95% of its quota, or its file grows so fast that it is full within four hours."
+        case .corrupt: "The alarm CORRUPT is raised."
+        case .timingFlags: "`--heartbeat-interval` or `--election-timeout` differs between the members' command lines."
+        case .notFound:
+            "Reads take over 100 ms or fail, the leader changes, or a member restarts, and no rule explains it."
+        case .unknownFlag: "etcd rejects a flag of this host's member, or its release has removed one."
+        case .missingFile: "A certificate or a key of this host's member does not exist."
+        case .portTaken: "Another program listens on a port of this host's member."
+        case .ownCluster: "The data folder has the ID of another cluster."
+        case .removed: "The member list has neither the ID in the data folder nor the peer URL."
+        case .oldData: "The member list has the peer URL, with another ID than the data folder."
+        case .addressChanged: "The member list has another peer URL than the settings."
+        case .locked: "Another process has locked the database."
+        case .damaged: "The database is missing, or it or the write-ahead log is damaged."
+        case .notAdded: "There is no data, and the member list does not have the peer URL."
+        case .dataLost: "There is no data, although the member has run before."
+        case .wrongList: "A new member's `--initial-cluster` differs from the member list."
+        case .wrongState: "A new member's `--initial-cluster-state` is not `existing`."
+        case .diskFull: "Less than 64 MiB are free for the data folder."
+        case .notRunning: "etcd does not run on this host, and none of the above prevents it."
+        }
+    }
+}

@@ -1,0 +1,81 @@
+import ArgumentParser
+import EtcdClient
+import PlaybookHost
+import PlaybookJobs
+import PlaybookLanguage
+import PlaybookRecord
+import PlaybookReports
+
+/// `diagnose`: says which member is at fault, and why.
+struct DiagnoseCommand: ReportingCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "diagnose",
+        _superCommandName: "etcd-playbook",
+        abstract: "Find out why a cluster is slow, or why a member does not start.",
+        discussion: """
+            Examples:
+              etcd-playbook diagnose
+              etcd-playbook diagnose --for 5m --format html > diagnosis.html
+              etcd-playbook diagnose --etcd-config /etc/default/etcd
+
+            It observes the members for ten seconds, and changes no data. On the host of a member, it first compares \
+            that member's flags, ports and data folder with the member list. "etcd-playbook explain causes" lists what \
+            it can find.
+
+            Exit codes: 0 no problem was found, 1 one was, 69 no member answers, 77 login refused, 78 wrong \
+            configuration.
+            """
+    )
+
+    @Option(
+        name: .customLong("for"), help: ArgumentHelp("How long to observe; the default is 10s.", valueName: "duration"),
+        transform: durationOption)
+    var length: PlaybookDuration?
+
+    @Option(
+        help: ArgumentHelp(
+            "The settings of this host's member: a static pod, a unit of systemd, ETCD_ variables, or etcd's YAML.",
+            valueName: "file"), completion: .file(), transform: pathOption)
+    var etcdConfig: String?
+
+    @Option(
+        help: ArgumentHelp("Where the members serve their metrics, if not at their client URLs.", valueName: "urls"))
+    var metrics: String?
+
+    @OptionGroup(title: "Connection")
+    var connection: ConnectionOptions
+
+    @OptionGroup(title: "Output")
+    var options: OutputOptions
+
+    private var metricsEndpoints: [EtcdEndpoint] {
+        get throws {
+            try (metrics ?? "").split(separator: ",").map { url in
+                do { return try EtcdEndpoint(String(url.trimmingSuffix("/metrics"))) } catch {
+                    throw ValidationError(
+                        "\"\(url)\" is not a URL; write --metrics http://10.0.0.1:2381,http://10.0.0.2:2381")
+                }
+            }
+        }
+    }
+
+    func validate() throws { _ = try metricsEndpoints }
+
+    func record(_ output: CommandOutput) async throws(SessionFailure) -> DiagnosisRecord {
+        let plan = try connection.plan(output, readsOnly: true)
+        let client = try await connection.client(of: plan, output)
+        defer { client.close() }
+        var job = DiagnoseJob(output)
+        (job.settingsFile, job.isOfThisHost) = (etcdConfig, plan.announcement != nil)
+        (job.length, job.metrics) = (length?.duration ?? job.length, (try? metricsEndpoints) ?? [])
+        return try await job.run(client)
+    }
+
+    func page(_ record: DiagnosisRecord) -> Page { Page(record) }
+
+    func exitCode(of record: DiagnosisRecord) -> Int32 { record.exitCode }
+}
+
+extension Substring {
+    fileprivate func trimmingSuffix(_ suffix: String) -> Substring { hasSuffix(suffix) ? dropLast(suffix.count) : self }
+}

@@ -1,0 +1,84 @@
+import EtcdClient
+import EtcdSandbox
+import Foundation
+import PlaybookActions
+import PlaybookEngine
+import PlaybookRecord
+import SystemTools
+import TestSupport
+import Testing
+
+/// Other tests load this host, so more causes may be found than these plant. `Tests/Diagnosis` counts exact answers.
+@Suite("diagnose", .startsProcesses)
+struct DiagnoseTests {
+    @Test("A dead member is named in every format, and its host says why it cannot come back")
+    func deadMember() async throws {
+        try await withEtcdCluster(.three) { cluster in
+            let (dead, folder) = (try await cluster.followers()[0], try TemporaryFolder(prefix: "diagnose"))
+            await dead.kill()
+            let command = ["diagnose", "--endpoints", cluster.endpoints.joined(separator: ",")]
+            async let page = BuiltCommand.run(command + ["--format", "html"])
+            async let step = BuiltCommand.run(["do"] + command)
+            let json = try await BuiltCommand.run(command + ["--format", "json"])
+            #expect(json.status == .exited(1) && json.outputText.contains("member-down"), "\(json.outputText)")
+            #expect(try await JSONSchemaCheck.problems(in: [json.outputText], against: "report.schema.json") == [])
+            #expect(try await page.outputText.contains("<g class=\"culprit\"><title>\(dead.name)<"))
+            let failed = try await step
+            #expect(failed.status == .exited(1) && failed.outputText.contains("member-down"), "\(failed.outputText)")
+
+            try dead.eraseData()
+            let settings = """
+                ETCD_NAME=\(dead.name)
+                ETCD_DATA_DIR=\(dead.dataDirectory)
+                ETCD_INITIAL_ADVERTISE_PEER_URLS=\(dead.peerURL)
+                ETCD_LISTEN_PEER_URLS=\(dead.peerURL)
+                ETCD_LISTEN_CLIENT_URLS=\(dead.clientURL)
+                """
+            try writeFile(folder.file("etcd.env"), Array(settings.utf8))
+            let own = try await BuiltCommand.run(command + ["--etcd-config", folder.file("etcd.env")])
+            #expect(own.status == .exited(1) && own.outputText.contains("problem[data-lost]"), "\(own.outputText)")
+            #expect(own.outputText.contains("--set failed=\(dead.name)") && !isFolder(dead.dataDirectory))
+        }
+    }
+
+    @Test("It works with TLS, for a user who may only read, and with metrics on their own port")
+    func restricted() async throws {
+        let certificates = try await TestCertificates()
+        var options = ClusterOptions.one
+        options.tls = TLSOptions(server: try await certificates.server())
+        try await withEtcdCluster(options) { cluster in
+            let configuration = cluster.clientConfiguration
+            let revision = try await withEtcdClient(configuration) { client in
+                let revision = try await client.put(PutRequest(key: "k", value: "v")).header.revision
+                let session = PlaybookSession(client: client, catalog: .all, secrets: ["P": "a-long-password"])
+                let record = try await session.run(
+                    """
+                    - {action: user-add, with: {user: reader, password: {env: P}}}
+                    - {action: auth-enable, with: {root-password: {env: P}}}
+                    """)
+                #expect(record.verdict == .done, "\(record.problems)")
+                return revision
+            }
+            let run = try await BuiltCommand.run(
+                [
+                    "diagnose", "--endpoints", cluster.endpoints[0], "--cacert", certificates.authority, "--metrics",
+                    cluster.members[0].metricsURL, "--format", "json",
+                ], environment: ["ETCDCTL_USER": "reader:a-long-password"])
+            let text = run.outputText.filter { !$0.isWhitespace }
+            #expect(text.contains("\"responds\":true") && text.contains("\"watchers\":0"), "\(text)\(run.errorText)")
+            #expect(text.contains("\"read\":") && !text.contains("member-down") && !text.contains("fail"), "\(text)")
+            #expect(try await cluster.members[0].metric("etcd_debugging_mvcc_current_revision") == Double(revision))
+        }
+    }
+
+    @Test("explain knows each cause, and the page has its table")
+    func manual() async throws {
+        let table = try await BuiltCommand.run(["explain", "causes", "--format", "markdown"]).outputText
+        let page = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../docs/diagnose.md")
+        let text = try String(contentsOf: page, encoding: .utf8)
+        #expect(table.contains("slow-disk") && text.contains(table))
+        for name in table.matches(of: /\n\| `([a-z-]+)`/).map({ String($0.1) }) {
+            #expect(try await BuiltCommand.run(["explain", name]).outputText.hasPrefix("cause \(name)\n"))
+        }
+    }
+}

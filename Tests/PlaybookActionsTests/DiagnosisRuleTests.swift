@@ -1,0 +1,190 @@
+import EtcdClient
+import PlaybookEngine
+import PlaybookRecord
+import Testing
+
+@testable import PlaybookActions
+
+@Suite("The rules of diagnose")
+struct DiagnosisRuleTests {
+    /// Three calm members; m1 leads.
+    private static var calm: ObservedPeriod {
+        let members = (1...3).map { (id: UInt64) in
+            MemberView(id: id, name: "m\(id)", peerURLs: ["http://m\(id):2380"], status: MemberStatus(leader: 1))
+        }
+        var period = ObservedPeriod(ClusterView(id: 9, members: members))
+        var counters = MemberCounters()
+        for metric in MemberCounters.Metric.allCases { counters[metric] = 0 }
+        (counters[.quota], counters.hasLeader) = (2e9, true)
+        (counters.logSyncs, counters.commits) = (syncs(0, taking: 1), syncs(0, taking: 1))
+        for index in members.indices {
+            (period.members[index].first, period.members[index].last) = (counters, counters)
+            period.members[index].last?.logSyncs = syncs(16, taking: 2)
+            (period.members[index].pings, period.members[index].reads) = (probes(0.001), probes(0.002))
+            period.members[index].arguments = ["etcd", "--name", "m"]
+        }
+        return period
+    }
+
+    private static func probes(_ seconds: Double, areAnswered: Bool = true) -> [ObservedPeriod.Probe] {
+        (0..<20).map { .init(start: Double($0) / 2, seconds: seconds, isAnswered: areAnswered) }
+    }
+
+    /// So many syncs of one length, and some that take a second.
+    private static func syncs(_ count: Double, taking milliseconds: Int, stalls: Double = 0) -> Histogram {
+        let bounds = (0..<14).map { 1 << $0 }.map { ($0, ($0 >= milliseconds ? count : 0) + ($0 >= 1000 ? stalls : 0)) }
+        return Histogram(
+            count: count + stalls, seconds: count * Double(milliseconds) / 1000 + stalls,
+            within: Dictionary(uniqueKeysWithValues: bounds))
+    }
+
+    private static func pause(_ member: inout ObservedPeriod.Member) {
+        for index in 0..<10 { member.pings[index].seconds = 0.4 }
+    }
+
+    struct Case: Sendable, CustomTestStringConvertible {
+        let testDescription: String
+        let expected: [String]
+        let plant: @Sendable (inout ObservedPeriod) -> Void
+
+        init(_ name: String, _ expected: [String], _ plant: @escaping @Sendable (inout ObservedPeriod) -> Void) {
+            (testDescription, self.expected, self.plant) = (name, expected, plant)
+        }
+    }
+
+    static let members = [
+        Case("calm", []) { _ in },
+        Case("a slow leader makes all reads slow", ["slow-disk m1"]) { period in
+            period.members[0].last?.logSyncs = syncs(16, taking: 300)
+            for index in 0..<3 { period.members[index].reads = probes(0.45) }
+        },
+        Case("four slow syncs are too few", []) { $0.members[1].last?.logSyncs = syncs(4, taking: 40) },
+        Case("slow commits", ["slow-disk m2"]) { $0.members[1].last?.commits = syncs(9, taking: 100) },
+        Case("slow syncs before the period do not count", []) { period in
+            period.members[1].first?.commits = syncs(900, taking: 100)
+            period.members[1].last?.commits = syncs(900, taking: 100)
+        },
+        Case("a stall", ["disk-stalls m3"]) { $0.members[2].last?.logSyncs = syncs(15, taking: 2, stalls: 1) },
+        Case("a sync that never ends", ["disk-stalls m3"]) { period in
+            period.members[2].last?.logSyncs = syncs(0, taking: 1)
+            period.members[2].reads = probes(5, areAnswered: false)
+        },
+        Case("a pause lengthens syncs, too", ["paused m2"]) { period in
+            pause(&period.members[1])
+            period.members[1].last?.logSyncs = syncs(16, taking: 300)
+        },
+        Case("this host is paused", []) { period in
+            for index in 0..<3 { pause(&period.members[index]) }
+            period.ownPauses = Array(probes(0.4).prefix(10))
+        },
+        Case("this host is far", []) { period in
+            for index in 0..<3 {
+                (period.members[index].pings, period.members[index].reads) = (probes(0.2), probes(0.202))
+            }
+        },
+        Case("a defragmentation explains a slow member", ["maintenance m2"]) { period in
+            period.members[1].last?[.isDefragmenting] = 1
+            period.members[1].last?.commits = syncs(9, taking: 100)
+        },
+        Case("no answer", ["member-down m3"]) { $0.members[2] = .init(MemberView(id: 3, name: "m3")) },
+        Case("a member that works for the others", []) {
+            $0.members[2] = .init(MemberView(id: 3, name: "m3", peerReport: .heard))
+        },
+        Case("a restart", ["cause-not-found m2"]) { $0.members[1].last?.started = 1000 },
+    ]
+
+    static let network = [
+        Case("a far follower", ["slow-link m3"]) { $0.members[2].reads = probes(0.1) },
+        Case("a far leader", ["slow-link m1"]) { period in
+            for index in 0..<3 { period.members[index].reads = probes(index == 0 ? 0.1 : 0.2) }
+        },
+        Case("a disk and a link", ["slow-disk m2", "slow-link m3"]) { period in
+            period.members[1].last?.logSyncs = syncs(16, taking: 100)
+            period.members[2].reads = probes(0.1)
+        },
+        Case("no link between followers", ["no-link m2 m3"]) { period in
+            (period.members[1].view.missingLinks, period.members[2].view.missingLinks) = ([3], [2])
+        },
+        Case("cut off from the leader", ["no-link m3"]) { period in
+            period.members[2].reads = probes(1, areAnswered: false)
+            period.members[2].last?.hasLeader = false
+        },
+        Case("nobody has a leader", ["no-quorum m1 m2 m3"]) { period in
+            for index in 0..<3 {
+                period.members[index].reads = probes(1, areAnswered: false)
+                period.members[index].last?.hasLeader = false
+            }
+        },
+        Case("an election", ["cause-not-found"]) { $0.members[1].last?[.elections] = 1 },
+        Case("timing flags", ["timing-flags m3"]) {
+            $0.members[2].arguments = ["etcd", "--name=m3", "--election-timeout=5000"]
+        },
+        Case("timing in a file", []) { $0.members[2].arguments = ["etcd", "--config-file", "etcd.yaml"] },
+    ]
+
+    static let load = [
+        Case("large reads look like a slow link", ["large-reads m2"]) { period in
+            period.members[1].last?[.sentBytes] = 4e8
+            period.members[1].last?.calls["Range"] = 70
+            period.members[2].reads = probes(0.05)
+        },
+        Case("many small reads", []) { period in
+            period.members[1].last?[.sentBytes] = 4e8
+            period.members[1].last?.calls["Range"] = 70_000
+        },
+        Case("many watchers fall behind", ["many-watchers m3"]) { period in
+            period.members[2].first?[.slowWatchers] = 50
+            for (metric, value) in [
+                (MemberCounters.Metric.watchers, 3000.0), (.puts, 50), (.events, 15e4), (.slowWatchers, 9),
+            ] {
+                period.members[2].last?[metric] = value
+            }
+        },
+        Case("a stuck watcher", ["stuck-watchers m1"]) { period in
+            period.members[0].first?[.slowWatchers] = 1
+            period.members[0].last?[.slowWatchers] = 1
+        },
+        Case("a lease for each write", ["lease-per-write m2"]) { period in
+            period.members[1].last?[.grants] = 200
+            period.members[1].last?[.puts] = 200
+            period.members[1].last?.calls["LeaseGrant"] = 200
+        },
+        Case("heavy writes", ["heavy-writes m3"]) { period in
+            period.members[2].last?[.puts] = 9000
+            period.members[2].last?.calls["Txn"] = 9000
+        },
+        Case("growth", ["quota m1"]) { $0.members[0].last?[.dbSize] = 4e6 },
+        Case("NOSPACE", ["quota m2"]) { $0.view.alarms = [AlarmView(.noSpace, member: 2)] },
+        Case("CORRUPT", ["corrupt m2"]) { $0.view.alarms = [AlarmView(.corrupt, member: 2)] },
+    ]
+
+    @Test("Each cause gives exactly its finding", arguments: members + network + load)
+    func exactly(_ known: Case) {
+        var period = Self.calm
+        known.plant(&period)
+        let findings = PeriodRules(period).findings
+        #expect(findings.map { ([$0.cause.rawValue] + $0.members).joined(separator: " ") } == known.expected)
+    }
+
+    @Test("What was not measured is not excluded")
+    func gaps() {
+        var (diagnosis, period) = (Diagnosis(), Self.calm)
+        diagnosis.add(period)
+        #expect(diagnosis.result.excluded == PeriodRules.causes && diagnosis.result.unchecked == [])
+        period.members[1].last = nil
+        diagnosis.add(period)
+        #expect(diagnosis.result.excluded == [.paused, .slowLink, .timingFlags] && diagnosis.result.exitCode == 0)
+        #expect(diagnosis.result.unchecked.count == 1 && diagnosis.result.members[0].reads.count == 40)
+    }
+
+    @Test("The symptoms stand under their cause, and the remedy names a good leader")
+    func remedy() throws {
+        var period = Self.calm
+        Self.members[1].plant(&period)
+        period.members[1].last?.logSyncs = Self.syncs(16, taking: 8)
+        let finding = try #require(PeriodRules(period).findings.first)
+        #expect(
+            finding.now == "etcd-playbook do move-leader to=m3"
+                && finding.symptoms.first?.hasPrefix("reads take") == true)
+    }
+}

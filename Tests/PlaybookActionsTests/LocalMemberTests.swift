@@ -1,0 +1,89 @@
+import EtcdSandbox
+import EtcdSnapshot
+import PlaybookEngine
+import PlaybookRecord
+import SystemTools
+import Testing
+
+@testable import PlaybookActions
+
+@Suite("A member that does not come up")
+struct LocalMemberTests {
+    private static func settings(_ text: String) throws -> MemberSettings {
+        let folder = try TemporaryFolder(prefix: "settings")
+        try writeFile(folder.file("file"), Array(text.utf8))
+        return try withExtendedLifetime(folder) { try MemberSettings(path: folder.file("file")) }
+    }
+
+    @Test(
+        "The settings are read in each form",
+        arguments: [
+            "# a comment\r\nexport ETCD_NAME='m3'\r\nETCD_DATA_DIR=\"/data/etcd\"\r\n",
+            "[Service]\nEnvironment=ETCD_NAME=x \"ETCD_DATA_DIR=/data/etcd\"\nExecStart=/usr/bin/etcd \\\n  --name m3 $MORE",
+            "name: m3\ndata-dir: /data/etcd\n",
+            """
+            spec:
+              containers:
+                - name: etcd
+                  command: [etcd, --name=m3, --data-dir=/var/lib/etcd]
+                  volumeMounts: [{name: data, mountPath: /var/lib}]
+              volumes: [{name: data, hostPath: {path: /data}}]
+            """,
+        ])
+    func forms(text: String) throws {
+        let settings = try Self.settings(text)
+        #expect(settings.name == "m3" && settings.dataFolder == "/data/etcd")
+    }
+
+    private static let all = "m1=http://m1:2380,m2=http://m2:2380,m3=http://m3:2380"
+
+    /// - Parameter listed: the name of the member with m3's URL; nil if there is none.
+    private static func finding(
+        log: LogOwner?, listed: String? = "m3", flags: String = "", hasQuorum: Bool = true,
+        _ change: (inout LocalMember) -> Void = { _ in }
+    ) throws -> Finding? {
+        let own = "--name m3 --initial-advertise-peer-urls http://m3:2380 --initial-cluster \(all)"
+        var member = LocalMember(unread: try settings("ExecStart=etcd \(own) \(flags)"))
+        member.log = log
+        change(&member)
+        let others = (1...2).map { (id: UInt64) in
+            MemberView(
+                id: id, name: "m\(id)", peerURLs: ["http://m\(id):2380"],
+                status: MemberStatus(leader: hasQuorum ? 1 : 0))
+        }
+        let third = listed.map { [MemberView(id: 3, name: $0, peerURLs: ["http://m3:2380"])] } ?? []
+        return member.finding(in: ClusterView(id: 9, members: others + third))
+    }
+
+    @Test("Each cause gives its finding")
+    func causes() throws {
+        let (own, other) = (LogOwner(member: 3, cluster: 9), HostProcess(id: 7, name: "other"))
+        let existing = "--initial-cluster-state existing"
+        let cases: [(Finding?, Cause?)] = [
+            (try Self.finding(log: own) { $0.process = other }, nil),
+            (try Self.finding(log: own), .notRunning),
+            (try Self.finding(log: own) { $0.rejectedFlags = "x" }, .unknownFlag),
+            (try Self.finding(log: own) { $0.missingFiles = [("key-file", "/key")] }, .missingFile),
+            (try Self.finding(log: own) { $0.takenPorts = [("http://m3:2380", other)] }, .portTaken),
+            (try Self.finding(log: LogOwner(member: 3, cluster: 8)), .ownCluster),
+            (try Self.finding(log: own, listed: nil), .removed),
+            (try Self.finding(log: LogOwner(member: 4, cluster: 9), listed: ""), .oldData),
+            (try Self.finding(log: own, flags: "--initial-advertise-peer-urls http://new:2380"), .addressChanged),
+            (try Self.finding(log: own) { $0.locker = other }, .locked),
+            (try Self.finding(log: own) { $0.damage = "x" }, .damaged),
+            (try Self.finding(log: nil, listed: nil), .notAdded),
+            (try Self.finding(log: LogOwner(member: 3, cluster: 9, isEmpty: true)), .dataLost),
+            (try Self.finding(log: nil, listed: "", flags: "--initial-cluster m3=http://m3:2380"), .wrongList),
+            (try Self.finding(log: nil, listed: ""), .wrongState),
+            (try Self.finding(log: nil, listed: "", flags: existing), .notRunning),
+            (try Self.finding(log: own) { $0.room = 4096 }, .diskFull),
+        ]
+        for (finding, cause) in cases { #expect(finding?.cause == cause) }
+    }
+
+    @Test("Data is given up only while the others have a quorum", arguments: [true, false])
+    func lastCopy(hasQuorum: Bool) throws {
+        let finding = try Self.finding(log: LogOwner(member: 3, cluster: 9), hasQuorum: hasQuorum) { $0.damage = "x" }
+        #expect(finding?.now.contains("aside") == hasQuorum)
+    }
+}
