@@ -68,7 +68,7 @@ package struct DiagnoseJob: Sendable {
             // A login is never sent without the TLS of the given endpoints.
             let known = local.others.compactMap { try? EtcdEndpoint($0) }
                 .filter { !local.serves($0) && $0.usesTLS == given.first?.usesTLS }
-            lists = [others.isEmpty ? known : others, given].filter { !$0.isEmpty }
+            lists = [others, known.filter { !others.contains($0) }, given.filter(local.serves)].filter { !$0.isEmpty }
         }
         var failure: StepFailure?
         for list in lists {
@@ -77,8 +77,12 @@ package struct DiagnoseJob: Sendable {
             do throws(StepFailure) {
                 return (try await ClusterProbe(ClusterReader(outsideOfRuns: client), metrics: metrics).view(), nil)
             } catch {
+                if error.message.contains("learner") {
+                    throw StepFailure(error.kind, error.message, help: "name a voter in --endpoints")
+                }
                 guard [.unreachable, .timedOut].contains(error.kind) else { throw error }
-                failure = StepFailure(.unreachable, error.message, help: Self.help)
+                let help = error.code == .tls || settingsFile != nil ? error.help : Self.help
+                failure = failure ?? StepFailure(.unreachable, error.message, help: help)
             }
         }
         return (nil, failure)

@@ -14,6 +14,12 @@ package struct HostProcess: Sendable, Hashable, CustomStringConvertible {
 
     package var description: String { id == 0 ? "a process of another user" : "\(name) (process \(id))" }
 
+    /// Whether a signal or a debugger has stopped it.
+    package var isStopped: Bool {
+        let state = readFile("/proc/\(id)/stat", limit: 4096)?.split(separator: ")").last?.dropFirst().first
+        return state == "T"
+    }
+
     /// The process that has locked a file. One that waits for the lock has it open, too.
     package static func locking(_ path: String) -> HostProcess? {
         var facts = stat()
@@ -74,4 +80,19 @@ package struct HostProcess: Sendable, Hashable, CustomStringConvertible {
             return count > 0 ? String(decoding: target.prefix(count), as: UTF8.self) : nil
         }
     }
+}
+
+/// Whether this is an IPv4 address that no interface of this host has, so that nothing can listen there.
+package func isForeignAddress(_ host: String) -> Bool {
+    var address = sockaddr_in()
+    address.sin_family = sa_family_t(AF_INET)
+    guard inet_pton(AF_INET, host, &address.sin_addr) == 1 else { return false }
+    let probe = socket(AF_INET, Int32(SOCK_DGRAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
+    defer { close(probe) }
+    let result = withUnsafePointer(to: address) {
+        $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
+            bind(probe, $0, socklen_t(MemoryLayout<sockaddr_in>.size))
+        }
+    }
+    return result != 0 && errno == EADDRNOTAVAIL
 }

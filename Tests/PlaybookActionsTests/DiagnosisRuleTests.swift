@@ -90,6 +90,10 @@ struct DiagnosisRuleTests {
         Case("a member that works for the others", []) {
             $0.members[2] = .init(MemberView(id: 3, name: "m3", peerReport: .heard))
         },
+        Case("a member freezes halfway", ["member-down m2"]) { period in
+            period.members[1].pings = Array(probes(0.001).prefix(6)) + [.init(start: 3, seconds: 7, isAnswered: false)]
+            period.members[1].last = nil
+        },
         Case("a restart", ["cause-not-found m2"]) { $0.members[1].last?.started = 1000 },
     ]
 
@@ -164,6 +168,14 @@ struct DiagnosisRuleTests {
         known.plant(&period)
         let findings = PeriodRules(period).findings
         #expect(findings.map { ([$0.cause.rawValue] + $0.members).joined(separator: " ") } == known.expected)
+    }
+
+    @Test("A stalled member that still says that it leads is not the leader")
+    func deposed() {
+        var period = Self.calm
+        for index in [0, 2] { period.members[index].last?.isLeader = true }
+        period.members[0].reads = Self.probes(5, areAnswered: false)
+        #expect(PeriodRules(period).records.map(\.role) == [.voter, .voter, .leader])
     }
 
     @Test("What was not measured is not excluded")

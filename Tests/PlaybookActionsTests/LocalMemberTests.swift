@@ -51,7 +51,14 @@ struct LocalMemberTests {
                 id: id, name: "m\(id)", peerURLs: ["http://m\(id):2380"],
                 status: MemberStatus(leader: hasQuorum ? 1 : 0))
         }
-        let third = listed.map { [MemberView(id: 3, name: $0, peerURLs: ["http://m3:2380"])] } ?? []
+        let third =
+            listed.map { name in
+                [
+                    MemberView(
+                        id: 3, name: name, peerURLs: ["http://m3:2380"],
+                        clientURLs: name == "m3" ? ["http://m3:2379"] : [])
+                ]
+            } ?? []
         return member.finding(in: ClusterView(id: 9, members: others + third))
     }
 
@@ -60,7 +67,10 @@ struct LocalMemberTests {
         let (own, other) = (LogOwner(member: 3, cluster: 9), HostProcess(id: 7, name: "other"))
         let existing = "--initial-cluster-state existing"
         let cases: [(Finding?, Cause?)] = [
-            (try Self.finding(log: own) { $0.process = other }, nil),
+            (try Self.finding(log: own) { $0.process = other }, .memberDown),
+            (try Self.finding(log: own) { ($0.process, $0.isStopped) = (other, true) }, .paused),
+            (try Self.finding(log: nil, listed: "founder"), .notRunning),
+            (try Self.finding(log: own) { $0.foreignListener = "http://10.9.9.9:2380" }, .addressChanged),
             (try Self.finding(log: own), .notRunning),
             (try Self.finding(log: own) { $0.rejectedFlags = "x" }, .unknownFlag),
             (try Self.finding(log: own) { $0.missingFiles = [("key-file", "/key")] }, .missingFile),
@@ -80,6 +90,17 @@ struct LocalMemberTests {
         ]
         for (finding, cause) in cases { #expect(finding?.cause == cause) }
     }
+
+    @Test(
+        "Data is kept if the endpoints may be those of the wrong cluster",
+        arguments: [("m3", 3, true), ("m3", 5, false), (nil, 1, false)])
+    func otherCluster(listed: String?, known: Int, isMoved: Bool) throws {
+        let finding = try Self.finding(log: LogOwner(member: 3, cluster: 8), listed: listed) { $0.knownMembers = known }
+        #expect(finding?.cause == .ownCluster && finding?.now.contains("aside") == isMoved)
+    }
+
+    @Test("A playbook has no settings of a member")
+    func otherFile() { #expect(throws: StepFailure.self) { try Self.settings("version: 2\nname: backup\n") } }
 
     @Test("Data is given up only while the others have a quorum", arguments: [true, false])
     func lastCopy(hasQuorum: Bool) throws {

@@ -45,6 +45,7 @@ struct Diagnose: Action {
         performer.reader.wait(for: "the end of the observation")
         let record = try await Diagnosis.run(
             performer.reader, for: self.for.duration, metrics: metrics.compactMap { try? EtcdEndpoint($0) })
+        guard !Task.isCancelled else { throw StepFailure(.cancelled, "the observation was stopped") }
         for finding in record.findings {
             let words =
                 ["\(finding.cause.rawValue): \(finding.problem).", finding.figures]

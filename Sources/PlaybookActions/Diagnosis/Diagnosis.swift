@@ -16,6 +16,7 @@ package struct Diagnosis: Sendable {
     ///   - length: how long to observe; at least one period.
     ///   - metrics: where members serve their metrics, if not at their client URLs.
     ///   - view: the cluster, if it was just read.
+    /// - Returns: if the task is cancelled, the periods that are complete.
     package static func run(
         _ cluster: ClusterReader, for length: Duration, metrics: [EtcdEndpoint], from view: ClusterView? = nil
     ) async throws(StepFailure) -> DiagnosisRecord {
@@ -23,18 +24,22 @@ package struct Diagnosis: Sendable {
         var diagnosis = Diagnosis()
         var known = view
         for number in 0..<max(Int((length / ObservedPeriod.length - 0.01).rounded(.up)), 1) {
-            if number > 0 || known == nil {
+            do throws(StepFailure) {
                 // If no member responds any more, the probes show that.
-                do throws(StepFailure) { known = try await probe.view() } catch {
-                    if known == nil || error.kind == .cancelled { throw error }
+                let view =
+                    if let known { number == 0 ? known : (try? await probe.view()) ?? known } else {
+                        try await probe.view()
+                    }
+                known = view
+                var period = try await probe.period(of: view)
+                if period.members.contains(where: { PeriodRules.isHeavy(MemberFigures($0, in: period)) }) {
+                    period.busiest = await probe.busiestPrefix()
                 }
+                diagnosis.add(period)
+            } catch {
+                guard number > 0 else { throw error }
+                break
             }
-            guard let known else { continue }
-            var period = try await probe.period(of: known)
-            if period.members.contains(where: { PeriodRules.isHeavy(MemberFigures($0, in: period)) }) {
-                period.busiest = await probe.busiestPrefix()
-            }
-            diagnosis.add(period)
         }
         return diagnosis.result
     }
@@ -66,7 +71,7 @@ package struct Diagnosis: Sendable {
         }
         for gap in rules.gaps {
             unsure.formUnion(gap.causes)
-            if !gap.reason.isEmpty, !record.unchecked.contains(gap.reason) { record.unchecked.append(gap.reason) }
+            if !record.unchecked.contains(gap.reason) { record.unchecked.append(gap.reason) }
         }
     }
 

@@ -31,13 +31,36 @@ extension LocalMember {
                 "\(settings.dataFolder) has \(HumanValue.size(room)) free; etcd needs 64MiB for a new log file.",
                 now: "free space there, but delete nothing in member/wal", later: "give etcd a file system of its own")
         }
-        guard process == nil else { return nil }
+        if let process { return silence(of: process, view) }
         return finding(
             .notRunning, "etcd does not run on this host, and nothing that was checked prevents it",
-            "Its flags, its ports and its data folder fit"
-                + (view == nil ? "; no other member responds." : " the member list."),
+            view == nil
+                ? "No other member responds, so nothing was compared with the member list."
+                : "The member list fits its settings.",
             now: "start it; if it ends again, read the last lines of its log", later: "let a service manager restart it"
         )
+    }
+
+    /// Why a member that runs does not respond; nil if it does.
+    private func silence(of process: HostProcess, _ view: ClusterView?) -> Finding? {
+        guard !isStopped else {
+            return finding(
+                .paused, "the process of \(name) is stopped", "\(process) has got SIGSTOP.",
+                now: "kill -CONT \(process.id)",
+                later: "find out who has stopped it")
+        }
+        guard let view else {
+            return finding(
+                .notFound, "etcd runs on this host, but no member responds to this command",
+                "It is \(process). A member that starts without a quorum responds to no client.",
+                now: "start the other members. If they run, check the endpoints and certificates of this command",
+                later: "if the others are gone for good: etcd-playbook init recover-quorum")
+        }
+        guard let own = listed(in: view), !own.isReachable, !own.isWorking else { return nil }
+        return finding(
+            .memberDown, "\(name) runs, but does not respond", "It is \(process).",
+            now: "read the last lines of its log. If it is not loading its data, restart it",
+            later: "check its disk and its memory, and its connections to the other members")
     }
 
     private func finding(_ cause: Cause, _ problem: String, _ figures: String, now: String, later: String) -> Finding {
@@ -56,6 +79,13 @@ extension LocalMember {
                 now: "put the file there, or correct the path in \(settings.path)",
                 later: "back up the certificates of the members")
         }
+        if process == nil, let foreignListener {
+            return finding(
+                .addressChanged, "this host does not have an address that \(name) listens at",
+                "\(settings.path) has \(foreignListener).",
+                now: "give the host that address again, or correct the URLs in that file, and diagnose again",
+                later: "give the hosts of members fixed addresses")
+        }
         guard let port = takenPorts.first else { return nil }
         return finding(
             .portTaken, "another program has a port of \(name)", "\(port.by) listens at \(port.url).",
@@ -68,11 +98,16 @@ extension LocalMember {
         let byURL = view.members.first { !Set($0.peerURLs).isDisjoint(with: settings.peerURLs) }
         let later = "never start a member that joins with --initial-cluster-state new, or with old data"
         guard log.cluster == view.id else {
+            // The endpoints may be those of the stray member, or of an unrelated cluster.
+            let isStray = byURL != nil && view.members.count >= max(knownMembers, settings.initialCluster.count)
+            let doubt =
+                "keep \(settings.dataFolder) as it is: the cluster at the endpoints may be the wrong one. Check the endpoints, "
+                + "and compare the members and revisions of both with etcd-playbook snapshot status and health"
             return finding(
-                .ownCluster, "the data folder of \(name) belongs to another cluster",
-                "It has the cluster ID \(String(log.cluster, radix: 16)), and the other members have \(String(view.id, radix: 16)). "
-                    + "It may hold writes that clients have made there.", now: moveAside(view, then: join(view, byURL)),
-                later: later)
+                .ownCluster, "the data folder of \(name) belongs to another cluster than the endpoints",
+                "It has the cluster ID \(String(log.cluster, radix: 16)), and may hold writes of clients. The endpoints have "
+                    + "\(String(view.id, radix: 16)), with \(HumanValue.count(view.members.count, "member")).",
+                now: isStray ? moveAside(view, then: join(view, byURL)) : doubt, later: later)
         }
         guard let own = view.member(log.member) else {
             let id = String(log.member, radix: 16)
@@ -127,11 +162,15 @@ extension LocalMember {
                 later: "add a member before you start it")
         }
         guard !own.isHealthy else { return nil }
-        guard !own.isStarted else {
+        // The founders of a cluster have their names before they run. Client URLs come with the first start.
+        guard own.clientURLs.isEmpty else {
+            let check =
+                hasFolder
+                ? "" : "\(settings.dataFolder) does not exist: check its path and its mount first. If it is lost, "
             return finding(
                 .dataLost, "\(name) is a member of the cluster, but its data folder is new",
                 "etcd cannot take the old identity again, whatever --initial-cluster-state says.",
-                now: log == nil ? replacement : moveAside(view, then: replacement),
+                now: log == nil ? check + replacement : moveAside(view, then: replacement),
                 later: "keep \(settings.dataFolder) on a disk that outlives the host or the pod")
         }
         let later = "start a new member with the variables that member-add prints"
@@ -140,7 +179,7 @@ extension LocalMember {
                 .wrongList, "--initial-cluster of \(name) differs from the member list",
                 "It has \(settings.values["initial-cluster"] ?? "no value").", now: join(view, own), later: later)
         }
-        guard !settings.joinsExisting else { return nil }
+        guard !settings.joinsExisting, !own.isStarted else { return nil }
         return finding(
             .wrongState, "\(name) would start a new cluster instead of joining",
             "--initial-cluster-state is not existing.",
@@ -161,17 +200,19 @@ extension LocalMember {
 
     private var replacement: String {
         let (name, url) = (CommandWords.quoted(name), CommandWords.quoted(settings.peerURLs.first ?? ""))
-        return "replace the member:\netcd-playbook init replace-member\netcd-playbook run replace-member.yaml "
+        return
+            "replace the member, and start it with the printed ETCD_ variables and its usual data folder:\netcd-playbook init replace-member\netcd-playbook run replace-member.yaml "
             + "--set failed=\(name) --set name=\(name) --set peer_url=\(url)"
     }
 
     /// How it becomes the member that the list has at its URL, or a new one.
     private func join(_ view: ClusterView, _ own: MemberView?) -> String {
         guard let own else {
-            return "add it, start it as that command says, and promote it:\netcd-playbook do member-add "
+            return
+                "add it, start it with the printed ETCD_ variables and its usual data folder, and promote it:\netcd-playbook do member-add "
                 + "name=\(CommandWords.quoted(name)) peer-urls=\(CommandWords.quoted(settings.peerURLs.joined(separator: ",")))"
         }
-        guard !own.isStarted else { return replacement }
+        guard own.clientURLs.isEmpty else { return replacement }
         let list = view.members.flatMap { member in
             member.peerURLs.map { "\(member.id == own.id ? name : member.reference.shortName)=\($0)" }
         }

@@ -15,6 +15,14 @@ package struct LocalMember: Sendable {
     var takenPorts: [(url: String, by: HostProcess)] = []
     /// The member's own process; nil if it does not run.
     var process: HostProcess?
+    /// Whether a signal has stopped that process.
+    var isStopped = false
+    /// A URL to listen at whose address this host does not have.
+    var foreignListener: String?
+    /// Whether the data folder exists.
+    var hasFolder = true
+    /// How many members its database knows; 0 if it was not read.
+    var knownMembers = 0
     /// Another process that has locked the database.
     var locker: HostProcess?
     var log: LogOwner?
@@ -74,12 +82,15 @@ package struct LocalMember: Sendable {
         {
             process = own
         }
+        isStopped = process?.isStopped == true
+        foreignListener = settings.listeners.first { (try? EtcdEndpoint($0).host).map(isForeignAddress) == true }
         takenPorts = listeners.filter { $0.by != process }
         locker = HostProcess.locking(settings.database).flatMap { $0 == process ? nil : $0 }
         missingFiles = settings.files.filter { access($0.path, F_OK) != 0 && errno == ENOENT }
     }
 
     private mutating func readFolder() {
+        hasFolder = isFolder(settings.dataFolder)
         room = AtomicFile.room(for: settings.dataFolder + "/member")
         let port = settings.clientURLs.first.flatMap { try? EtcdEndpoint($0) }
         others = settings.initialCluster.filter { $0.name != settings.name }.compactMap { entry in
@@ -94,6 +105,7 @@ package struct LocalMember: Sendable {
             let database = try EtcdDatabase(path: settings.dataFolder)
             let members = try database.verify().summary.members
             damage = damage ?? database.log?.damage
+            knownMembers = members.count
             others = members.filter { $0.id != log.member }.flatMap(\.clientURLs) + others
         } catch {
             if error.kind == .damaged {
@@ -107,7 +119,8 @@ package struct LocalMember: Sendable {
     /// Lets etcd itself read the flags: with `--version`, it ends after that.
     private mutating func readFlags() async {
         let arguments = settings.arguments.filter { !$0.contains(/^-+version/) }
-        guard !arguments.isEmpty else { return }
+        rejectedFlags = settings.timingProblem
+        guard !arguments.isEmpty, rejectedFlags == nil else { return }
         let release = settings.release.flatMap { TargetRelease(minorOf: $0) }
         if let release, case let removed = arguments.filter(release.lacks), !removed.isEmpty {
             let others = release.replacements(of: removed)

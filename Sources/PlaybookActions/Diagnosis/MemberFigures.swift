@@ -25,7 +25,10 @@ struct MemberFigures {
 
     var view: MemberView { observed.view }
     var name: String { view.reference.shortName }
-    var responds: Bool { observed.pings.contains(where: \.isAnswered) }
+    /// Whether it has responded within the last three seconds.
+    var responds: Bool { observed.pings.contains { $0.isAnswered && $0.start + $0.seconds > seconds - 3 } }
+    /// Whether it says at the end that it leads, and its last read proves that. A stalled member keeps saying so.
+    var leadsAtEnd: Bool { observed.last?.isLeader == true && observed.reads.last?.isAnswered == true }
     var wasRestarted: Bool { observed.first != nil && observed.last != nil && counted == nil }
     /// Whether it responds, and most of its reads do not.
     var failsReads: Bool {
@@ -58,8 +61,9 @@ struct MemberFigures {
     }
 
     /// The figures for the report.
-    func record(in cluster: ClusterView) -> DiagnosedMember {
-        var record = DiagnosedMember(view.reference, role: MemberRecord(view, in: cluster).role, responds: responds)
+    func record(isLeader: Bool) -> DiagnosedMember {
+        let role: MemberRecord.Role = view.isLearner ? .learner : isLeader ? .leader : .voter
+        var record = DiagnosedMember(view.reference, role: role, responds: responds)
         guard responds else { return record }
         (record.logSync, record.commit) = (counted?.logSyncs?.mean, counted?.commits?.mean)
         (record.paused, record.read) = ((pausedShare * 100).rounded(), medianRead)

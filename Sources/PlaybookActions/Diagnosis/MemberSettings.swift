@@ -39,9 +39,10 @@ package struct MemberSettings: Sendable {
             values = [:]
             try read(onHost(file))
         }
-        guard values["name"] != nil || values["data-dir"] != nil else {
+        guard values.keys.contains(where: { $0 == "data-dir" || $0.hasPrefix("listen-") || $0.hasPrefix("initial-") })
+        else {
             throw StepFailure(
-                .configuration, "\(path) names neither a member nor its data folder",
+                .configuration, "\(path) has neither the data folder nor the URLs of a member",
                 help: "name the static pod, the unit of systemd, the file of ETCD_ variables, or etcd's YAML file")
         }
     }
@@ -154,6 +155,15 @@ package struct MemberSettings: Sendable {
         peerListeners + urls("listen-client-urls", or: "http://localhost:2379") + urls("listen-metrics-urls", or: "")
     }
     var joinsExisting: Bool { values["initial-cluster-state"] == "existing" }
+    /// Why etcd rejects its timing; nil if it does not.
+    var timingProblem: String? {
+        guard let beat = Int32(values["heartbeat-interval"] ?? "100"),
+            let election = Int32(values["election-timeout"] ?? "1000"),
+            Int(election) < 5 * Int(beat) || election > 50_000
+        else { return nil }
+        return
+            "--election-timeout is \(election), and must be between five times --heartbeat-interval, \(beat), and 50000"
+    }
     /// The entries of `--initial-cluster`.
     var initialCluster: [(name: String, url: String)] {
         urls("initial-cluster", or: "").map {

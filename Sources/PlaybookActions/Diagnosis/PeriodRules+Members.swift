@@ -18,7 +18,7 @@ extension PeriodRules {
             "\(member.name) \(view.isStarted ? "does not respond" : "has never been started")",
             figures: (view.isReachable ? "It has stopped responding." : "\(view.healthProblem).") + others,
             now: "on its host, run: etcd-playbook diagnose",
-            later: "if it is lost for good: etcd-playbook init replace-member")
+            later: "if it is lost for good, and the others have a quorum: etcd-playbook init replace-member")
     }
 
     func maintenance(_ member: MemberFigures) -> Finding? {

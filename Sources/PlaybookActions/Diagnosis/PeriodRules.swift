@@ -24,6 +24,7 @@ package struct PeriodRules {
         explain(stalled)
         explain(slowDisk)
         add(leaderless)
+        findings = findings.filter { $0.cause == .noQuorum } + findings.filter { $0.cause != .noQuorum }
         add(missingLinks)
         // An overloaded host looks like a slow link.
         if load.isEmpty { add(slowLinks) }
@@ -45,7 +46,10 @@ package struct PeriodRules {
 
     /// The members that have no cause yet.
     var open: [MemberFigures] { members.filter { !explained.contains($0.name) && !isHidden($0) } }
-    var leader: MemberFigures? { members.first { $0.view.id == period.view.leader?.id } }
+    /// The leader at the end; nil if that is unknown.
+    var leader: MemberFigures? {
+        members.first(where: \.leadsAtEnd) ?? members.first { $0.view.id == period.view.leader?.id && elections == 0 }
+    }
     var responding: [MemberFigures] { members.filter(\.responds) }
     var elections: Double { members.compactMap { $0.counted?[.elections] }.max() ?? 0 }
 
@@ -102,11 +106,13 @@ package struct PeriodRules {
         ]
         add(Self.causes, { "\($0), which this host cannot reach" }, where: isHidden)
         add(counted, { "the metrics of \($0), which cannot be read; name their URL with --metrics" }) {
-            $0.responds && $0.counted == nil && !$0.wasRestarted
+            $0.responds && $0.observed.first == nil && $0.observed.last == nil
         }
-        add(counted, { "the metrics of \($0), because of a restart" }, where: \.wasRestarted)
+        add(counted, { "the metrics of \($0), which do not cover the whole time" }) {
+            $0.responds && $0.counted == nil && ($0.observed.first != nil || $0.observed.last != nil)
+        }
         add([.slowDisk, .diskStalls], { "the disk of \($0): fewer than 5 syncs were counted" }) {
-            $0.counted != nil && $0.counted?.logSyncs?.count ?? 0 < 5
+            $0.counted != nil && $0.counted?.logSyncs?.count ?? 0 < 5 && !explained.contains($0.name)
         }
         add([.stuckWatchers], { "stuck watchers of \($0): etcd's gauge has become negative" }) {
             $0.observed.last?[.slowWatchers] ?? 0 < 0
@@ -123,7 +129,9 @@ package struct PeriodRules {
         if responding.contains(where: { explained.contains($0.name) }) || elections > 0 {
             let hidden = findings.contains { [.maintenance, .largeReads, .manyWatchers, .paused].contains($0.cause) }
             let slowLeader = hidden || elections > 0 || explained.contains(leader?.name ?? "")
-            gaps.append(((hidden ? [.slowDisk, .diskStalls] : []) + (slowLeader ? [.slowLink] : []), ""))
+            let causes: [Cause] = (hidden ? [.slowDisk, .diskStalls] : []) + (slowLeader ? [.slowLink] : [])
+            let words = Amount.list(causes.map(\.rawValue)) + ", which the trouble above can hide"
+            if !causes.isEmpty { gaps.append((causes, words)) }
         }
         return gaps
     }
@@ -135,5 +143,5 @@ package struct PeriodRules {
     ]
 
     /// The figures of the members.
-    package var records: [DiagnosedMember] { members.map { $0.record(in: period.view) } }
+    package var records: [DiagnosedMember] { members.map { $0.record(isLeader: $0.name == leader?.name) } }
 }

@@ -117,10 +117,13 @@ package struct ClusterProbe: Sendable {
         let suspects = zip(view.members, traffic).count {
             $0.missingLinks.isEmpty && $1.seemsToLackLink(of: working - 1)
         }
-        let allServe = period.members.allSatisfy {
-            !$0.view.isReachable || $0.reads.contains(where: \.isAnswered) || $0.view.isLearner
+        // A member that stops and an election disturb the heartbeats, too.
+        let isSteady = period.members.allSatisfy { member in
+            !member.view.isReachable
+                || member.last != nil && member.last?[.elections] == member.first?[.elections]
+                    && member.pings.last?.isAnswered == true && member.reads.last?.isAnswered != false
         }
-        if suspects > 0, allServe { try await observer.addLinks(to: &view, remembering: RunLog()) }
+        if suspects > 0, isSteady { try await observer.addLinks(to: &view, remembering: RunLog()) }
         for index in view.members.indices { period.members[index].view.missingLinks = view.members[index].missingLinks }
     }
 

@@ -4,6 +4,7 @@ package import EtcdClient
 package struct MemberCounters: Sendable, Equatable {
     package var started: Double?
     package var hasLeader: Bool?
+    package var isLeader: Bool?
     package var logSyncs: Histogram?
     package var commits: Histogram?
     /// The calls that clients have begun, by the names of the methods.
@@ -44,6 +45,7 @@ package struct MemberCounters: Sendable, Equatable {
         func number(_ name: String) -> Double? { page.value(name).flatMap { abs($0) < 1e18 ? $0 : nil } }
         started = number("process_start_time_seconds")
         hasLeader = number("etcd_server_has_leader").map { $0 == 1 }
+        isLeader = number("etcd_server_is_leader").map { $0 == 1 }
         logSyncs = Histogram(page, Histogram.logSyncs)
         commits = Histogram(page, "etcd_disk_backend_commit_duration_seconds")
         for metric in Metric.allCases { values[metric] = metric.names.lazy.compactMap(number).first }

@@ -75,7 +75,11 @@ package final class RunLog: Sendable {
             let ids = Set(predicted.map(\.id))
             return begun.filter { effect in
                 !ids.contains(effect.id) && (outcomes[effect.id] == .done || outcomes[effect.id] == .unknown)
-            } + predicted
+            }
+                + predicted.map { effect in
+                    // The next leader is chosen again just before the transfer.
+                    effect.change.isOfLeadership ? begun.first { $0.id == effect.id } ?? effect : effect
+                }
         }
     }
 

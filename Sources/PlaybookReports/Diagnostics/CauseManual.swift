@@ -52,7 +52,8 @@ extension Cause {
         case .ownCluster: "The data folder has the ID of another cluster."
         case .removed: "The member list has neither the ID in the data folder nor the peer URL."
         case .oldData: "The member list has the peer URL, with another ID than the data folder."
-        case .addressChanged: "The member list has another peer URL than the settings."
+        case .addressChanged:
+            "The member list has another peer URL than the settings, or the host lacks an address to listen at."
         case .locked: "Another process has locked the database."
         case .damaged: "The database is missing, or it or the write-ahead log is damaged."
         case .notAdded: "There is no data, and the member list does not have the peer URL."

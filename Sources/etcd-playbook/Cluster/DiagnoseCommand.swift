@@ -28,7 +28,8 @@ struct DiagnoseCommand: ReportingCommand {
     )
 
     @Option(
-        name: .customLong("for"), help: ArgumentHelp("How long to observe; the default is 10s.", valueName: "duration"),
+        name: .customLong("for"),
+        help: ArgumentHelp("How long to observe, in whole periods of 10s.", valueName: "duration"),
         transform: durationOption)
     var length: PlaybookDuration?
 

@@ -20,6 +20,8 @@ struct RestartTests {
                     ["do", "restart", "--report", "html=run.html", "--report", "json=run.json", "--"] + hosts.command,
                     adding: ["AWS_SECRET_ACCESS_KEY": "of-the-store", "KUBECONFIG": "kept"])
                 #expect(run.code == 0, "\(run.text)")
+                let heir = try await cluster.leader().name
+                #expect(run.text.matches(of: /leader: m. \S+ \S+ (m.)/).last?.1 == heir[...], "\(run.text)")
             }
             #expect(hosts.calls.sorted() == ["m1", "m2", "m3"] && hosts.calls.last == leader)
             #expect(hosts.fewestRunning >= 2)
