@@ -50,7 +50,8 @@ package struct PlanFile: Sendable {
         } catch {
             throw SessionFailure(.outputUnwritable, "the plan \(path) cannot be saved: \(error)")
         }
-        output.console.say("Saved to \(path). Valid until \(expires).\nTo apply it: etcd-playbook run \(path)")
+        let flag = plan.steps.flatMap(\.effects).contains { !$0.change.command.isEmpty } ? " --allow-command" : ""
+        output.console.say("Saved to \(path). Valid until \(expires).\nTo apply it: etcd-playbook run \(path)\(flag)")
     }
 }
 

@@ -46,6 +46,14 @@ extension Change {
         }
     }
 
+    /// The command that makes it; empty if there is none.
+    package var command: [String] {
+        switch self {
+        case .restart(_, let words, _), .memberStart(_, let words): words
+        default: []
+        }
+    }
+
     package var isRestart: Bool { if case .restart = self { true } else { false } }
 }
 

@@ -40,7 +40,8 @@ extension StartedCommand {
     /// How it has ended, with its last lines: "its command ended with exit code 1: …".
     func words() async -> String {
         let lines = await lastLines()
-        return "its command " + (status.map { "ended with \($0)" } ?? "has not ended")
+        return "its command "
+            + (status.map { "ended with \($0)" } ?? "still runs" + (process.map { " as process \($0)" } ?? ""))
             + (lines.isEmpty ? "" : ": " + lines.joined(separator: " | "))
     }
 }

@@ -12,7 +12,7 @@ struct Restart: Action {
         Learners come first, then followers. The leader hands over before its turn. The guards are checked before \
         each member, and the cluster must be healthy again before the next one.
 
-        The command runs on this host, without a shell, and needs --allow-command. {name}, {host} and {id} are \
+        The command runs on this host, without a shell. In a playbook, it needs --allow-command. {name}, {host} and {id} are \
         replaced; {host} is the host of the member's first peer URL. Without a command, the step shows message for \
         each member, and waits for the operator.
 
@@ -97,6 +97,10 @@ struct Restart: Action {
             }
         }
         seen.targets = Self.inOrder(seen.targets, view)
+        if let down = seen.targets.last, !down.isWorking, seen.targets.count > 1 {
+            seen.notes.append(
+                "\(down.name) does not work; as a repair, restart it alone first, with members=\(down.name)")
+        }
         seen.commands = try commands(for: seen.targets, cluster)
         if let leader = view.leader {
             seen.mayMoveLeader = await cluster.mayMake(.leader(to: leader.reference), in: view)
@@ -208,8 +212,9 @@ struct Restart: Action {
                 throw StepFailure(
                     .refused,
                     "\(other) and \(member.reference) would get the same command: \(CommandWords.line(words))",
-                    help: "use a placeholder that differs between them: {name}, {host} or {id}; or select one member "
-                        + "with members", restsOn: [.members])
+                    help: command.strayPlaceholders.map { "\($0) is no placeholder; " }.joined()
+                        + "use one that differs between the members: {name}, {host} or {id}; or select one member",
+                    restsOn: [.members])
             }
             (taken[words], commands[member.id]) = (member.reference, words)
         }
@@ -263,7 +268,7 @@ struct Restart: Action {
         }
         return RestartWatch(
             member: member, before: view, message: text, until: performer.reader.isRehearsal ? nil : until,
-            limit: memberTimeout.duration, conditionLimit: gate.timeout,
+            limit: memberTimeout.duration, conditionLimit: min(gate.timeout, memberTimeout.duration),
             performer: performer)
     }
 }
@@ -284,7 +289,9 @@ extension Restart {
                 cluster.assumption == nil
             else { return .partly(made: made) }
             guard view?.find(member)?.isReachable != true else {
-                return .open("\(member) has not restarted, but its command may still take effect", hasRest: true)
+                return .open(
+                    "\(member) has not restarted, but its command may still run here or on its host. Wait for it or end it "
+                        + "first: \(CommandWords.line(words))", hasRest: true)
             }
             guard !cluster.isPlanning, ContinuousClock.now < end else {
                 return .open("\(member) does not respond; start it, or let the command run again", hasRest: true)
@@ -307,7 +314,11 @@ extension Restart {
                 proof.holds(for: member, in: view, cluster)
                     && (!words.isEmpty || proof.isMet(for: member, in: view, cluster))
             }
-            if call.isMade || isSeen == true || call.isOpen && cluster.assumption == .done { made.insert(effect.id) }
+            // The call may have restarted another member instead.
+            let outcome = call.outcomes[effect.id]
+            if outcome == .done || isSeen == true || outcome == .unknown && cluster.assumption == .done {
+                made.insert(effect.id)
+            }
         }
         return made
     }

@@ -226,9 +226,11 @@ struct RestartWatch: Sendable {
                 .unknown, "\(member.reference) did not come back \(time)\(rest); \(words)",
                 help: "on its host, run etcd-playbook diagnose. Start it there, then resume")
         }
+        let first = down.map { "start \($0.name) first; " }.joined()
         return StepFailure(
             .unknown, "\(member.reference) was not restarted \(time)\(rest); \(words)",
-            help: "check that the command restarts etcd on that member's host. To run it again, resume with "
-                + "--assume undone")
+            help: first
+                + "make sure that the command cannot take effect later. To run it again, resume with --assume undone. "
+                + "A run with another command can begin when the lock has expired, or after etcd-playbook lock break")
     }
 }

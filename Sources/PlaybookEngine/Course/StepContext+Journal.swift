@@ -84,7 +84,8 @@ extension StepContext {
                 let known = open[effect.id] == nil ? intent.outcomes[effect.id] : nil
                 log.recall(Effect(effect), as: known ?? outcome(effect.id), step: step)
                 guard effect.change.isTimed, log.log(of: step).times[effect.id] == nil else { continue }
-                log.setTime(EffectTime(started: intent.intent.at, seconds: intent.seconds), of: effect.id, step: step)
+                let time = EffectTime(started: intent.intent.at, seconds: known == .done ? intent.seconds : nil)
+                log.setTime(time, of: effect.id, step: step)
             }
             guard !open.isEmpty else { continue }
             let others = index == before.calls.count - 1 ? unpredicted.map { ($0.id, EffectRecord.Outcome.done) } : []

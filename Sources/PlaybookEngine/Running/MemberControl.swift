@@ -21,12 +21,18 @@ package protocol MemberControl: Sendable {
 
 /// A command that was started.
 package protocol StartedCommand: Sendable {
+    /// The id of its process; nil if it has none.
+    var process: Int32? { get }
     /// How it has ended; nil while it runs.
     var status: ExitStatus? { get }
     /// The last lines that it has printed, without secrets.
     func lastLines() async -> [String]
     /// Ends it, and what it has started.
     func stop() async
+}
+
+extension StartedCommand {
+    package var process: Int32? { nil }
 }
 
 extension ClusterReader {

@@ -42,6 +42,7 @@ struct MemberCommands: MemberControl {
         let output: UnnamedFile
         let redactor: Redactor
 
+        var process: Int32? { child.pid }
         var status: ExitStatus? { child.exitStatus }
 
         func lastLines() async -> [String] {

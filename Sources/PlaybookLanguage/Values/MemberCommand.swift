@@ -16,7 +16,7 @@ package struct MemberCommand: Sendable, Hashable {
 
     /// Words in braces that look like placeholders, and are none.
     package var strayPlaceholders: [String] {
-        words.flatMap { $0.matches(of: /(\$?)\{([a-z_-]+)\}/) }
+        words.flatMap { $0.matches(of: /(\$?)\{(\{?[a-z_-]+\}?)\}/) }
             .filter { $0.1.isEmpty && !Self.placeholders.contains(String($0.2)) }.map { String($0.0) }
     }
 

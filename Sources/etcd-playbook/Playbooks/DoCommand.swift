@@ -31,6 +31,9 @@ struct DoCommand: AsyncParsableCommand {
     @ArgumentParser.Argument(help: ArgumentHelp("An argument of the action.", valueName: "name=value"))
     var arguments: [String] = []
 
+    @Flag(help: .rare("Allow commands that print secrets. A command after -- needs no flag."))
+    var allowCommand = false
+
     @OptionGroup(title: "Confirmation")
     var confirmation: ConfirmationOptions
 
@@ -60,7 +63,13 @@ struct DoCommand: AsyncParsableCommand {
                     throw ValidationError("\"\(word)\" is no argument: write its name, = and its value\(hint)")
                 }
             }
-            return try SingleStep(action, settings, command: isCommand ? last : [])
+            guard !isCommand || !last.contains("--dry-run") else {
+                throw ValidationError(
+                    "--dry-run is among the words of the command, which would really run; put it before --")
+            }
+            var step = try SingleStep(action, settings, command: isCommand ? last : [])
+            step.allowsCommands = allowCommand
+            return step
         }
     }
 

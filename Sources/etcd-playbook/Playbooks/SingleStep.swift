@@ -14,6 +14,8 @@ struct SingleStep {
     /// The keys of the step itself, in the same form.
     private var settings: [String] = []
     private var warnings: [String] = []
+    /// Whether secrets may come from commands.
+    var allowsCommands = false
 
     private static let stepKeys = ["show-values", "timeout"]
 
@@ -88,7 +90,7 @@ struct SingleStep {
                 file == nil && !hasCommand ? playbook : pathOfContext(playbook, context), name: action,
                 in: surroundings.state.folder(output))
             var request = SessionRequest(path: file.path)
-            request.hasTypedCommand = hasCommand
+            (request.hasTypedCommand, request.allowsCommands) = (hasCommand, allowsCommands)
             return (request, { file.remove(after: $0) })
         }
     }

@@ -136,23 +136,26 @@ struct RestartTests {
             #expect(run.text.contains("the cluster is unchanged") && hosts.calls.count == 1, "\(run.text)")
             let missing = try await hosts.tool(["do", "restart", "--", "no-such-program", "{name}"])
             #expect(missing.code == 1 && missing.text.contains("no-such-program cannot be started"), "\(missing.text)")
+            #expect(try await hosts.tool(["do", "restart", "--"] + hosts.command + ["--dry-run"]).code == 64)
             let same = try await hosts.tool(["do", "restart", "--", "true", "{host}"])
             #expect(same.code == 3 && same.text.contains("would get the same command: true 127.0.0.1"), "\(same.text)")
         }
     }
 
-    @Test("A command that reaches the wrong host stops the run")
+    @Test("A command that reaches the wrong host stops the run, and resume does not skip its member")
     func wrongHost() async throws {
         try await withEtcdCluster(.three) { cluster in
             let (hosts, leader) = (try MemberHosts(cluster), try await cluster.leader().name)
-            try await hosts.serving { _ in
-                try await hosts.restartProcess(leader)
+            try await hosts.serving { name in
+                try await hosts.restartProcess(hosts.calls.count == 1 ? leader : name)
             } _: {
                 let run = try await hosts.restart()
                 #expect(run.code == 1 && run.text.contains("has restarted instead of"), "\(run.text)")
-                #expect(!run.text.contains("the cluster is unchanged"), "\(run.text)")
+                #expect(!run.text.contains("the cluster is unchanged") && hosts.calls.count == 1, "\(run.text)")
+                let resumed = try await hosts.tool(["resume"])
+                #expect(resumed.code == 0, "\(resumed.text)")
             }
-            #expect(hosts.calls.count == 1 && hosts.fewestRunning >= 2)
+            #expect(hosts.calls.dropFirst().sorted() == ["m1", "m2", "m3"] && hosts.fewestRunning >= 2)
         }
     }
 

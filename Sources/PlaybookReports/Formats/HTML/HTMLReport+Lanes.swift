@@ -17,7 +17,8 @@ extension HTMLReport {
                 lane.leading.map { bar($0, "leads", "leader") }
                 + lane.away.map { bar($0.span, $0.isOver ? "away" : "lost", "away") }
             let away = lane.away.reduce(0) { $0 + $1.span.end - $1.span.start }
-            let time = lane.away.allSatisfy(\.isOver) ? lane.away.isEmpty ? "" : HumanValue.duration(away) : "unknown"
+            let isKnown = lane.away.allSatisfy { $0.isOver && $0.span.end > $0.span.start }
+            let time = lane.away.isEmpty ? "" : isKnown ? HumanValue.duration(away) : "unknown"
             return """
                 <li><span class="name">\(lane.name)</span><div class="track">\(Markup.joined(bars))</div>\
                 <span class="time">\(time)</span></li>
