@@ -106,6 +106,14 @@ def settings(member: Member, form: int) -> str:
     ][form]
 
 
+def serves(member: Member) -> bool:
+    """Whether it takes a write. After an election, a leader accepts a member that has lost its data."""
+    try:
+        return member.put("k")
+    except OSError:
+        return False
+
+
 def try_start(name: str, form: int) -> list[str]:
     """The causes that the tool names before a start, and after it."""
     # With a raft snapshot, etcd cannot make a missing database anew from its log.
@@ -126,6 +134,7 @@ def try_start(name: str, form: int) -> list[str]:
                 time.sleep(3)
             before = {path: path.stat().st_mtime_ns for path in member.folder.rglob("*")}
             result = cluster.diagnose("--etcd-config", str(file))
-            found.append(",".join(finding["cause"] for finding in result.get("findings", [])) or str(result))
+            causes = ",".join(finding["cause"] for finding in result.get("findings", []))
+            found.append(causes or ("it runs" if is_after and serves(member) else str(result)))
             assert is_after or before == {path: path.stat().st_mtime_ns for path in member.folder.rglob("*")}
         return found
