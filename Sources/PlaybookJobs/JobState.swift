@@ -35,12 +35,12 @@ package struct JobState: Sendable {
     }
 
     /// Writes a journal for a run that never started, so that `history` can display it.
-    func note(attempt record: RunRecord, _ output: CommandOutput) async {
+    func note(attempt record: RunRecord, context: String?, _ output: CommandOutput) async {
         guard let folder = try? folder(output),
             let journal = try? await JournalFile.create(record.run.id, in: folder, output.redactor)
         else { return }
         var origin = RunOrigin()
-        origin.person = .current
+        (origin.person, origin.connection.context) = (.current, context)
         var header = JournalHeader(playbook: record.playbook, run: record.run, origin: origin)
         header.cluster = record.cluster
         header.quorum = record.quorum

@@ -100,7 +100,7 @@ extension PlaybookJob {
         guard let folder = try? state.folder(output), access(folder.path(of: record.run.id), F_OK) != 0 else { return }
         // A wrong path does not create the folder.
         guard !record.playbook.digest.isEmpty || access(folder.runs, F_OK) == 0 else { return }
-        await state.note(attempt: record, output)
+        await state.note(attempt: record, context: request.context.flatMap { $0.isFixed ? $0.name : nil }, output)
     }
 
     /// An error in one output must not prevent the others.

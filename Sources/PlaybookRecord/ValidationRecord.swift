@@ -8,6 +8,8 @@ package struct ValidationRecord: Sendable, Codable {
     package var exitCode: Int32
     package var files: [File]
     package var diagnostics: [Diagnostic]
+    /// The YAML files of folders that are no playbooks, and that no playbook includes; nil if there are none.
+    package var skipped: [String]?
 
     package init(verdict: Verdict, files: [File], diagnostics: [Diagnostic]) {
         self.verdict = verdict

@@ -85,6 +85,8 @@ package struct ContextFile: Sendable {
         return record
     }
 
+    fileprivate func names() throws(SessionFailure) -> [String] { try entries().map(\.key) }
+
     /// Refuses names that the file does not have.
     package func expect(_ names: [String]) throws(SessionFailure) {
         for name in names { _ = try context(name) }
@@ -255,7 +257,7 @@ package struct ContextChoice: Sendable, Hashable {
     ) throws(SessionFailure) -> [ContextChoice] {
         guard clusterFile == nil else { return [] }
         if let names = names ?? environment["ETCD_PLAYBOOK_CONTEXT"] {
-            return list(names).map { ContextChoice($0, isFixed: true) }
+            return try matching(list(names), environment).map { ContextChoice($0, isFixed: true) }
         }
         guard !flags.hasPlace, variableWithPlace(environment) == nil else { return [] }
         if let current = try ContextFile.current(environment) { return [ContextChoice(current, isFixed: false)] }
@@ -263,6 +265,21 @@ package struct ContextChoice: Sendable, Hashable {
         guard mayFindNode, isOpen, NodeCluster.exists(environment) != false else { return [] }
         return [ContextChoice(NodeCluster.context, isFixed: false)]
     }
+
+    /// The names, with those of the file in place of a pattern such as `prod-*`. One that matches none stays, and is
+    /// reported as unknown.
+    private static func matching(_ names: [String], _ environment: HostEnvironment) throws(SessionFailure) -> [String] {
+        guard names.contains(where: { $0.contains("*") || $0.contains("?") }) else { return names }
+        let known = try ContextFile(environment).names()
+        let all = names.flatMap { name in
+            let found = known.contains(name) ? [] : known.filter { isName($0, matching: name) }
+            return found.isEmpty ? [name] : found
+        }
+        return list(all.joined(separator: ","))
+    }
+
+    /// Whether a name fits a pattern with `*` and `?`.
+    package static func isName(_ name: String, matching pattern: String) -> Bool { fnmatch(pattern, name, 0) == 0 }
 
     /// The variable of etcdctl that says where the cluster is; nil if none does.
     package static func variableWithPlace(_ environment: HostEnvironment) -> String? {

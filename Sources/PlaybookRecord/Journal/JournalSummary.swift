@@ -13,6 +13,10 @@ package struct JournalSummary: Sendable, Hashable, Codable {
     package var changes: Int
     /// How often the run was resumed.
     package var resumed: Int
+    /// The context that named the cluster; nil if none did.
+    package var context: String?
+    /// Why it did not succeed; nil if it did, or has no end.
+    package var error: FailureRecord?
 
     package init(
         run: String, playbook: String, path: String, cluster: String?, started: Timestamp, ended: Timestamp?,
@@ -28,6 +32,9 @@ package struct JournalSummary: Sendable, Hashable, Codable {
         self.changes = changes
         self.resumed = resumed
     }
+
+    /// Whether it has ended without success, or was cut off.
+    package var hasFailed: Bool { state != Self.running && state != Verdict.done.rawValue }
 
     package static let running = "running"
     package static let cutOff = "cut-off"

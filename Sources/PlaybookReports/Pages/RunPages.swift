@@ -16,10 +16,14 @@ extension Page {
                 // An invalid playbook has no name.
                 .init(run.playbook.isEmpty ? run.path.split(separator: "/").last.map(String.init) ?? "" : run.playbook),
                 Self.state(run), .init(time.map(HumanValue.duration) ?? "-"),
-                .init(run.cluster.map { String($0.prefix(8)) } ?? "-"),
+                .init(run.clusterName),
             ])
         }
+        if let grid = HistoryGrid(runs) { add(.picture(grid.markup)) }
         add(.table(table))
+        let errors = runs.compactMap { run in run.error.map { (run: run, message: $0.message) } }
+        if !errors.isEmpty { gap() }
+        for (run, message) in errors { prose(message, label: "\(run.run): ", tone: .bad) }
     }
 
     private static func state(_ run: JournalSummary) -> TextTable.Cell {
@@ -85,4 +89,9 @@ extension Page {
         ]
         add(.facts(facts + step + [Fact("ends", end)], column: 8))
     }
+}
+
+extension JournalSummary {
+    /// The cluster as its operator calls it, or else the start of its id.
+    var clusterName: String { context ?? cluster.map { String($0.prefix(8)) } ?? "-" }
 }

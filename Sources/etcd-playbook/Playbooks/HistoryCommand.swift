@@ -14,6 +14,7 @@ struct HistoryCommand: AsyncParsableCommand {
             Examples:
               etcd-playbook history
               etcd-playbook history last
+              etcd-playbook history --since 12h --failed --context 'prod-*'
               etcd-playbook history 20261121T030405Z-8f3a --report html=run.html
               etcd-playbook history --last 5 --format json
               etcd-playbook history --prune --keep 50 --older-than 30
@@ -29,8 +30,19 @@ struct HistoryCommand: AsyncParsableCommand {
 
     @OptionGroup var shown: ShownRun
 
-    @Option(help: "How many runs to list.")
-    var last = 20
+    @Option(help: "How many runs to list; 20 by default, and all with --since.")
+    var last: Int?
+
+    @Option(
+        help: ArgumentHelp("Only runs since this time, or within this duration, such as 12h.", valueName: "time"),
+        transform: { try (try? timeOption($0 + " ago")) ?? timeOption($0) })
+    var since: Timestamp?
+
+    @Flag(help: "Only runs that did not succeed.")
+    var failed = false
+
+    @Option(help: ArgumentHelp("Only runs on these contexts; patterns such as 'prod-*' work, too.", valueName: "names"))
+    var context: String?
 
     @Flag(help: "Delete journals that are too many or too old and not needed to resume a run.")
     var prune = false
@@ -53,7 +65,10 @@ struct HistoryCommand: AsyncParsableCommand {
     func validate() throws {
         if shown.id == nil, !shown.reports.isEmpty { throw ValidationError("--report needs the id of a run, or last") }
         if shown.id != nil, prune { throw ValidationError("--prune is for all runs: remove the id") }
-        if last < 1 { throw ValidationError("--last must be 1 or greater") }
+        if shown.id != nil || prune, since != nil || failed || context != nil {
+            throw ValidationError("--since, --failed and --context choose from the list: remove the id, or --prune")
+        }
+        if last ?? 1 < 1 { throw ValidationError("--last must be 1 or greater") }
         let given = [keep, olderThan].compactMap { $0 }
         if given.contains(where: { $0 < 0 }) {
             throw ValidationError("--keep and --older-than must be 0 or greater")
@@ -68,6 +83,13 @@ struct HistoryCommand: AsyncParsableCommand {
         return limits
     }
 
+    private func isChosen(_ run: JournalSummary) -> Bool {
+        let fits = context.map(ContextChoice.list)?.contains { pattern in
+            run.context.map { ContextChoice.isName($0, matching: pattern) } == true
+        }
+        return fits != false && (!failed || run.hasFailed) && since.map { run.started >= $0 } != false
+    }
+
     @concurrent func run() async throws {
         let output = CommandOutput(options)
         guard shown.id == nil else { return try await shown.show(state, output) }
@@ -79,9 +101,9 @@ struct HistoryCommand: AsyncParsableCommand {
                 output.console.say("Deleted \(deleted.count) of \(deleted.count + (try folder.list().count)) journals.")
             }
             var runs: [JournalSummary] = []
-            for run in try folder.list().prefix(last) {
+            for run in try folder.list() where runs.count < last ?? (since == nil ? 20 : .max) {
                 do throws(SessionFailure) {
-                    if let summary = try JournalSummary(run, in: folder) { runs.append(summary) }
+                    if let summary = try JournalSummary(run, in: folder), isChosen(summary) { runs.append(summary) }
                 } catch {
                     output.console.say("warning: \(error.failure.message)")
                 }
@@ -177,5 +199,8 @@ extension JournalSummary {
             state: history.end?.verdict.rawValue ?? unfinished,
             changes: history.steps.count { $0.changed && $0.action != StepRecord.groupAction },
             resumed: history.resumptions.count)
+        // A cluster that was not reached has no record.
+        context = history.header.cluster.map(\.context) ?? history.header.origin.connection.context
+        error = history.end?.error ?? (hasFailed ? history.steps.last { $0.status == .failed }?.error : nil)
     }
 }

@@ -6,6 +6,7 @@ import PlaybookJobs
 import PlaybookLanguage
 import PlaybookRecord
 import PlaybookReports
+import SystemTools
 import YAMLSyntax
 
 /// `validate`: checks playbooks without a cluster.
@@ -26,7 +27,8 @@ struct ValidateCommand: AsyncParsableCommand {
     )
 
     @ArgumentParser.Argument(
-        help: "The playbooks; a folder stands for the YAML files in it, - for standard input.", completion: .playbook)
+        help: "The playbooks; a folder stands for those in it and below it, - for standard input.",
+        completion: .playbook)
     var files: [String]
 
     @Flag(help: "Treat warnings as errors.")
@@ -89,7 +91,7 @@ struct ValidateCommand: AsyncParsableCommand {
     }
 
     private var playbookPaths: [String] {
-        files.flatMap { path in (try? PlaybookFiles.expand(path)) ?? [path] }
+        files.flatMap { path in (try? FoundPlaybooks(path)).map { $0.own + $0.nested + $0.others } ?? [path] }
     }
 
     func validate() throws {
@@ -110,6 +112,9 @@ private struct Validation {
     // A finding in a file that several playbooks include is reported once.
     private var told: Set<Diagnostic> = []
     private var hasUnreadable = false
+    /// The files of folders that are no playbooks, and those that playbooks include.
+    private var others: [String] = []
+    private var included: Set<String> = []
     private(set) var sources: [SourceText] = []
 
     init(_ options: PlaybookOptions, _ environment: HostEnvironment) {
@@ -118,9 +123,22 @@ private struct Validation {
     }
 
     mutating func add(_ path: String) async {
-        let paths: [String]
-        do throws(SessionFailure) { paths = try PlaybookFiles.expand(path) } catch { return note(error, of: path) }
-        for path in paths { do throws(SessionFailure) { try await check(path) } catch { note(error, of: path) } }
+        let folder: FoundPlaybooks
+        do throws(SessionFailure) { folder = try FoundPlaybooks(path) } catch { return note(error, of: path) }
+        let all = folder.own + folder.nested
+        // Included steps are checked with their playbook. One of the folder itself that is also a playbook remains one.
+        var standAlone: Set<String> = []
+        for path in all where all.count > 1 {
+            guard let checked = try? await checked(path) else { continue }
+            included.formUnion(checked.included.map { absolutePath($0.name) })
+            if checked.playbook != nil, folder.own.contains(path) { standAlone.insert(path) }
+        }
+        for path in all where all.count == 1 || standAlone.contains(path) || !included.contains(absolutePath(path)) {
+            do throws(SessionFailure) { try await check(path, takesInputs: folder.own.contains(path)) } catch {
+                note(error, of: path)
+            }
+        }
+        others += folder.others
     }
 
     private mutating func note(_ failure: SessionFailure, of path: String) {
@@ -145,12 +163,11 @@ private struct Validation {
         } catch { noteUnread(error, path) }
     }
 
-    private mutating func check(_ path: String) async throws(SessionFailure) {
-        let checker = PlaybookChecker(
-            actions: actions, allowsLiteralSecrets: options.allowLiteralSecrets,
-            readInclude: IncludedFiles.reader(for: path))
-        let checked = checker.check(try await PlaybookFiles.read(path), name: PlaybookFiles.name(of: path))
-        var found = checked.findings + inputFindings(checked)
+    /// - Parameter takesInputs: false for a playbook in a subfolder, for which `--set` and `--inputs` are not meant.
+    private mutating func check(_ path: String, takesInputs: Bool) async throws(SessionFailure) {
+        let checked = try await checked(path)
+        included.formUnion(checked.included.map { absolutePath($0.name) })
+        var found = checked.findings + (takesInputs ? inputFindings(checked) : [])
         if !found.isEmpty {
             let secrets = SourceSecrets(checked.sources + (inputs.map { [$0.source] } ?? []))
             found = found.map(secrets.clean)
@@ -166,6 +183,13 @@ private struct Validation {
                 notShown: shown.hidden == 0 ? nil : shown.hidden, otherPaths: others.isEmpty ? nil : others))
     }
 
+    private func checked(_ path: String) async throws(SessionFailure) -> CheckedPlaybook {
+        let checker = PlaybookChecker(
+            actions: actions, allowsLiteralSecrets: options.allowLiteralSecrets,
+            readInclude: IncludedFiles.reader(for: path))
+        return checker.check(try await PlaybookFiles.read(path), name: PlaybookFiles.name(of: path))
+    }
+
     // Missing inputs do not make a playbook invalid.
     private func inputFindings(_ checked: CheckedPlaybook) -> [Diagnostic] {
         guard let playbook = checked.playbook else { return [] }
@@ -179,7 +203,10 @@ private struct Validation {
     func record(strict: Bool) -> ValidationRecord {
         let isInvalid = findings.contains { strict || $0.isError }
         let verdict: Verdict = hasUnreadable ? .inputMissing : isInvalid ? .invalid : .done
-        return ValidationRecord(verdict: verdict, files: files, diagnostics: findings)
+        var record = ValidationRecord(verdict: verdict, files: files, diagnostics: findings)
+        let skipped = others.filter { !included.contains(absolutePath($0)) }
+        record.skipped = skipped.isEmpty ? nil : skipped
+        return record
     }
 }
 

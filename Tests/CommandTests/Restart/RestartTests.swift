@@ -207,6 +207,28 @@ struct RestartTests {
         }
     }
 
+    @Test("A user who may only read can lead an operator through a restart, and is told that there is no lock")
+    func onlyReading() async throws {
+        try await withEtcdCluster(.one) { cluster in
+            let hosts = try MemberHosts(cluster)
+            for action in [
+                ["user-add", "user=reader", "password={env: P}"], ["auth-enable", "root-password={env: P}"],
+            ] {
+                let run = try await hosts.tool(["do"] + action, adding: ["P": "a-long-password"])
+                try #require(run.code == 0, "\(run.text)")
+            }
+            let tool = try await BuiltCommand.start(
+                ["do", "restart", "allow-downtime=true"],
+                environment: hosts.environment.merging(["ETCDCTL_USER": "reader:a-long-password"]) { $1 })
+            try await eventually("the run asks, or has ended") {
+                tool.errors.contains("Restart etcd on the host of m1") || tool.status != nil
+            }
+            try await hosts.restartProcess("m1")
+            #expect(await tool.wait() == .exited(0), "\(tool.output)\(tool.errors)")
+            #expect(tool.output.contains("other runs are not locked out"), "\(tool.output)")
+        }
+    }
+
     @Test("The only member needs allow-downtime, and the lock outlasts its absence")
     func onlyMember() async throws {
         try await withEtcdCluster(.one) { cluster in
