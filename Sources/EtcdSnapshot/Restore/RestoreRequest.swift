@@ -77,13 +77,16 @@ package struct RestoreRequest: Sendable {
     package func folders(of cluster: RestoredCluster) throws(SnapshotError) -> [RestoredFolder] {
         if restoresAll {
             let parent = data.map { $0.hasSuffix("/") ? $0 : $0 + "/" } ?? ""
-            return cluster.members.map { RestoredFolder(member: $0.name, data: "\(parent)\($0.name).etcd") }
+            return cluster.members.map { RestoredFolder(member: $0.name, data: parent + Self.folder(for: $0.name)) }
         }
         let member = try cluster.chosen(name)
         // Without any name, the folder has the name that etcd gives it.
         let folder = name == nil && initialCluster == nil ? "default" : member.name
-        return [RestoredFolder(member: member.name, data: data ?? "\(folder).etcd", wal: wal)]
+        return [RestoredFolder(member: member.name, data: data ?? Self.folder(for: folder), wal: wal)]
     }
+
+    /// The name can come from the snapshot, so it must not lead into another folder.
+    private static func folder(for name: String) -> String { name.replacing("/", with: "_") + ".etcd" }
 
     /// The options and the token for a snapshot with this content.
     ///
