@@ -60,7 +60,7 @@ struct DoCommand: AsyncParsableCommand {
             let settings = try arguments.dropLast(isCommand ? last.count : 0).map { word in
                 do { return try InputSetting(word) } catch {
                     let hint = action == "restart" ? "; a command comes after --" : ""
-                    throw ValidationError("\"\(word)\" is no argument: write its name, = and its value\(hint)")
+                    throw ValidationError("\"\(word)\" is no argument: write the name, = and its value\(hint)")
                 }
             }
             guard !isCommand || !last.contains("--dry-run") else {
