@@ -57,15 +57,29 @@ steps:
       members: all
       where: inputs.to not in [member.version, member.minor_version]
     block:
-      - name: Restart the member with the older release
-        action: restart
+      - name: Every member is healthy
+        action: check-health
+        with: {max-lag: 1000}
+        retry: {attempts: 15, backoff: 2s, on: [failed, unreachable, timed-out]}
+
+      - name: Wait until the member runs the older release
+        action: pause
+        when: len(inputs.command) == 0
         with:
-          members: ["id:${{ member.id }}"]
-          command: ${{ inputs.command }}
           message: >-
             Install etcd ${{ steps.check.outputs.install }} on the host of ${{ member.name }} (${{ member.client_url }}),
             which runs ${{ member.version }}. Remove flags that the older release does not know, then restart etcd there,
             with the same data folder. From 3.5 to 3.4, add --next-cluster-version-compatible.
+          until: inputs.to in [member(member.id).version, member(member.id).minor_version] and member(member.id).healthy
+          interval: 2s
+        timeout: ${{ inputs.member_timeout }}
+
+      - name: Restart the member with the older release
+        action: restart
+        when: len(inputs.command) > 0
+        with:
+          members: ["id:${{ member.id }}"]
+          command: ${{ inputs.command }}
           until: inputs.to in [member.version, member.minor_version]
           member-timeout: ${{ inputs.member_timeout }}
           # One or two members cannot be restarted without an outage.

@@ -42,19 +42,32 @@ steps:
     needs: [health]
     for-each: {members: all}
     block:
-      - name: Restart the member
-        action: restart
+      - name: Wait until the member was restarted
+        action: pause
+        when: len(inputs.command) == 0
         with:
-          members: ["id:${{ member.id }}"]
-          command: ${{ inputs.command }}
           message: >-
             On the host of ${{ member.name }} (${{ member.client_url }}), put the certificates of the old and the new
             CA together into the files of --trusted-ca-file and --peer-trusted-ca-file. Then restart etcd there.
+          until: member(member.id).running_since > run.started and member(member.id).healthy
+          interval: 2s
+        timeout: ${{ inputs.member_timeout }}
+      - &restart
+        name: Restart the member
+        action: restart
+        when: len(inputs.command) > 0
+        with:
+          members: ["id:${{ member.id }}"]
+          command: ${{ inputs.command }}
           member-timeout: ${{ inputs.member_timeout }}
+          # One or two members cannot be restarted without an outage.
           allow-downtime: ${{ len(cluster.voters) < 3 }}
       - name: The member accepts certificates of both CAs
         action: check-certificates
         with: {accepted: "${{ inputs.authority }}", accepted-by: "${{ member.id }}", valid-for: 1h}
+      - name: Every member is healthy
+        action: check-health
+        retry: {attempts: 15, backoff: 2s, on: [failed, unreachable, timed-out]}
 
   # Members read their certificates again for each connection, so they need no restart for this.
   - id: issue
@@ -70,16 +83,20 @@ steps:
     needs: [issue]
     for-each: {members: all}
     block:
-      - name: Restart the member
-        action: restart
+      - name: Wait until the member was restarted
+        action: pause
+        when: len(inputs.command) == 0
         with:
-          members: ["id:${{ member.id }}"]
-          command: ${{ inputs.command }}
           message: >-
             On the host of ${{ member.name }} (${{ member.client_url }}), remove the certificate of the old CA from
             the files of --trusted-ca-file and --peer-trusted-ca-file. Then restart etcd there.
-          member-timeout: ${{ inputs.member_timeout }}
-          allow-downtime: ${{ len(cluster.voters) < 3 }}
+          until: member(member.id).running_since > run.started and member(member.id).healthy
+          interval: 2s
+        timeout: ${{ inputs.member_timeout }}
+      - *restart
       - name: The member accepts certificates of the new CA only
         action: check-certificates
         with: {accepted: "${{ inputs.authority }}", accepted-by: "${{ member.id }}", accepted-only: true, valid-for: 1h}
+      - name: Every member is healthy
+        action: check-health
+        retry: {attempts: 15, backoff: 2s, on: [failed, unreachable, timed-out]}

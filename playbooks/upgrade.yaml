@@ -46,15 +46,31 @@ steps:
       members: all
       where: member.version < inputs.to
     block:
-      - name: Restart the member with the new release
-        action: restart
+      - name: Every member is healthy
+        action: check-health
+        with: {max-lag: 1000}
+        retry: {attempts: 15, backoff: 2s, on: [failed, unreachable, timed-out]}
+
+      - name: Wait until the member runs the new release
+        action: pause
+        when: len(inputs.command) == 0
         with:
-          members: ["id:${{ member.id }}"]
-          command: ${{ inputs.command }}
           message: >-
             Install etcd ${{ steps.check.outputs.install }}, or a later ${{ steps.check.outputs.minor_version }} release, on
             the host of ${{ member.name }} (${{ member.client_url }}), which runs ${{ member.version }}. Then restart etcd
             there, with the same data folder.
+          until: >-
+            member(member.id).version >= inputs.to and
+            member(member.id).minor_version == steps.check.outputs.minor_version and member(member.id).healthy
+          interval: 2s
+        timeout: ${{ inputs.member_timeout }}
+
+      - name: Restart the member with the new release
+        action: restart
+        when: len(inputs.command) > 0
+        with:
+          members: ["id:${{ member.id }}"]
+          command: ${{ inputs.command }}
           until: member.version >= inputs.to and member.minor_version == steps.check.outputs.minor_version
           member-timeout: ${{ inputs.member_timeout }}
           # One or two members cannot be restarted without an outage.

@@ -176,6 +176,11 @@ extension Starter {
             type: url
             required: true
             description: The peer URL of the new member.
+          command:
+            type: list
+            of: string
+            default: []
+            description: Starts etcd on {host}, with the ETCD_ variables that it is given. It needs --allow-command.
           removed:
             type: boolean
             default: false
@@ -209,8 +214,9 @@ extension Starter {
               name: ${{ inputs.name }}
               peer-urls: ["${{ inputs.peer_url }}"]
               learner: true
+              command: ${{ inputs.command }}
 
-          # You start etcd on the new host. This step waits for it.
+          # Without a command, you start etcd on the new host. This step waits for it.
           - id: start
             name: Wait until the new member runs
             action: pause

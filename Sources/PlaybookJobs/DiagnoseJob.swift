@@ -26,7 +26,8 @@ package struct DiagnoseJob: Sendable {
             guard let local, isOwn, let finding = local.finding(in: view) else {
                 guard let view else { throw failure ?? StepFailure(.unreachable, "no member responds") }
                 var record = try await observe(client, view)
-                if isOwn { record.unchecked += unchecked }
+                // If its settings cannot be read, nothing shows whether the member is of this cluster.
+                record.unchecked += unchecked
                 return record
             }
             // The answer is known, so there is no need to wait.
@@ -77,7 +78,7 @@ package struct DiagnoseJob: Sendable {
             do throws(StepFailure) {
                 return (try await ClusterProbe(ClusterReader(outsideOfRuns: client), metrics: metrics).view(), nil)
             } catch {
-                if error.message.contains("learner") {
+                if error.code == .notSupportedForLearner {
                     throw StepFailure(error.kind, error.message, help: "name a voter in --endpoints")
                 }
                 guard [.unreachable, .timedOut].contains(error.kind) else { throw error }

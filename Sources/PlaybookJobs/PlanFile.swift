@@ -23,10 +23,13 @@ package struct PlanFile: Sendable {
     }
 
     /// Refuses to save a plan with a secret input, which would be redacted and therefore useless.
-    func check(_ inputs: GivenInputs, _ output: CommandOutput) throws(SessionFailure) {
-        let redact = output.redactor.redact
-        let texts = inputs.settings.map(\.text) + inputs.environment.values + [inputs.file?.text ?? ""]
-        guard texts.contains(where: { redact($0) != $0 }) else { return }
+    func check(_ inputs: GivenInputs, in version: LanguageVersion, _ output: CommandOutput) throws(SessionFailure) {
+        guard inputs.haveSecret(of: output.redactor) else { return }
+        if version == .one, !inputs.haveSecret(of: output.redactor.keepingAgeKeys) {
+            return output.warn(
+                "an input holds a secret key of age, so \(path) will have it. Keep that file secret; "
+                    + "version 2 of the language refuses to save it")
+        }
         throw SessionFailure(
             .configuration, "an input holds a secret, which cannot be stored in a saved plan",
             help: "run the playbook without saving its plan")
@@ -41,7 +44,7 @@ package struct PlanFile: Sendable {
             let text = try JSONReport.render(
                 SavedPlan(
                     expires: expires, inputs: inputs, inputsDigest: SavedPlanFile.digest(of: inputs), plan: plan),
-                output.redactor)
+                inputs.haveSecret(of: output.redactor) ? output.redactor.keepingAgeKeys : output.redactor)
             let file = try await AtomicFile.create(path, replacing: true)
             try await file.write(Array(text.utf8))
             try await file.commit()
@@ -52,6 +55,12 @@ package struct PlanFile: Sendable {
         }
         let flag = plan.steps.flatMap(\.effects).contains { !$0.change.command.isEmpty } ? " --allow-command" : ""
         output.console.say("Saved to \(path). Valid until \(expires).\nTo apply it: etcd-playbook run \(path)\(flag)")
+    }
+}
+
+extension GivenInputs {
+    fileprivate func haveSecret(of redactor: Redactor) -> Bool {
+        (settings.map(\.text) + environment.values + [file?.text ?? ""]).contains { redactor.redact($0) != $0 }
     }
 }
 

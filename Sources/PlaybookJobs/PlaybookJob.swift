@@ -62,7 +62,7 @@ package struct PlaybookJob: Sendable {
         return await perform(.plan) { session async throws(SessionFailure) in
             let plan = await progress.during { await Planner.plan(session.setting) }
             if let clash = clash(plan, session, saving: file?.path) { return clash }
-            if let file { try file.check(session.inputs, output) }
+            if let file { try file.check(session.inputs, in: session.setting.scope.version, output) }
             let isPending = detailed && plan.verdict == .done && plan.hasChanges
             var record = Runner.record(of: plan, session.setting, verdict: isPending ? .changesPending : nil)
             if let stale = staleness(of: record) {

@@ -150,7 +150,9 @@ struct RclonePlace: Place {
         }
 
         func commit() async throws(BackupProblem) {
-            guard try await place.finish(child, name), try await place.size(of: part)?.bytes == written else {
+            guard try await place.finish(child, name), let stored = try await place.size(of: part),
+                stored.bytes == written
+            else {
                 throw place.unwritten(name)
             }
             if !replaces { try await place.check(name, replacing: false) }
@@ -160,7 +162,7 @@ struct RclonePlace: Place {
                     throw place.unwritten(name)
                 }
             }
-            try await move()
+            try await move(stored)
             guard !metadata.isEmpty else { return }
             // What killed processes have left.
             let flags = ["delete", "--max-depth", "1", "--min-age", "1d", "--include", ".*" + RclonePlace.unfinished]
@@ -168,15 +170,16 @@ struct RclonePlace: Place {
         }
 
         /// Gives the file its name. rclone can fail after it has done that, if it loses the response.
-        private func move() async throws(BackupProblem) {
+        private func move(_ stored: StoredFacts) async throws(BackupProblem) {
             do throws(BackupProblem) {
                 guard try await place.output(["moveto", "--ignore-times"], part, name) != nil else {
                     throw place.unwritten(name)
                 }
             } catch {
-                guard try await place.size(of: part) == nil, try await place.size(of: name)?.bytes == written else {
-                    throw error
-                }
+                // A file that was to be replaced can have the same size, but a move keeps the time.
+                guard try await place.size(of: part) == nil, let found = try await place.size(of: name),
+                    found.bytes == written, !replaces || stored.modified != nil && found.modified == stored.modified
+                else { throw error }
             }
         }
 

@@ -27,15 +27,24 @@ extension Follower {
     /// Checks that the place has what the newest changes need, and takes a snapshot if one is due.
     package func keepBase() async throws(StepFailure) {
         guard board.value.isConfirmed else { return }
-        do throws(BackupProblem) { try await checkPlace() } catch {
+        var needsProof = false
+        do throws(BackupProblem) {
+            try await checkPlace()
+            board.change { $0.mayNotRead = false }
+        } catch {
             guard error.kind == .denied else { throw StepFailure(error) }
             // Keys that may only write cannot look for the files, and must still store new ones.
-            if !board.value.isChecked { report("\(error.message); files that get lost there are not noticed", false) }
-            board.change { $0.isChecked = true }
+            let known = board.value
+            if !known.mayNotRead {
+                report("\(error.message); files that get lost there are not noticed", known.listed != nil)
+            }
+            board.change { $0.mayNotRead = true }
+            // Revoked keys are denied in the same way. Only a new snapshot shows that there is something to restore.
+            needsProof = !known.isChecked
         }
         guard let state = folder.state else { return }
         let offer = try await cluster.offerSnapshot(atLeast: state.start)
-        if state.needs(offer, now: settings.now()) { try await takeSnapshot(offer, for: state) }
+        if needsProof || state.needs(offer, now: settings.now()) { try await takeSnapshot(offer, for: state) }
     }
 
     /// Deletes what retention no longer keeps: after a snapshot, and each hour.

@@ -207,6 +207,8 @@ final class FollowerBoard: Sendable {
         var isConfirmed = false
         /// Whether the place is known to have what the newest changes need.
         var isChecked = false
+        /// Whether the place has denied the last look at its files.
+        var mayNotRead = false
         /// Whether the next watch starts after the last known revision, because etcd has compacted up to it.
         var skipsLast = false
         /// When the place was last listed to check it, and to delete.

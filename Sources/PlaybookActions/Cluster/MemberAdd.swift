@@ -59,6 +59,7 @@ struct MemberAdd: Action {
         var view: ClusterView
         /// The start of the member; nil if the step has no command for it.
         var start: Effect?
+        var notes: [String] = []
     }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
@@ -67,6 +68,7 @@ struct MemberAdd: Action {
         try cluster.expectAllowed(command.words)
         let words = try command.words(name: name, peerURL: peerUrls.first, id: "")
         seen.start = Effect(MemberStart.effectID, .memberStart(name: name, command: words))
+        seen.notes = command.notes + cluster.notesOnProgram(of: words)
         return seen
     }
 
@@ -84,7 +86,7 @@ struct MemberAdd: Action {
         let add = Effect(
             "add", .memberAdd(peerURLs: peerUrls, learner: learner),
             after: "\(name.map { "\($0), " } ?? "")\(promised)")
-        return Prediction(effects: [add] + start, notes: command.notes)
+        return Prediction(effects: [add] + start, notes: seen.notes)
     }
 
     func act(

@@ -106,7 +106,9 @@ struct Restart: Action {
             seen.mayMoveLeader = await cluster.mayMake(.leader(to: leader.reference), in: view)
         }
         seen.notes +=
-            cluster.isRehearsal ? ["the rehearsal restarts its copy, and does not check until"] : command.notes
+            cluster.isRehearsal
+            ? ["the rehearsal restarts its copy, and does not check until"]
+            : command.notes + cluster.notesOnProgram(of: command.words)
         return seen
     }
 

@@ -1,6 +1,7 @@
 import PlaybookEngine
 import PlaybookLanguage
 import PlaybookRecord
+import SystemTools
 
 /// What shows that a member has a new process. Health does not: the old one serves until it stops.
 struct RestartProof {
@@ -123,25 +124,27 @@ struct RestartWatch: Sendable {
             // Read first: only a look after the end of the command shows all that it has done.
             let hasEnded = command.status != nil
             if command.hasFailed { failed = failed ?? .now }
-            let view = try? await cluster.viewIfReachable(quotas: true, peers: false)
+            // The command cannot be taken back, so a failure to look does not end the wait.
+            var (view, trouble) = (ClusterView?.none, String?.none)
+            do throws(StepFailure) { view = try await cluster.viewIfReachable(quotas: true, peers: false) } catch {
+                trouble = error.kind == .cancelled ? nil : error.message
+            }
             let isOld = look(view, &absence)
             let other = view.flatMap(restartedOther)
-            if hasEnded, absence.back != nil || other != nil {
+            if hasEnded, absence.back != nil || other != nil && isOld {
                 let words = await command.words()
                 if command.hasFailed, other == nil { performer.note("\(member.reference) is back, although \(words)") }
                 return Result(isDone: absence.back != nil, other: other, command: words)
             }
             if isOld, let failed, min(failed + graceOfFailedCommand, end) <= .now {
-                throw StepFailure(
-                    .failed, "\(member.reference) was not restarted: \(await command.words())",
-                    help: "correct the cause, then resume. To use another command, start a new run instead")
+                throw await notRestarted(by: command)
             }
             if ContinuousClock.now >= end, !hasEnded, !isEnded, absence.back != nil {
                 // ssh can hang after a reboot. The member must outlive its end.
                 await command.stop()
                 (isEnded, end) = (true, .now + .seconds(5))
             } else if ContinuousClock.now >= end || Task.isCancelled {
-                throw await gaveUp(isOld: isOld, view, command)
+                throw await gaveUp(isOld: isOld, view, trouble, command)
             }
             cluster.wait(for: absence.back != nil ? "the command to end" : waiting(isOld: isOld))
             try? await cluster.sleep(.milliseconds(200))
@@ -211,14 +214,40 @@ struct RestartWatch: Sendable {
 
     private func waiting(isOld: Bool) -> String { "\(member.reference) to \(isOld ? "stop" : "come back")" }
 
+    /// A command that was killed or has lost its connection, for which ssh has 255, may still take effect.
+    private func notRestarted(by command: any StartedCommand) async -> StepFailure {
+        let words = await command.words()
+        guard case .exited(let code)? = command.status, code != 255 else {
+            return StepFailure(
+                .unknown, "\(member.reference) has not restarted so far: \(words)", help: Self.helpIfOpen)
+        }
+        return StepFailure(
+            .failed, "\(member.reference) was not restarted: \(words)",
+            help: "correct the cause, then resume. To use another command, start a new run instead")
+    }
+
+    private static let helpIfOpen =
+        "make sure that the command cannot take effect later. To run it again, resume with --assume undone. "
+        + "A run with another command can begin when the lock has expired, or after etcd-playbook lock break"
+
     /// The outcome is unknown, because the command may still take effect.
-    private func gaveUp(isOld: Bool, _ view: ClusterView?, _ command: any StartedCommand) async -> StepFailure {
+    ///
+    /// - Parameter trouble: why the cluster could not be observed, unless it did not respond.
+    private func gaveUp(
+        isOld: Bool, _ view: ClusterView?, _ trouble: String?, _ command: any StartedCommand
+    ) async -> StepFailure {
+        if let trouble {
+            return StepFailure(
+                .unknown, "the restart of \(member.reference) cannot be checked: \(trouble); \(await command.words())",
+                help: "correct that, then resume")
+        }
         let time = Task.isCancelled ? "in time" : "within \(PlaybookDuration(limit))"
         let down = (view?.members ?? []).filter {
             $0.id != member.id && !$0.isReachable && before.member($0.id)?.isReachable == true
         }
         let rest =
             down.map { "; \($0.reference) has stopped" }.joined()
+            + (view.flatMap(restartedOther).map { "; \($0.reference) has restarted" } ?? "")
             + (view?.hasQuorum == true ? "; the cluster serves" : "; the cluster does not serve this host")
         let words = await command.words()
         guard isOld else {
@@ -229,8 +258,6 @@ struct RestartWatch: Sendable {
         let first = down.map { "start \($0.name) first; " }.joined()
         return StepFailure(
             .unknown, "\(member.reference) was not restarted \(time)\(rest); \(words)",
-            help: first
-                + "make sure that the command cannot take effect later. To run it again, resume with --assume undone. "
-                + "A run with another command can begin when the lock has expired, or after etcd-playbook lock break")
+            help: first + Self.helpIfOpen)
     }
 }

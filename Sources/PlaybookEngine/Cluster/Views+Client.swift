@@ -15,7 +15,9 @@ extension MemberView {
             status?.dbQuota = metrics.value("etcd_server_quota_backend_bytes").flatMap { Int64(exactly: $0) }
         }
         runningSince = metrics.value("process_start_time_seconds")
-            .flatMap { Int64(exactly: ($0 * 1000).rounded()) }.map { Timestamp(milliseconds: $0) }
+            .flatMap { (0..<1e11).contains($0) ? Int64(($0 * 1000).rounded()) : nil }.map {
+                Timestamp(milliseconds: $0)
+            }
     }
 
     private static func problem(_ answer: ClusterObserver.Answer) -> String? {

@@ -77,8 +77,8 @@ package final class RunLock: Sendable {
     /// - Parameter limit: how long to wait if another run holds the lock.
     /// - Returns: whether another run held it, so that the cluster may have changed since the plan.
     /// - Throws: `locked` if it is not free in time, `denied` if the user may not write the key.
-    package func take(within limit: PlaybookDuration?) async throws(StepFailure) -> Bool {
-        let end = limit.map { ContinuousClock.now + $0.duration }
+    package func take(within limit: PlaybookDuration?, less used: Duration = .zero) async throws(StepFailure) -> Bool {
+        let end = limit.map { ContinuousClock.now + $0.duration - used }
         var hasWaited = false
         var told: String?
         while let other = try await tryTaking() {
@@ -93,6 +93,7 @@ package final class RunLock: Sendable {
             try await waitUntilFree(other, end) { .locked($0, waited: limit) }
         }
         state.withLock { $0.isTaken = true }
+        if hasWaited { log.links = nil }
         return hasWaited
     }
 

@@ -19,7 +19,7 @@ extension Runner {
         }
         do throws(StepFailure) {
             // The cluster may have changed during the wait, so the plan may be outdated.
-            if try await lock.take(within: options.timeout) { forgetPlanned() }
+            if try await lock.take(within: options.timeout, less: plan.waitedForLock) { forgetPlanned() }
             self.lock = lock
             return nil
         } catch {
@@ -88,11 +88,13 @@ extension Runner {
         return lock
     }
 
-    /// A resumed run has no plan of its changes, so any step that can change something counts.
+    /// A resumed run has no plan of its changes, so any step counts that can change something and that the inputs do
+    /// not rule out.
     private var mayChangeCluster: Bool {
         guard setting.history != nil else { return plan.hasChanges }
         return setting.playbook.allSteps.contains { step in
             step.group == nil && setting.leftOut[step.number] == nil
+                && step.when?.evaluate(in: setting.scope) != .value(.bool(false))
                 && setting.catalog.action(named: step.action)?.changesCluster ?? true
         }
     }

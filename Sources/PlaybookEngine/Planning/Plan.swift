@@ -11,6 +11,8 @@ package struct Plan: Sendable {
     package var refusal: StepFailure?
     /// Why the plan could not be made.
     package var failure: StepFailure?
+    /// How much of the time for waiting for the run lock is used up.
+    var waitedForLock = Duration.zero
 
     /// Why the run must not start: the plan could not be made, or the run would fail and has no backups to write
     /// before.

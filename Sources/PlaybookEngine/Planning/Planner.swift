@@ -170,6 +170,7 @@ package struct Planner: PlaybookWalk {
                 recordEffects(
                     of: ready, in: &planned, uncertainties, place, unknown: moves ? action.outputsOfTheMoment : [])
                 planned.record.notes += missingRights + ready.effects.flatMap(\.notesOnLogin)
+                if earlierRun == nil { planned.record.notes += setting.log.log(of: step.number).notes }
             }
         } catch {
             recordOutcome(error.whereItRuns(planned.uncertainties ?? []), in: &planned)

@@ -8,6 +8,9 @@ package protocol MemberControl: Sendable {
     /// Whether the operator has allowed the commands of the playbook.
     var isAllowed: Bool { get }
 
+    /// Whether this host is known to lack a program.
+    func lacks(_ program: String) -> Bool
+
     /// Starts a command for a member.
     ///
     /// - Parameters:
@@ -17,6 +20,10 @@ package protocol MemberControl: Sendable {
     func start(
         _ words: [String], for member: String, variables: [String: String]
     ) async throws(StepFailure) -> any StartedCommand
+}
+
+extension MemberControl {
+    package func lacks(_ program: String) -> Bool { false }
 }
 
 /// A command that was started.
@@ -44,6 +51,14 @@ extension ClusterReader {
 
     /// What the operator has said about calls with an unknown outcome; nil if nothing.
     package var assumption: Assumption? { context.assumption }
+
+    /// A warning if this host lacks the program of a command. An earlier step or another host may have it.
+    package func notesOnProgram(of words: [String]) -> [String] {
+        guard let program = words.first, !program.contains("{"), context.control?.lacks(program) == true else {
+            return []
+        }
+        return ["warning: this host has no program \(program); check its name and PATH"]
+    }
 
     /// Throws `configuration` unless the run may start this command.
     package func expectAllowed(_ words: [String]) throws(StepFailure) {

@@ -22,9 +22,9 @@ package struct FoundPlaybooks: Sendable {
         for name in ((try? namesInFolder(folder)) ?? []).sorted() where !name.hasPrefix(".") {
             let path = folder + name
             var facts = stat()
-            if lstat(path, &facts) == 0, facts.st_mode & S_IFMT == S_IFDIR {
-                add(path + "/", isTop: false)
-            } else if [".yaml", ".yml"].contains(where: name.lowercased().hasSuffix) {
+            let isFolder = lstat(path, &facts) == 0 && facts.st_mode & S_IFMT == S_IFDIR
+            if isFolder { add(path + "/", isTop: false) }
+            if [".yaml", ".yml"].contains(where: name.lowercased().hasSuffix), isTop || !isFolder {
                 if !Self.isPlaybook(path, isTop: isTop) {
                     others.append(path)
                 } else if isTop {

@@ -10,6 +10,12 @@ struct MemberCommands: MemberControl {
     let redactor: Redactor
     let isRehearsal = false
 
+    func lacks(_ program: String) -> Bool {
+        guard !program.contains("/") else { return access(program, X_OK) != 0 }
+        guard let path = secrets.commandEnvironment.variables["PATH"] else { return false }
+        return path.split(separator: ":").allSatisfy { access("\($0)/\(program)", X_OK) != 0 }
+    }
+
     func start(
         _ words: [String], for member: String, variables: [String: String]
     ) async throws(StepFailure) -> any StartedCommand {

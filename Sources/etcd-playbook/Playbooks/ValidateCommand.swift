@@ -127,15 +127,22 @@ private struct Validation {
         do throws(SessionFailure) { folder = try FoundPlaybooks(path) } catch { return note(error, of: path) }
         let all = folder.own + folder.nested
         // Included steps are checked with their playbook. One of the folder itself that is also a playbook remains one.
-        var standAlone: Set<String> = []
-        for path in all where all.count > 1 {
-            guard let checked = try? await checked(path) else { continue }
-            included.formUnion(checked.included.map { absolutePath($0.name) })
-            if checked.playbook != nil, folder.own.contains(path) { standAlone.insert(path) }
+        var results: [(path: String, checked: Result<CheckedPlaybook, SessionFailure>)] = []
+        for path in all {
+            do throws(SessionFailure) {
+                let checked = try await checked(path)
+                included.formUnion(checked.included.map { absolutePath($0.name) })
+                results.append((path, .success(checked)))
+            } catch { results.append((path, .failure(error))) }
         }
-        for path in all where all.count == 1 || standAlone.contains(path) || !included.contains(absolutePath(path)) {
-            do throws(SessionFailure) { try await check(path, takesInputs: folder.own.contains(path)) } catch {
-                note(error, of: path)
+        for (path, result) in results {
+            let isOwn = folder.own.contains(path)
+            switch result {
+            case .failure(let failure): note(failure, of: path)
+            case .success(let checked):
+                if all.count == 1 || isOwn && checked.playbook != nil || !included.contains(absolutePath(path)) {
+                    add(checked, takesInputs: isOwn)
+                }
             }
         }
         others += folder.others
@@ -164,9 +171,7 @@ private struct Validation {
     }
 
     /// - Parameter takesInputs: false for a playbook in a subfolder, for which `--set` and `--inputs` are not meant.
-    private mutating func check(_ path: String, takesInputs: Bool) async throws(SessionFailure) {
-        let checked = try await checked(path)
-        included.formUnion(checked.included.map { absolutePath($0.name) })
+    private mutating func add(_ checked: CheckedPlaybook, takesInputs: Bool) {
         var found = checked.findings + (takesInputs ? inputFindings(checked) : [])
         if !found.isEmpty {
             let secrets = SourceSecrets(checked.sources + (inputs.map { [$0.source] } ?? []))

@@ -33,6 +33,23 @@ struct SimulatedHistoryTests {
         #expect(place.names.count { !$0.hasSuffix(".seg") } == 3, "\(place.names)")
     }
 
+    @Test("A follower that may not read promises nothing on the files of an earlier process")
+    func unseenFiles() async throws {
+        let (cluster, place) = (SimulatedCluster(try await Self.emptyDatabase()), MemoryPlace())
+        let follower = SimulatedFollower(
+            "a", days: nil, cluster, Places { [host = MemoryPlace()] in $0 == "place" ? place : host })
+        await follower.start()
+        for _ in 0..<3 { await follower.work() }
+        await follower.stop()
+        for name in place.names { place[name] = nil }
+        place.denyReading()
+        cluster.pass(milliseconds: 60_000)
+        await follower.start()
+        for _ in 0..<3 { await follower.work() }
+        #expect(follower.follower?.status.restorableUntil != nil)
+        #expect(place.names.count { !$0.hasSuffix(".seg") } == 1, "\(place.names)")
+    }
+
     private static func emptyDatabase() async throws -> EtcdDatabase {
         let bytes: [UInt8] = try await withEtcdCluster(ClusterOptions(members: 1, etcd: EtcdRelease.v35.binary)) {
             cluster in

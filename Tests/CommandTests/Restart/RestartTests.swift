@@ -134,11 +134,38 @@ struct RestartTests {
             let run = try await hosts.restart("member-timeout=3s")
             #expect(run.code == 1 && run.text.contains("exit code 1: no route to host"), "\(run.text)")
             #expect(run.text.contains("the cluster is unchanged") && hosts.calls.count == 1, "\(run.text)")
+            let planned = try await hosts.tool(["do", "restart", "--dry-run", "--", "no-such-program", "{name}"])
+            #expect(planned.code == 0 && planned.text.contains("has no program no-such-program"), "\(planned.text)")
+            #expect(!run.text.contains("has no program"))
             let missing = try await hosts.tool(["do", "restart", "--", "no-such-program", "{name}"])
             #expect(missing.code == 1 && missing.text.contains("no-such-program cannot be started"), "\(missing.text)")
             #expect(try await hosts.tool(["do", "restart", "--"] + hosts.command + ["--dry-run"]).code == 64)
             let same = try await hosts.tool(["do", "restart", "--", "true", "{host}"])
             #expect(same.code == 3 && same.text.contains("would get the same command: true 127.0.0.1"), "\(same.text)")
+        }
+    }
+
+    @Test("After ssh has lost its connection, a restart may still follow, so the lock remains")
+    func lostConnection() async throws {
+        try await withEtcdCluster(.three) { cluster in
+            let hosts = try MemberHosts(cluster, waits: false, ending: "exit 255")
+            let run = try await hosts.restart("member-timeout=3s")
+            #expect(run.code == 5 && run.text.contains("--assume undone"), "\(run.text)")
+            #expect(try await hosts.restart().code == 75 && hosts.calls.count == 1)
+        }
+    }
+
+    @Test("If another member restarts while the member is down, the outcome is unknown")
+    func otherWhileDown() async throws {
+        try await withEtcdCluster(.five) { cluster in
+            let (hosts, followers) = (try MemberHosts(cluster), try await cluster.followers())
+            try await hosts.serving { name in
+                try await hosts.member(name).terminate()
+                try await hosts.restartProcess(followers[1].name)
+            } _: {
+                let run = try await hosts.restart("members=\(followers[0].name)", "member-timeout=20s")
+                #expect(run.code == 5 && run.text.contains("did not come back"), "\(run.text)")
+            }
         }
     }
 

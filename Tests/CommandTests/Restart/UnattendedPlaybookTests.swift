@@ -22,6 +22,19 @@ extension ShippedPlaybookRunTests {
         }
     }
 
+    @Test(
+        "Without a command, upgrade changes nothing, so it needs neither the lock nor a confirmation",
+        .only(.v35, from: "3.5.2", before: "3.6"))
+    func attendedUpgrade() async throws {
+        try await withEtcdCluster(.three(.v351)) { cluster in
+            let hosts = try MemberHosts(cluster)
+            let plan = ["plan", path("upgrade"), "--detailed-exitcode", "--set", "to=\(EtcdRelease.v35.version)"]
+            let (attended, unattended) = (try await hosts.tool(plan), try await hosts.tool(plan + hosts.input))
+            #expect(attended.code == 0, "\(attended.text)")
+            #expect(unattended.code == 2, "\(unattended.text)")
+        }
+    }
+
     @Test("add-member starts the member with a command, which gets its variables")
     func unattendedMember() async throws {
         try await withEtcdCluster(.one) { cluster in

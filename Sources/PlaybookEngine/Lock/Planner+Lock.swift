@@ -1,0 +1,45 @@
+import EtcdClient
+package import PlaybookLanguage
+import PlaybookRecord
+
+extension Planner {
+    /// Makes the plan of a run that may wait for the lock. While another run has taken a member away, guards refuse
+    /// the plan, so it is made again after that run.
+    ///
+    /// - Parameter timeout: how long to wait; nil for not at all.
+    package static func plan(_ setting: RunSetting, waitingForLock timeout: PlaybookDuration?) async -> Plan {
+        guard let timeout, setting.isLocked, let client = setting.client else { return await plan(setting) }
+        let key = LockKey(setting.playbook.lock.key, client)
+        var (waited, hasRetried) = (Duration.zero, false)
+        while true {
+            var plan = await plan(setting)
+            plan.waitedForLock = waited
+            guard plan.refusal != nil else { return plan }
+            let start = ContinuousClock.now
+            let wasHeld = await wait(for: key, until: start + timeout.duration - waited, setting.log)
+            waited += start.duration(to: .now)
+            // The other run may have ended just after the plan.
+            guard !Task.isCancelled, waited < timeout.duration, wasHeld || !hasRetried else { return plan }
+            hasRetried = !wasHeld
+            // They were measured while the other run had a member away.
+            setting.log.links = nil
+        }
+    }
+
+    /// Waits while the lock is held; returns whether it was.
+    private static func wait(for key: LockKey, until end: ContinuousClock.Instant, _ log: RunLog) async -> Bool {
+        var isHeld = false
+        while ContinuousClock.now < end {
+            do {
+                guard let held = try await key.look() else { break }
+                if !isHeld { log.report(.planning("waiting for the run lock: \(held.holder?.words ?? "held")")) }
+                isHeld = true
+            } catch {
+                // The holder may have taken away the member that was asked.
+                guard isHeld else { break }
+            }
+            guard (try? await Task.sleep(for: .milliseconds(250), clock: .continuous)) != nil else { break }
+        }
+        return isHeld
+    }
+}
