@@ -77,7 +77,7 @@ let package = Package(
             ]),
         .target(
             name: "PlaybookEngine",
-            dependencies: ["PlaybookRecord", "PlaybookLanguage", "YAMLSyntax", "SystemTools", "EtcdClient"]),
+            dependencies: ["PlaybookRecord", "PlaybookLanguage", "YAMLSyntax", "SystemTools", "EtcdClient", "Digests"]),
         .target(name: "PlaybookRecord", dependencies: ["PlaybookLanguage", "YAMLSyntax"]),
         .target(name: "PlaybookLanguage", dependencies: ["YAMLSyntax"]),
         .target(name: "YAMLSyntax", dependencies: ["CLibYAML"]),

@@ -6,7 +6,7 @@ set -euo pipefail
 
 packages=(
     libyaml-dev libcurl4-openssl-dev libnghttp2-dev libssl-dev pkg-config openssl etcd-server etcd-client
-    python3-jsonschema strace "$@"
+    python3-jsonschema strace jq "$@"
 )
 service=etcd.service
 policy=/usr/sbin/policy-rc.d

@@ -37,6 +37,11 @@ package struct PlanFile: Sendable {
 
     /// Saves a plan, and shows how to run it.
     func save(_ plan: RunRecord, _ inputs: GivenInputs, _ output: CommandOutput) async throws(SessionFailure) {
+        var plan = plan
+        // The file goes into journals, which keep no values.
+        for step in plan.steps.indices {
+            for effect in plan.steps[step].effects.indices { plan.steps[step].effects[effect].diff = nil }
+        }
         let milliseconds = validFor.nanoseconds / 1_000_000
         let expires = Timestamp(
             milliseconds: plan.run.started.milliseconds.addingReportingOverflow(milliseconds).partialValue)

@@ -150,6 +150,8 @@ extension PlaybookJob {
             session.setting.reportsAllOutputs =
                 options.events != nil || ([output.format] + options.reports.map(\.format)).contains(.json)
             session.setting.isFromCommandLine = output.origin != nil
+            // A value on the command line can come from a secret variable.
+            if output.origin != nil { session.setting.shownValues = .none }
             notice = session.notice
             output.announce(session.announcement)
             if let warning = session.changeWarning { output.warn(warning) }

@@ -1,4 +1,4 @@
-/// The plans or runs of one playbook on several clusters.
+/// The results of one command on several clusters.
 package struct ClustersRecord: Sendable, Codable {
     package private(set) var schemaVersion = 1
     package private(set) var kind = "clusters"
@@ -12,6 +12,12 @@ package struct ClustersRecord: Sendable, Codable {
         package var exitCode: Int32?
         /// The plan or the run; nil if nothing was started, or if its process ended without a report.
         package var report: RunRecord?
+        /// The result of `health`, `diagnose` or `check-upgrade`.
+        package var health: HealthRecord?
+        package var diagnosis: DiagnosisRecord?
+        package var upgrade: UpgradeRecord?
+        /// Why there is no result.
+        package var error: FailureRecord?
 
         package init(context: String, exitCode: Int32? = nil, report: RunRecord? = nil) {
             self.context = context

@@ -12,8 +12,21 @@ package struct Effect: Sendable, Hashable, Codable {
     package var overrides: Set<RiskOverride>
     /// The value that is written, if the plan knows it; only saved plans keep it.
     package var value: ValueDigest?
+    /// The values of a key before and after; no journal keeps them.
+    package var contents = Contents(old: nil, new: nil)
     /// Whether it deletes a user or a role, or disables authentication.
     package var dropsAccessRule = false
+
+    /// Two values; nil for a key that does not exist. They are not part of the identity of an effect.
+    package struct Contents: Sendable, Hashable {
+        package var old: [UInt8]?
+        package var new: [UInt8]?
+
+        package init(old: [UInt8]?, new: [UInt8]?) { (self.old, self.new) = (old, new) }
+
+        package static func == (left: Self, right: Self) -> Bool { true }
+        package func hash(into hasher: inout Hasher) {}
+    }
 
     private enum CodingKeys: String, CodingKey {
         case id, change, before, after, certainty
@@ -22,9 +35,9 @@ package struct Effect: Sendable, Hashable, Codable {
 
     package init(
         _ id: String, _ change: Change, before: String? = nil, after: String? = nil, certainty: Certainty = .will,
-        overrides: Set<RiskOverride> = [], value: ValueDigest? = nil
+        overrides: Set<RiskOverride> = [], value: ValueDigest? = nil, contents: Contents = Contents(old: nil, new: nil)
     ) {
-        self.value = value
+        (self.value, self.contents) = (value, contents)
         self.id = id
         self.change = change
         self.before = before

@@ -14,7 +14,15 @@ package struct RunRecord: Sendable, Codable {
     package var run: RunIdentity
     /// The lowest quorum margin of the plan; nil if no cluster was reached.
     package var quorum: QuorumMargin?
-    package var steps: [StepRecord]
+    package var steps: [StepRecord] {
+        didSet { if kind == .run { changed = Self.haveChanged(steps) } }
+    }
+    /// Whether the run has changed the cluster, or the plan would; also if that is unknown. Nil in reports of 0.1.0.
+    package var changed: Bool?
+    /// The confirmation that a run of the plan needs; nil for a run.
+    package var confirmation: Confirmation?
+    /// The recorded state that the plan was made from; nil for the cluster itself.
+    package var against: Source?
     /// Warnings about the whole run: insecure settings, releases with known bugs, overrides.
     package var warnings: [String]
     /// Why the run did not succeed; nil if it did.
@@ -41,6 +49,28 @@ package struct RunRecord: Sendable, Codable {
         self.warnings = warnings
         self.error = error
         self.diagnostics = diagnostics
+        changed = Self.haveChanged(steps)
+    }
+
+    private static func haveChanged(_ steps: [StepRecord]) -> Bool {
+        steps.contains { $0.changed || $0.status == .unknown }
+    }
+
+    package enum Confirmation: String, Sendable, Codable {
+        /// Nothing changes.
+        case none
+        /// `--yes`, and only at a terminal.
+        case yes
+        /// `--confirm NAME`.
+        case name
+    }
+
+    /// The file of a recorded state, or a snapshot.
+    package struct Source: Sendable, Codable {
+        package var path: String
+        package var recorded: Timestamp
+
+        package init(path: String, recorded: Timestamp) { (self.path, self.recorded) = (path, recorded) }
     }
 
     package enum Kind: String, Sendable, Codable {

@@ -99,6 +99,8 @@ package struct EffectRecord: Sendable {
     package var value: ValueDigest?
     /// Only in a run, for a member that was away and for a transfer of leadership.
     package var time: EffectTime?
+    /// Only in a plan: lines of the value, each after `+ `, `- ` or two spaces; nil if it is not shown.
+    package var diff: [String]?
 
     package init(_ effect: Effect, kind: EffectKind, outcome: Outcome) {
         value = effect.value
@@ -224,7 +226,7 @@ extension StepRecord: Codable {
 
 extension EffectRecord: Codable {
     private enum Key: String, CodingKey {
-        case id, kind, change, before, after, certainty, reason, outcome, time
+        case id, kind, change, before, after, certainty, reason, outcome, time, diff
     }
 
     private enum Word: String, Codable {
@@ -247,6 +249,7 @@ extension EffectRecord: Codable {
         }
         try object.encode(outcome, forKey: .outcome)
         try object.encodeIfPresent(time, forKey: .time)
+        try object.encodeIfPresent(diff, forKey: .diff)
     }
 
     package init(from decoder: any Decoder) throws {
@@ -261,6 +264,7 @@ extension EffectRecord: Codable {
             effect, kind: try object.decode(EffectKind.self, forKey: .kind),
             outcome: try object.decode(Outcome.self, forKey: .outcome))
         time = try object.decodeIfPresent(EffectTime.self, forKey: .time)
+        diff = try object.decodeIfPresent([String].self, forKey: .diff)
     }
 }
 

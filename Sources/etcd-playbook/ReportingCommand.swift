@@ -21,7 +21,10 @@ extension ReportingCommand {
     func failure(in record: Record) -> SessionFailure? { nil }
     func exitCode(of record: Record) -> Int32 { 0 }
 
-    @concurrent func run() async throws {
+    @concurrent func run() async throws { try await report() }
+
+    /// Makes the record, shows it, and throws the exit code unless it is 0.
+    func report() async throws {
         let output = CommandOutput(options)
         var code: Int32 = 0
         do throws(SessionFailure) {

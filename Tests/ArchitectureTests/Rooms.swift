@@ -49,7 +49,9 @@ enum Rooms {
                 "KubernetesObjects",
                 "EtcdClient", "SystemTools", "Digests",
             ]),
-        Room("PlaybookEngine", ["PlaybookRecord", "PlaybookLanguage", "YAMLSyntax", "SystemTools", "EtcdClient"]),
+        Room(
+            "PlaybookEngine",
+            ["PlaybookRecord", "PlaybookLanguage", "YAMLSyntax", "SystemTools", "EtcdClient", "Digests"]),
         Room("BackupPlaces", ["PlaybookRecord", "ObjectStorage", "EtcdSnapshot", "SystemTools", "Digests"]),
         Room("PlaybookRecord", ["PlaybookLanguage", "YAMLSyntax"]),
         Room("PlaybookLanguage", ["YAMLSyntax"]),

@@ -79,6 +79,54 @@ struct ManyClustersTests {
         }
     }
 
+    @Test(
+        "Checks of several clusters have a row for each, and the cause of each failure",
+        arguments: ["health", "diagnose", "check-upgrade"])
+    func checks(command: String) async throws {
+        try await withEtcdCluster(.one) { cluster in
+            let closed = try ClosedPort()
+            try write(
+                "config/etcd-playbook/contexts.yaml",
+                "contexts: {a-away: {endpoints: ['\(closed.url)']}, b-there: {endpoints: ['\(cluster.endpoints[0])']}}")
+            let words = [command, "--context", "*"] + (command == "check-upgrade" ? ["--to", "3.5"] : [])
+            let environment = ["XDG_CONFIG_HOME": folder.file("config")]
+            let json = try await BuiltCommand.run(words + ["-w", "json"], environment: environment)
+            #expect(json.status == .exited(69), "\(json.outputText)\(json.errorText)")
+            #expect(try await JSONSchemaCheck.problems(in: [json.outputText], against: "report.schema.json") == [])
+            let field = command == "health" ? "health" : command == "diagnose" ? "diagnosis" : "upgrade"
+            #expect(json.outputText.ranges(of: "\"\(field)\": {").count == 1 && json.outputText.contains(closed.url))
+            guard command == "health" else { return }
+            let text = try await BuiltCommand.run(words, environment: environment).outputText
+            #expect(
+                text.contains(/a-away +unreachable/) && text.contains(/b-there +good/) && text.contains(closed.url),
+                "\(text)")
+        }
+    }
+
+    @Test("Backups of several clusters never have the same name, and a state is recorded and planned for each")
+    func files() async throws {
+        try await withEtcdCluster(.one) { cluster in
+            let contexts = ["a", "b", "c"].map { "\($0): {endpoints: ['\(cluster.endpoints[0])']}" }
+            try write("config/etcd-playbook/contexts.yaml", "contexts: {\(contexts.joined(separator: ", "))}")
+            let backup = "\(DocumentedPage.root)/playbooks/backup.yaml"
+            let saved = try await run("run", backup, "--context", "*", "--parallel", "3")
+            #expect(saved.status == .exited(0), "\(saved.outputText)\(saved.errorText)")
+            #expect(try namesInFolder(folder.file("backups")).count { $0.hasSuffix(".db") } == 3)
+            #expect(
+                try await run("do", "record-state", "to=${{ run.context }}.yaml", "--context", "*").status == .exited(0)
+            )
+            await cluster.members[0].kill()
+            try write(
+                "p.yaml", "version: 2\nname: p\nsteps: [{action: role-add, with: {role: 'of-${{ run.context }}'}}]\n")
+            let plans = try await run(
+                "plan", "p.yaml", "--context", "*", "--against", "{context}.yaml", "-w", "markdown")
+            #expect(
+                plans.status == .exited(0) && plans.outputText.matches(of: /role of-[abc]/).count >= 3,
+                "\(plans.outputText)")
+            #expect(try await run("plan", "p.yaml", "--against", "b.yaml").outputText.contains("role of-b"))
+        }
+    }
+
     @Test("A store that is away gives 69 in version 2, so that a service tries again", arguments: [(1, 1), (2, 69)])
     func storeAway(version: Int, code: Int32) async throws {
         try await withEtcdCluster(.one) { cluster in

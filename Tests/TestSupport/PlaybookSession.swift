@@ -17,6 +17,10 @@ package struct PlaybookSession: Sendable {
     package var version = 1
     /// Restarts members; nil if no command can run.
     package var control: (any MemberControl)?
+    /// What plans read instead of the cluster.
+    package var recorded: RecordedState?
+    /// Whether plans read nothing at all.
+    package var isOffline = false
 
     package init(client: EtcdClient, catalog: Catalog, secrets: [String: String] = [:]) {
         self.client = client
@@ -45,6 +49,8 @@ package struct PlaybookSession: Sendable {
         setting.clusters = PlainClusters()
         setting.isOnlyPlanned = isOnlyPlanned
         setting.control = control
+        setting.recorded = recorded.map { ("state.yaml", $0) }
+        if isOffline || recorded != nil { setting.client = nil }
         setting.scope.readFile = { path throws(UnreadableContent) in
             guard let content = FileManager.default.contents(atPath: path) else {
                 throw UnreadableContent("no such file")

@@ -28,6 +28,10 @@ extension ClusterReader {
     package func look(
         for list: KeyPairs, most: Int, at revision: Int64 = 0, _ take: ([Int], [KeyValue?]) -> Void
     ) async throws(StepFailure) {
+        func compared(_ places: [Int], _ found: [KeyValue?]) -> [KeyValue?] {
+            guard isRecorded else { return found }
+            return zip(places, found).map { place, pair in pair.map { comparable($0, with: list[place].value) } }
+        }
         let lockKey = lockKey ?? []
         var start = 0
         while start < list.count {
@@ -35,12 +39,12 @@ extension ClusterReader {
             start = section.upperBound
             let places = section.filter { list.key(at: $0) != lockKey[...] }
             if section.count > most, let found = try await lookInRange(places, of: list, at: revision) {
-                take(places, found)
+                take(places, compared(places, found))
                 continue
             }
             for first in stride(from: 0, to: places.count, by: most) {
                 let some = Array(places[first..<min(first + most, places.count)])
-                take(some, try await pairs(of: some.map { Array(list.key(at: $0)) }, at: revision))
+                take(some, compared(some, try await pairs(of: some.map { Array(list.key(at: $0)) }, at: revision)))
             }
         }
     }

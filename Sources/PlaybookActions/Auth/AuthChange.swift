@@ -150,6 +150,8 @@ extension Performer {
 extension ClusterReader {
     /// The password behind a reference. It is never empty, because etcd rejects logins with an empty password.
     func password(_ reference: SecretReference, of user: String?) async throws(StepFailure) -> String {
+        // Such a plan tries no login, and needs no secret.
+        guard !isRecorded else { return "unknown" }
         let secret = try await secret(reference)
         guard !secret.isEmpty else { throw .emptyPassword(reference, user) }
         guard let text = secret.revealText(), !text.utf8.contains(0) else { throw .passwordIsNoText(reference, user) }

@@ -68,6 +68,7 @@ struct CheckCertificates: Action {
     }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
+        try cluster.expectLive(for: "certificates")
         var seen = Observation(view: try await cluster.detailedView())
         if let issuedBy { seen.authority = try Self.certificates(in: issuedBy).first }
         guard let accepted else { return seen }
@@ -77,6 +78,12 @@ struct CheckCertificates: Action {
             seen.accepted.append(await cluster.acceptedAuthorities(of: member))
         }
         return seen
+    }
+
+    var sourceFiles: [String] { [issuedBy, accepted].compactMap(\.self) }
+
+    func content(of file: String, _ cluster: ClusterReader) async throws(StepFailure) -> String {
+        HumanValue.count(try Self.certificates(in: file).count, "certificate")
     }
 
     private static func certificates(in path: String) throws(StepFailure) -> [Certificate] {

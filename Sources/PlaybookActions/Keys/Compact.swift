@@ -93,7 +93,7 @@ struct Compact: Action {
     }
 
     private func look(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
-        let newest = try await cluster.get(Self.probe(at: 0)).header.revision &+ cluster.lockRevisions
+        let newest = try await cluster.newestRevision() &+ cluster.lockRevisions
         let target = revision ?? keepRevisions.flatMap { Self.oldest(keeping: $0, of: newest) }
         var seen = Observation(newest: newest, target: target)
         seen.countsLock = cluster.lockRevisions > 0
@@ -179,8 +179,8 @@ struct Compact: Action {
     ) async throws(StepFailure) -> [String] {
         guard !prediction.effects.isEmpty, let target = outputs.revision else { return [] }
         return Self.differences(
-            target, isReadable: try await cluster.getIfKept(Self.probe(at: target)) != nil,
-            isOlderReadable: try await cluster.getIfKept(Self.probe(at: target - 1)) != nil)
+            target, isReadable: try await cluster.keeps(revision: target),
+            isOlderReadable: try await cluster.keeps(revision: target - 1))
     }
 
     /// Returns a problem if history does not start at `target`.
@@ -215,14 +215,7 @@ struct Compact: Action {
     // the empty store.
     private static func isCompacted(to revision: Int64, _ cluster: ClusterReader) async throws(StepFailure) -> Bool {
         guard revision > 1 else { return true }
-        return try await cluster.getIfKept(probe(at: revision - 1)) == nil
-    }
-
-    private static func probe(at revision: Int64) -> GetRequest {
-        var request = GetRequest(key: "compact_rev_key")
-        request.countOnly = true
-        request.revision = revision
-        return request
+        return try await !cluster.keeps(revision: revision - 1)
     }
 
     private static func newestIsLock(_ newest: Int64) -> String {

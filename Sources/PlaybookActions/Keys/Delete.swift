@@ -93,6 +93,15 @@ struct Delete: Action {
     var outputsOfTheMoment: [String] { ["revision"] }
     var reads: [Subject] { [.keys(keys.key, end: keys.rangeEnd)] + (listedIn.map { [.file($0)] } ?? []) }
 
+    var mayDestroy: Bool { !keys.isSingleKey }
+    var sourceFiles: [String] { listedIn.map { [$0] } ?? [] }
+
+    func content(of file: String, _ cluster: ClusterReader) async throws(StepFailure) -> String {
+        try await ListedKeys.names(in: file, keys).reduce(into: KeyTally()) { $0.add($1) }.words
+    }
+
+    func needsValues(_ cluster: ClusterReader) -> Bool { false }
+
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Found {
         var request = GetRequest(keys)
         request.countOnly = !keys.isSingleKey
@@ -126,7 +135,9 @@ struct Delete: Action {
         }
         let before = found.pair.map(KeyWords.size) ?? KeyWords.count(found.count)
         return Prediction(
-            effects: [Effect(Self.effectID, keys.deletion, before: before)], outputs: outputs,
+            effects: [
+                Effect(Self.effectID, keys.deletion, before: before, contents: .init(old: found.pair?.value, new: nil))
+            ], outputs: outputs,
             notes: found.listed?.notes ?? (found.isDivided ? [Self.inParts] : []))
     }
 

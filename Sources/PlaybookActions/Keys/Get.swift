@@ -85,6 +85,8 @@ struct Get: Action {
         return [.keys(range.key, end: range.rangeEnd)]
     }
 
+    func needsValues(_ cluster: ClusterReader) -> Bool { cluster.usesValues }
+
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
         guard let revision = cluster.earlierReadRevision, fields.revision == nil else {
             return try await read(fields.request, cluster)

@@ -52,10 +52,21 @@ extension KeyRangeArgument {
 extension KeyRange {
     /// The change that deletes the range.
     var deletion: Change { isSingleKey ? .key(KeyText(key)) : .keys(KeyText(key), end: KeyText(rangeEnd)) }
+}
 
-    /// Whether this range contains all keys of the other one.
-    func covers(_ other: KeyRange) -> Bool {
-        guard contains(other.key), !other.isSingleKey, !isUnbounded else { return contains(other.key) }
-        return !other.isUnbounded && !rangeEnd.lexicographicallyPrecedes(other.rangeEnd)
+/// Counts keys, and remembers the first ones.
+struct KeyTally {
+    private(set) var count: Int64 = 0
+    private var first: [String] = []
+
+    mutating func add(_ key: [UInt8]) {
+        count += 1
+        if first.count < 10 { first.append("\(KeyText(key))") }
+    }
+
+    /// `2 keys: /a, /b`.
+    var words: String {
+        KeyWords.count(count) + (first.isEmpty ? "" : ": " + first.joined(separator: ", "))
+            + (count > first.count ? ", and more" : "")
     }
 }

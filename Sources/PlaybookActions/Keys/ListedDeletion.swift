@@ -19,6 +19,20 @@ struct ListedKeys: Sendable, Equatable {
 
     /// Looks for the keys of a file, which must all be in the range.
     init(in file: String, _ range: KeyRange, _ cluster: ClusterReader) async throws(StepFailure) {
+        let listed = try await Self.names(in: file, range)
+        let pairs = KeyPairs(listed.lazy.map { KeyFile.Pair(key: $0, value: []) })
+        // A key that was created after the step began to delete is not the one that the file means.
+        let begun = cluster.earlierCalls.first { $0.isOpen || $0.isMade }?.intent.seen ?? .max
+        try await cluster.look(for: pairs, most: 128) { places, found in
+            for (place, pair) in zip(places, found) where pair?.createRevision ?? 0 <= begun {
+                add(pair, listed[place])
+            }
+        }
+        if count > Self.mostEffects { effects = [] }
+    }
+
+    /// The keys of a file, which must all be in the range.
+    static func names(in file: String, _ range: KeyRange) async throws(StepFailure) -> [[UInt8]] {
         let listed = try await FileThread.shared.run { () throws(StepFailure) -> [[UInt8]] in
             do throws(UnreadableKeys) { return try KeyLines.read(path: file) } catch {
                 throw StepFailure(.file, "\(file) cannot be read: \(error.reason)")
@@ -29,15 +43,7 @@ struct ListedKeys: Sendable, Equatable {
                 .failed, "\(file) lists \(KeyText(other)), which is not in \(KeyWords.range(range))",
                 help: "the file must have one complete key on each line")
         }
-        let pairs = KeyPairs(listed.lazy.map { KeyFile.Pair(key: $0, value: []) })
-        // A key that was created after the step began to delete is not the one that the file means.
-        let begun = cluster.earlierCalls.first { $0.isOpen || $0.isMade }?.intent.seen ?? .max
-        try await cluster.look(for: pairs, most: 128) { places, found in
-            for (place, pair) in zip(places, found) where pair?.createRevision ?? 0 <= begun {
-                add(pair, listed[place])
-            }
-        }
-        if count > Self.mostEffects { effects = [] }
+        return listed
     }
 
     private mutating func add(_ pair: KeyValue?, _ name: [UInt8]) {

@@ -74,6 +74,8 @@ struct MirrorComparison {
     private let lockKey: [UInt8]?
     /// Whether keys with different leases differ.
     var keepsLeases = false
+    /// Gives a pair of the target in a form that can be compared with a value.
+    var comparable: @Sendable (KeyValue, [UInt8]) -> KeyValue = { pair, _ in pair }
 
     init(source: KeySource, target: KeySource, renaming: MirrorRenaming, leavingOut lockKey: [UInt8]?) {
         keys = KeyComparison(source, target) { renaming.renamed($0) }
@@ -92,7 +94,9 @@ struct MirrorComparison {
         while let (key, original, copy) = try await keys.next() {
             guard key != lockKey, lockKey == nil || original?.key != lockKey else { continue }
             let write =
-                if let original { difference.add(original, key, copy, keepsLeases) } else {
+                if let original {
+                    difference.add(original, key, copy.map { comparable($0, original.value) }, keepsLeases)
+                } else {
                     copy.map { difference.addSurplus($0) }
                 }
             guard let write else { continue }

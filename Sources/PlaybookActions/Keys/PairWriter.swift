@@ -213,7 +213,7 @@ struct PairWriter: Sendable {
             from: write.found, to: KeyValue(key: pair.key, value: pair.value, lease: lease(pair.key)))
         return Effect(
             Self.name(of: pair.key), .key(KeyText(pair.key)), before: words.before, after: words.after,
-            value: ValueDigest(of: pair.value))
+            value: ValueDigest(of: pair.value), contents: .init(old: write.found?.value, new: pair.value))
     }
 
     private static func name(of key: [UInt8]) -> String { "put:\(KeyText(key))" }

@@ -57,10 +57,13 @@ struct Put: Action {
 
     var reads: [Subject] { [.keys(fields.key.bytes, end: [])] + (fields.lease == nil ? [] : [.leases]) }
 
+    func needsValues(_ cluster: ClusterReader) -> Bool { false }
+
     /// The current pair; nil if there is none.
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> KeyValue? {
         try await fields.lease?.expectGranted(cluster)
-        return try await cluster.get(GetRequest(.key(fields.key.bytes))).keyValues.first
+        let found = try await cluster.get(GetRequest(.key(fields.key.bytes))).keyValues.first
+        return found.map { cluster.comparable($0, with: fields.request.value) }
     }
 
     func predict(_ found: KeyValue?) throws(StepFailure) -> Prediction<Outputs> {
@@ -77,7 +80,8 @@ struct Put: Action {
         return Prediction(
             effects: [
                 Effect(
-                    "put", .key(key), before: words.before, after: words.after, value: ValueDigest(of: written.value))
+                    "put", .key(key), before: words.before, after: words.after, value: ValueDigest(of: written.value),
+                    contents: .init(old: found?.value, new: written.value))
             ], outputs: outputs)
     }
 

@@ -72,6 +72,12 @@ struct RestoreKeys: Action {
         [.keys([], end: [0]), .leases] + ([from] + also.map(\.from)).compactMap { $0.map(Subject.file) }
     }
     var secretReferences: [SecretReference] { place.secretReferences }
+    var sourceFiles: [String] { ([from] + also.map(\.from)).compactMap(\.self) }
+
+    func content(of file: String, _ cluster: ClusterReader) async throws(StepFailure) -> String {
+        let revision = file == from ? revision : also.first { $0.from == file }?.revision
+        return try await place.content(of: file, at: Moment(at: file == from ? at : nil, revision: revision), cluster)
+    }
 
     func validate() -> [FieldProblem] {
         if from == nil, revision == nil {

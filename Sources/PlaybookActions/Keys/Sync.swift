@@ -58,6 +58,20 @@ struct Sync: Action {
         return from.isEmpty ? [FieldProblem("from", "the file name is empty", code: .invalidText)] : []
     }
 
+    var sourceFiles: [String] { [from] }
+
+    func content(of file: String, _ cluster: ClusterReader) async throws(StepFailure) -> String {
+        var source = KeySource(try await place.keys(in: from, adding: addPrefix, cluster), below: prefix.bytes)
+        var keys = KeyTally()
+        while let pair = try await source.next() { keys.add(pair.key) }
+        guard keys.count > 0 || allowEmpty else {
+            throw StepFailure(.file, StepFailure.empty(from, KeyWords.range(range)).message)
+        }
+        return keys.words
+    }
+
+    func needsValues(_ cluster: ClusterReader) -> Bool { false }
+
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> SyncChanges {
         var changes = SyncChanges(below: prefix.bytes, showsValues: cluster.showsValues)
         changes.difference = try await compare(at: 0, cluster) { changes.add($0) }
@@ -124,6 +138,7 @@ struct Sync: Action {
             source: KeySource(try await place.keys(in: from, adding: addPrefix, cluster), below: prefix.bytes),
             target: KeySource(RangeReader(range, revision: revision), of: cluster),
             renaming: MirrorRenaming(from: [], to: []), leavingOut: cluster.lockKey)
+        comparison.comparable = cluster.comparable
         do throws(StepFailure) {
             let difference = try await comparison.run(revision: revision, take)
             guard !comparison.isCut || difference.surplus == 0 else { throw .cut(from) }

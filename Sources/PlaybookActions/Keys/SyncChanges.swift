@@ -87,7 +87,8 @@ struct SyncChanges: Sendable {
             if before != .some(nil) { words = (before ?? nil, after) }
         }
         return Effect(
-            "put:\(key)", .key(key), before: words.before, after: words.after, value: ValueDigest(of: value))
+            "put:\(key)", .key(key), before: words.before, after: words.after, value: ValueDigest(of: value),
+            contents: .init(old: write.found?.value, new: value))
     }
 
     var notes: [String] {
@@ -125,7 +126,8 @@ extension Effect {
         let key = KeyText(pair.key)
         return Effect(
             "delete:\(key)", .keys(key, end: KeyText(pair.key + [0])),
-            before: (showsValues ? KeyWords.shown(pair.value) : nil) ?? KeyWords.size(pair))
+            before: (showsValues ? KeyWords.shown(pair.value) : nil) ?? KeyWords.size(pair),
+            contents: .init(old: pair.value, new: nil))
     }
 }
 

@@ -108,10 +108,25 @@ struct Transaction: Action {
         return fields.txn.ranges.map { .keys($0.key, end: $0.rangeEnd) } + (leases ? [.leases] : [])
     }
 
+    var mayDestroy: Bool {
+        fields.txn.writes().contains {
+            if case .delete(let request) = $0.operation { !request.range.isSingleKey } else { false }
+        }
+    }
+
+    func needsValues(_ cluster: ClusterReader) -> Bool { fields.txn.hasRead }
+
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
         let txn = fields.txn
         let response = try await cluster.evaluate(txn.probe, over: txn.ranges)
-        let steps = txn.steps(response)
+        let steps = txn.steps(response).map { step in
+            guard case .put(let request) = step.operation, case .read(let pairs, let count) = step.answer else {
+                return step
+            }
+            let answer = TransactionStep.Answer.read(
+                pairs.map { cluster.comparable($0, with: request.value) }, count: count)
+            return TransactionStep(path: step.path, operation: step.operation, answer: answer)
+        }
         for step in steps { try await LeaseID(step.operation.lease).expectGranted(cluster) }
         return Observation(succeeded: response.succeeded, revision: response.header.revision, steps: steps)
     }
@@ -198,12 +213,14 @@ struct Transaction: Action {
             let words = KeyWords.change(from: pairs.first, to: written)
             return Effect(
                 step.path, .key(KeyText(request.key)), before: words.before, after: words.after,
-                value: ValueDigest(of: written.value))
+                value: ValueDigest(of: written.value), contents: .init(old: pairs.first?.value, new: written.value))
         case .delete(let request):
             let (left, certainty) = wake.delete(request.range, at: step.path, count: count)
             guard left > 0 else { return nil }
             let before = pairs.first.map(KeyWords.size) ?? KeyWords.count(left)
-            return Effect(step.path, request.range.deletion, before: before, certainty: certainty)
+            return Effect(
+                step.path, request.range.deletion, before: before, certainty: certainty,
+                contents: .init(old: pairs.first?.value, new: nil))
         case .get, .txn: return nil
         }
     }

@@ -1,4 +1,5 @@
 import EtcdClient
+import PlaybookEngine
 import PlaybookRecord
 
 /// One operation that a transaction executed, or would execute: its path and its response.
@@ -38,6 +39,17 @@ extension Txn {
             let step = TransactionStep(path: path, operation: pair.0, answer: pair.1.answer)
             guard case .txn(let inner) = pair.0, case .txn(let answer) = pair.1 else { return [step] }
             return [step] + inner.steps(answer, below: path)
+        }
+    }
+
+    /// Whether a branch has a `get`.
+    var hasRead: Bool {
+        (then + self.else).contains { operation in
+            switch operation {
+            case .get: true
+            case .txn(let inner): inner.hasRead
+            case .put, .delete: false
+            }
         }
     }
 

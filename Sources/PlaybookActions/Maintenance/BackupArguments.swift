@@ -1,5 +1,6 @@
 import BackupPlaces
 import ClusterBackup
+import EtcdSnapshot
 import PlaybookEngine
 import PlaybookLanguage
 import PlaybookRecord
@@ -56,8 +57,8 @@ struct NewBackupArguments: ArgumentSet {
         BackupEncoding(compresses: compress, recipients: encryptFor.compactMap { AgeRecipient($0) })
     }
 
-    func places(_ cluster: ClusterReader) async throws(StepFailure) -> Places {
-        try await StoreSettings.places(s3, cluster)
+    func places(for address: BackupAddress, _ cluster: ClusterReader) async throws(StepFailure) -> Places {
+        try await StoreSettings.places(s3, for: address, cluster)
     }
 }
 
@@ -73,7 +74,7 @@ struct OldBackupArguments: ArgumentSet {
     ///
     /// - Parameter moment: the state of a followed cluster to read.
     func open(_ name: String, at moment: Moment?, _ cluster: ClusterReader) async throws(StepFailure) -> OpenedBackup {
-        let source = BackupSource(name, at: moment, try await reader(cluster))
+        let source = BackupSource(name, at: moment, try await reader(of: name, cluster))
         let backup = try await StepFailure.wrapping { () async throws(BackupProblem) in
             try await OpenedBackup.open(source)
         }
@@ -84,8 +85,17 @@ struct OldBackupArguments: ArgumentSet {
         throw StepFailure(.refused, doubt.text, help: "to use \(choice.record.words), set \(name)")
     }
 
-    func reader(_ cluster: ClusterReader) async throws(StepFailure) -> BackupReader {
-        let places = try await StoreSettings.places(s3, cluster)
+    /// What a backup on this host has, in words.
+    func content(of name: String, at moment: Moment?, _ cluster: ClusterReader) async throws(StepFailure) -> String {
+        let backup = try await open(name, at: moment, cluster)
+        let summary = try await StepFailure.wrapping { () async throws(BackupProblem) in
+            try await backup.read { database throws(SnapshotError) in try database.summarize() }
+        }
+        return "\(HumanValue.count(summary.keys, "key")) at revision \(summary.revision)"
+    }
+
+    private func reader(of name: String, _ cluster: ClusterReader) async throws(StepFailure) -> BackupReader {
+        let places = try await StoreSettings.places(s3, for: BackupAddress(name), cluster)
         guard let decryptWith else { return BackupReader(places) }
         let keys = try await cluster.secret(decryptWith).reveal()
         let path: String? = if case .file(let path) = decryptWith { path } else { nil }
@@ -98,7 +108,7 @@ struct OldBackupArguments: ArgumentSet {
     func keys(in name: String, adding prefix: ByteText?, _ cluster: ClusterReader) async throws(StepFailure)
         -> KeyFileSource
     {
-        var source = try await KeyFileSource(name, try await reader(cluster))
+        var source = try await KeyFileSource(name, try await reader(of: name, cluster))
         source.addedPrefix = prefix?.bytes ?? []
         return source
     }

@@ -106,6 +106,12 @@ struct Restore: Action {
         var command: String
     }
 
+    var sourceFiles: [String] { [from] }
+
+    func content(of file: String, _ cluster: ClusterReader) async throws(StepFailure) -> String {
+        try await backup.content(of: file, at: Moment(at: at, revision: revision), cluster)
+    }
+
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
         let request = request
         let snapshot = try await backup.open(from, at: Moment(at: at, revision: revision), cluster)

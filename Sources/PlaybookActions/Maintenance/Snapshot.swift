@@ -119,7 +119,7 @@ struct Snapshot: Action {
             throw StepFailure(
                 .refused, "cannot reach \(source.reference) at any of its client URLs: \(source.healthProblem)")
         }
-        let places = try await format.places(cluster)
+        let places = try await format.places(for: address, cluster)
         do throws(BackupProblem) {
             let saved = await savedBefore(cluster, places)
             if saved == nil { try await places.check(address, replacing: replaces(cluster)) }
@@ -221,7 +221,7 @@ struct Snapshot: Action {
 
     /// A saved file is not saved again, but surplus old files are still deleted.
     func settle(_ earlier: [EarlierIntent], _ cluster: ClusterReader) async throws(StepFailure) -> Settlement {
-        let places = try await format.places(cluster)
+        let places = try await format.places(for: address, cluster)
         guard let saved = await savedBefore(cluster, places) else { return .lookAgain }
         let view = try await cluster.view()
         guard await outdated(view, places).files.allSatisfy(\.isLocked) else { return .lookAgain }

@@ -74,6 +74,7 @@ extension ClusterReader {
     /// - Parameter limit: the number at which it stops to count.
     /// - Returns: nil if they cannot be read in a few seconds.
     func keyBytes(upTo limit: Int64) async -> Int64? {
+        guard !isRecorded else { return try? recordedKeyBytes() }
         let end = ContinuousClock.now + .seconds(5)
         var pages = RangeReader(.all, revision: 0)
         var bytes: Int64 = 0

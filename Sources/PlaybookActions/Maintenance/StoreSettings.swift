@@ -40,7 +40,10 @@ struct StoreSettings: ArgumentSet {
     }
 
     /// The places of a step.
-    static func places(_ settings: StoreSettings?, _ cluster: ClusterReader) async throws(StepFailure) -> Places {
+    static func places(_ settings: StoreSettings?, for address: BackupAddress, _ cluster: ClusterReader)
+        async throws(StepFailure) -> Places
+    {
+        if case .file = address {} else { try cluster.expectLive(for: "what is in the store of \(address)") }
         var choices = try await settings?.choices(cluster) ?? StoreChoices()
         choices.warn = { cluster.warn($0) }
         return Places(choices, environment: ProcessEnvironment.current)

@@ -13,6 +13,7 @@ struct V2Source {
     static func reading<Answer>(
         _ scope: V2Scope, _ cluster: ClusterReader, _ body: (V2Source) async throws(StepFailure) -> Answer
     ) async throws(StepFailure) -> Answer {
+        try cluster.expectLive(for: "the data of the v2 API")
         let client = EtcdV2Client(
             cluster.connection, credentials: try await login(scope, cluster),
             // One answer has everything that is in v2.

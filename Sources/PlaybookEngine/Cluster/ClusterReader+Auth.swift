@@ -8,6 +8,7 @@ extension ClusterReader {
     /// Tries a login with an empty user name, which never succeeds; the error shows whether authentication is enabled.
     /// The call AuthStatus would crash 3.4 members in a cluster that is being upgraded.
     package func authIsOn() async throws(StepFailure) -> Bool {
+        if let recorded = context.recorded { return try recorded.access.isOn }
         do {
             _ = try await client.authenticate(name: "", password: "")
             return true
@@ -21,23 +22,37 @@ extension ClusterReader {
     }
 
     package func users() async throws(StepFailure) -> [String] {
-        try await asRoot { () async throws(EtcdError) in try await client.userList().users } ?? []
+        if let recorded = context.recorded { return try recorded.access.users.keys.sorted() }
+        return try await asRoot { () async throws(EtcdError) in try await client.userList().users } ?? []
     }
 
     /// The roles of a user; nil if the user does not exist.
     package func roles(ofUser name: String) async throws(StepFailure) -> [String]? {
-        try await asRoot(unless: .userNotFound) { () async throws(EtcdError) in try await client.userGet(name).roles }
+        if let recorded = context.recorded { return try recorded.access.users[name] }
+        return try await asRoot(unless: .userNotFound) { () async throws(EtcdError) in
+            try await client.userGet(name).roles
+        }
     }
 
     package func roles() async throws(StepFailure) -> [String] {
-        try await asRoot { () async throws(EtcdError) in try await client.roleList().roles } ?? []
+        if let recorded = context.recorded { return try recorded.access.roles.keys.sorted() }
+        return try await asRoot { () async throws(EtcdError) in try await client.roleList().roles } ?? []
     }
 
     /// The permissions of a role; nil if the role does not exist.
     package func permissions(ofRole name: String) async throws(StepFailure) -> [Permission]? {
-        try await asRoot(unless: .roleNotFound) { () async throws(EtcdError) in
+        if let recorded = context.recorded { return try recorded.access.roles[name] }
+        return try await asRoot(unless: .roleNotFound) { () async throws(EtcdError) in
             try await client.roleGet(name).permissions
         }
+    }
+
+    /// All users and roles.
+    package func accessRules() async throws(StepFailure) -> AccessRules {
+        var rules = AccessRules(isOn: try await authIsOn())
+        for name in try await users() { rules.users[name] = try await roles(ofUser: name) }
+        for name in try await roles() { rules.roles[name] = try await permissions(ofRole: name) }
+        return rules
     }
 
     /// Users without the role root may read only themselves and their own roles.
@@ -51,13 +66,15 @@ extension ClusterReader {
     }
 
     /// The name of the user that the run is logged in as; nil if it uses no login, a token or a client certificate.
-    package func ownUser() async -> String? { await client.username() }
+    package func ownUser() async -> String? { await context.client.username() }
 
     /// Whether the run's user has logged in, which proves that authentication is enabled.
-    var isLoggedIn: Bool { client.hasToken }
+    var isLoggedIn: Bool { context.client.hasToken }
 
     /// Whether a user can log in with this password; requires that authentication is enabled.
     package func canLogIn(_ name: String, password: String) async throws(StepFailure) -> Bool {
+        context.recorded?.assumePassword()
+        guard !isRecorded else { return true }
         let login = try await existing(unless: .authFailed) { () async throws(EtcdError) in
             try await client.authenticate(name: name, password: password)
         }
@@ -88,7 +105,8 @@ extension ClusterReader {
 
     /// A secret of the playbook. It is resolved once, and removed from all later output.
     package func secret(_ reference: SecretReference) async throws(StepFailure) -> Secret {
-        try await context.secrets.resolve(reference)
+        try expectLive(for: "secrets")
+        return try await context.secrets.resolve(reference)
     }
 }
 

@@ -5,7 +5,11 @@ package import PlaybookRecord
 /// The interface for observing and verifying: it has all reads and no changes.
 package struct ClusterReader: Sendable {
     let context: StepContext
-    var client: EtcdClient { context.client }
+    /// What a recorded state cannot answer goes here, and makes the step unknown.
+    var client: EtcdClient {
+        context.recorded?.lack("what this step asks the servers")
+        return context.client
+    }
 
     package init(_ context: StepContext) { self.context = context }
 
@@ -16,6 +20,7 @@ package struct ClusterReader: Sendable {
     package func view(
         quotas: Bool = false, peers: Bool = false, votes: Bool = false
     ) async throws(StepFailure) -> ClusterView {
+        if let recorded = context.recorded { return try recorded.view }
         if let planned = context.planned, !quotas || planned.knowsQuotas { return planned }
         let view = try await ClusterObserver(context.overview ?? client).observe(
             quotas: quotas, peers: peers, votes: votes)
@@ -34,19 +39,22 @@ package struct ClusterReader: Sendable {
 
     /// Tries the peer URLs of the members in a view.
     package func tryPeerURLs(in view: inout ClusterView) async {
+        guard context.recorded?.lack("the responses at peer URLs") == nil else { return }
         await ClusterObserver(context.overview ?? client).tryPeerURLs(in: &view)
     }
 
     /// The cluster with quotas and the expiry dates of certificates.
     package func detailedView() async throws(StepFailure) -> ClusterView {
         var view = try await view(quotas: true)
+        guard !isRecorded else { return view }
         await ClusterObserver(context.overview ?? client).addCertificates(to: &view)
         return view
     }
 
     /// How many old revisions the cluster keeps; nil if no member reports it.
     package func history(in view: ClusterView) async -> KeptHistory? {
-        await ClusterObserver(context.overview ?? client).history(in: view)
+        if let recorded = context.recorded { return recorded.history }
+        return await ClusterObserver(context.overview ?? client).history(in: view)
     }
 
     /// The steps of the run so far; empty in a plan.
@@ -54,6 +62,14 @@ package struct ClusterReader: Sendable {
 
     /// The changes of earlier steps in the same plan; empty in a run, where they are already made.
     package var expected: [Effect] { context.expected }
+
+    /// What the operator calls the cluster; nil if no context was used.
+    package var contextName: String? {
+        guard case .value(.string(let name)) = context.scope.lookUp(["run", "context"]), !name.isEmpty else {
+            return nil
+        }
+        return name
+    }
 
     /// The version of the playbook, whose rules apply.
     package var version: LanguageVersion { context.scope.version }
@@ -93,6 +109,7 @@ package struct ClusterReader: Sendable {
 
     /// - Parameter maxBytes: the largest response to accept; nil for the client's limit.
     package func get(_ request: GetRequest, maxBytes: Int? = nil) async throws(StepFailure) -> GetResponse {
+        if let recorded = context.recorded { return try recorded.get(request) }
         var options = context.options(for: [request.range])
         options.maxResponseBytes = maxBytes
         let answer = try await reading { () async throws(EtcdError) in try await client.get(request, options: options) }
@@ -110,12 +127,33 @@ package struct ClusterReader: Sendable {
         return answer
     }
 
+    /// The newest revision. The user must be allowed to read the key with which Kubernetes compacts.
+    package func newestRevision() async throws(StepFailure) -> Int64 {
+        if let recorded = context.recorded { return try recorded.header.revision }
+        return try await get(Self.probe(at: 0)).header.revision
+    }
+
+    /// Whether a revision that has existed can still be read; it needs the same permission.
+    package func keeps(revision: Int64) async throws(StepFailure) -> Bool {
+        if let recorded = context.recorded {
+            return revision >= (try recorded.part(\.oldestRevision, "the oldest revision"))
+        }
+        return try await getIfKept(Self.probe(at: revision)) != nil
+    }
+
+    private static func probe(at revision: Int64) -> GetRequest {
+        var request = GetRequest(key: "compact_rev_key")
+        (request.countOnly, request.revision) = (true, revision)
+        return request
+    }
+
     /// Evaluates comparisons and reads at a single revision.
     ///
     /// - Parameter ranges: the ranges that it reads, unless it reads only single keys.
     /// - Throws: `failed` if the transaction could write.
     package func evaluate(_ txn: Txn, over ranges: [KeyRange] = []) async throws(StepFailure) -> TxnResponse {
         guard txn.isReadOnly else { throw StepFailure(.failed, "a transaction that writes cannot be observed") }
+        if let recorded = context.recorded { return try recorded.evaluate(txn) }
         let answer = try await reading { () async throws(EtcdError) in
             try await client.txn(txn, options: context.options(for: ranges))
         }
@@ -129,17 +167,23 @@ package struct ClusterReader: Sendable {
 
     /// Whether a lease exists and has not expired.
     package func hasLease(_ id: Int64) async throws(StepFailure) -> Bool {
-        try await reading { () async throws(EtcdError) in try await client.leaseTimeToLive(id) }.ttl > 0
+        if let recorded = context.recorded { return try recorded.part(\.leases, "leases").contains(id) }
+        return try await reading { () async throws(EtcdError) in try await client.leaseTimeToLive(id) }.ttl > 0
     }
 
     /// A lease with its keys; its time to live is 0 or less if it has expired.
     package func lease(_ id: Int64) async throws(StepFailure) -> LeaseTimeToLiveResponse {
-        try await reading { () async throws(EtcdError) in try await client.leaseTimeToLive(id, keys: true) }
+        if let recorded = context.recorded {
+            guard try await !hasLease(id) else { throw recorded.lack("the time and the keys of a lease") }
+            return LeaseTimeToLiveResponse(header: try recorded.header, id: id, ttl: -1, grantedTTL: 0, keys: [])
+        }
+        return try await reading { () async throws(EtcdError) in try await client.leaseTimeToLive(id, keys: true) }
     }
 
     /// The ids of all leases.
     package func leases() async throws(StepFailure) -> [Int64] {
-        try await reading { () async throws(EtcdError) in try await client.leases() }.leases
+        if let recorded = context.recorded { return try recorded.part(\.leases, "leases").sorted() }
+        return try await reading { () async throws(EtcdError) in try await client.leases() }.leases
     }
 
     /// Whether this key exists.
@@ -152,6 +196,7 @@ package struct ClusterReader: Sendable {
     /// Whether a Kubernetes API server stores its objects here: there are keys below `/registry/`, or its compaction
     /// key.
     package func servesKubernetes() async throws(StepFailure) -> Bool {
+        if let recorded = context.recorded { return try recorded.part(\.servesKubernetes, "a word on Kubernetes") }
         if try await hasKey("compact_rev_key") { return true }
         var request = GetRequest(.prefix("/registry/"))
         request.countOnly = true
@@ -171,6 +216,7 @@ package struct ClusterReader: Sendable {
     ///
     /// - Parameter revision: the revision to hash at; 0 for the member's latest.
     package func hash(at endpoint: EtcdEndpoint, revision: Int64) async throws(StepFailure) -> HashKVResponse {
+        if let recorded = context.recorded { return try recorded.hash(at: endpoint, revision: revision) }
         do {
             return try await client.hashKV(of: endpoint, revision: revision, options: .timeout(.seconds(600)))
         } catch {
@@ -358,6 +404,7 @@ package struct ClusterReader: Sendable {
         in cluster: ClusterSettings?, _ body: (ClusterReader) async throws(StepFailure) -> Answer
     ) async throws(StepFailure) -> Answer {
         guard let cluster else { return try await body(self) }
+        try expectLive(for: "other clusters")
         guard let clusters = context.clusters else {
             throw StepFailure(.configuration, "only the playbook's own cluster can be used here")
         }

@@ -153,6 +153,8 @@ struct StepOutcome: Error {
     /// Whether only the condition of the step is open, so that the action still tells which kinds of change it can
     /// make.
     var isOnlyConditional = false
+    /// Whether the step is unknown only because the plan does not contact the cluster.
+    var lacksCluster = false
 
     init(_ failure: StepFailure) {
         status = failure.kind == .refused ? .refused : .failed
@@ -178,6 +180,11 @@ struct StepOutcome: Error {
     static func notNow(_ reason: String) -> Self {
         var outcome = undetermined(reason)
         outcome.isOnlyConditional = true
+        return outcome
+    }
+    static func withoutCluster(_ reason: String) -> Self {
+        var outcome = undetermined(reason)
+        outcome.lacksCluster = true
         return outcome
     }
     static func failed(_ message: String, help: String? = nil) -> Self { Self(.failed, message, help: help) }

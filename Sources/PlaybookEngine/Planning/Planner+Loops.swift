@@ -17,7 +17,10 @@ extension Planner {
         switch LoopItems.bind(loop.node, in: scope.current) {
         case .bound(.values(let values)): return LoopRest(values)
         case .bound(.members(let choice)):
-            guard let view else { throw .undetermined("an offline plan does not contact the cluster") }
+            guard let view else {
+                throw .undetermined(
+                    setting.recorded == nil ? Self.offline : "the recorded state does not have the members")
+            }
             let members: [MemberView]
             do throws(StepFailure) { members = try self.members(of: path, choice, in: view) } catch {
                 throw StepOutcome(error)

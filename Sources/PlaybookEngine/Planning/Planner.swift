@@ -29,6 +29,8 @@ package struct Planner: PlaybookWalk {
     var rights: UserRights?
     /// The steps planned so far, in the order of the run.
     var planned: [PlannedStep] = []
+    /// The files that steps may write, if the plan cannot predict these steps.
+    var filesOfSteps: Set<Subject> = []
     private var ahead = LookAhead()
 
     package init(_ setting: RunSetting) {
@@ -36,7 +38,7 @@ package struct Planner: PlaybookWalk {
         lock = setting.touchedByLock
         earlierRun = setting.history.map { Course($0, setting.playbook) }
         scope = RunScope(
-            setting.scope, run: setting.runID, started: setting.started)
+            setting.scope, run: setting.runID, started: setting.started, context: setting.contextOfRun)
     }
 
     /// Makes the plan. Never throws: the plan says why it could not be made, or why it must not run.
@@ -116,7 +118,12 @@ package struct Planner: PlaybookWalk {
     }
 
     private mutating func seeCluster() async throws(StepFailure) -> ClusterView? {
-        guard let client = setting.client else { return nil }
+        guard let client = setting.client else {
+            guard let view = setting.recorded?.state.view else { return nil }
+            scope.update(view)
+            simulation = PlanSimulation(view)
+            return view
+        }
         setting.log.report(.planning("reading the cluster's state"))
         let votes = setting.playbook.allSteps.contains { setting.catalog.action(named: $0.action)?.countsVotes == true }
         var view = try await ClusterObserver(client).observe(
@@ -131,6 +138,7 @@ package struct Planner: PlaybookWalk {
 
     private mutating func planAction(_ step: PlaybookStep, _ place: Placement, _ early: LookAhead.Ready?) async {
         var planned = PlannedStep(step, place)
+        var bound: (any Action)?
         do throws(StepOutcome) {
             if let unled, changesCluster(step) { throw StepOutcome(unled) }
             let before = earlierRun?.earlierAttempt(at: place.path(of: step)) ?? EarlierAttempt()
@@ -141,6 +149,7 @@ package struct Planner: PlaybookWalk {
             try checkTime(of: step)
             try await checkLease(of: step)
             let action = if let early { early.action } else { try bind(step) }
+            bound = action
             planned.refusalInVersion2 = refusalInVersion2(of: step)
             if try await isOver(action, step, before) {
                 if waitsForOthers(step) { waitedFor = step.title }
@@ -149,7 +158,10 @@ package struct Planner: PlaybookWalk {
             if step.login != nil {
                 uncertainties.append("it runs as another user, and a plan does not log in as that user")
             }
-            let found = if let early { early.planned } else { try await predicted(action, step, before) }
+            var assumed: [String] = []
+            let found = if let early { early.planned } else { try await predicted(action, step, before, &assumed) }
+            uncertainties += assumed
+            planned.mayChangeAnything = !assumed.isEmpty
             var missingRights: [String] = []
             let outcome = await expectRights(expectSpace(found), of: action, step, &uncertainties, &missingRights)
             let reads = outcome.restsOn ?? action.reads(in: view)
@@ -174,6 +186,7 @@ package struct Planner: PlaybookWalk {
             }
         } catch {
             recordOutcome(error.whereItRuns(planned.uncertainties ?? []), in: &planned)
+            if error.lacksCluster, let bound { await addIntent(of: bound, to: &planned) }
         }
         if waitsForOthers(step) {
             waitedFor = step.title
@@ -186,6 +199,11 @@ package struct Planner: PlaybookWalk {
     func recordOutcome(_ outcome: StepOutcome, in planned: inout PlannedStep) {
         planned.record.status = outcome.status
         planned.record.error = outcome.failure
+        if setting.client == nil, outcome.status == .undetermined, planned.step.group == nil,
+            let intent = planned.step.intent(in: scope.current, showsValues: !setting.isFromCommandLine)
+        {
+            planned.record.notes.append(intent)
+        }
         planned.mayChangeAnything = outcome.status == .undetermined && changesCluster(planned.step)
         let isUnknown = !outcome.isOnlyConditional && !planned.isConditional
         guard planned.mayChangeAnything else { return }
@@ -233,14 +251,20 @@ package struct Planner: PlaybookWalk {
         }
     }
 
-    func context(of step: PlaybookStep) throws(StepOutcome) -> StepContext {
-        guard let client = setting.client else { throw .undetermined("an offline plan does not contact the cluster") }
+    static let offline = "an offline plan does not contact the cluster"
+
+    /// - Parameter state: what to read instead of the setting's cluster or state.
+    func context(of step: PlaybookStep, reading state: RecordedState? = nil) throws(StepOutcome) -> StepContext {
+        let state = state ?? setting.recorded?.state
+        guard let client = state == nil ? setting.client : NoConnection.client else {
+            throw .withoutCluster(Self.offline)
+        }
         var context = StepContext(
             client: client, clusterID: view?.id, step: step.number, scope: scope.current, log: setting.log,
             secrets: setting.secrets, operatorPrompt: setting.operatorPrompt, showsValues: step.showsValues,
             planned: view, expected: expected)
         (context.clusters, context.lockKey) = (setting.clusters, setting.playbook.lock.key)
-        context.control = setting.control
+        (context.control, context.recorded) = (setting.control, state.map(RecordedCluster.init))
         context.expectsError = step.expectedError != nil
         context.approved = setting.approved
         (context.usesKeys, context.usesValues) = setting.uses(of: step, isReported: setting.isOnlyPlanned)
@@ -250,19 +274,22 @@ package struct Planner: PlaybookWalk {
     }
 
     private func predicted(
-        _ action: any Action, _ step: PlaybookStep, _ before: EarlierAttempt
+        _ action: any Action, _ step: PlaybookStep, _ before: EarlierAttempt, _ assumed: inout [String]
     ) async throws(StepOutcome) -> Result<any PlannedAction, StepFailure> {
         var context = try context(of: step)
         context.before = before
         context.deadline = (try? step.timeout?.length(in: scope.current)).map { .now + $0.duration }
-        do throws(StepFailure) { return .success(try await action.planned(in: context)) } catch {
-            return .failure(await withOtherSecrets(error, of: action).reported(in: setting.scope.version))
+        let result: Result<any PlannedAction, StepFailure>
+        do throws(StepFailure) { result = .success(try await action.planned(in: context)) } catch {
+            result = .failure(await withOtherSecrets(error, of: action).reported(in: setting.scope.version))
         }
+        assumed = try expectAnswered(action, in: context)
+        return result
     }
 
     /// If a step fails because a secret is missing, the failure names those that other steps miss, too.
     private func withOtherSecrets(_ failure: StepFailure, of action: any Action) async -> StepFailure {
-        guard failure.kind == .configuration else { return failure }
+        guard failure.kind == .configuration, setting.client != nil else { return failure }
         let others = setting.playbook.allSteps.filter { setting.leftOut[$0.number] == nil }.compactMap { try? bind($0) }
         // A command is not run only to improve a message.
         let references = ([action] + others).flatMap(\.secretReferences).filter {
@@ -335,13 +362,15 @@ package struct Planner: PlaybookWalk {
         var effect = effect
         if let uncertainty = uncertainties.first { effect.certainty = .may(uncertainty) }
         if effect.value != nil, let reason = valueMayDiffer(planned.step) {
-            effect.value = nil
+            (effect.value, effect.contents.new, effect.contents.old) = (nil, nil, nil)
             if !planned.record.notes.contains(reason) { planned.record.notes.append(reason) }
         }
         let refusal = judge(effect, in: &planned, place)
         let outcome: EffectRecord.Outcome = refusal == nil ? .planned : .refused
         let severity = setting.severity(at: place)
-        planned.record.effects.append(EffectRecord(effect, kind: severity.kind(of: effect), outcome: outcome))
+        var record = EffectRecord(effect, kind: severity.kind(of: effect), outcome: outcome)
+        record.diff = setting.shownValues.diff(of: effect, setting.redact)
+        planned.record.effects.append(record)
         if severity.version == .one, severity.isStricterInVersion2(effect) { planned.needsMoreInVersion2 = true }
         touched.add(effect.change, by: planned.step.title)
         switch effect.change {

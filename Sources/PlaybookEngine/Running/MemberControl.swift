@@ -47,7 +47,7 @@ extension ClusterReader {
     package var isRehearsal: Bool { context.control?.isRehearsal == true }
 
     /// Whether the step is only planned, so that it must not wait.
-    package var isPlanning: Bool { context.planned != nil }
+    package var isPlanning: Bool { context.planned != nil || isRecorded }
 
     /// What the operator has said about calls with an unknown outcome; nil if nothing.
     package var assumption: Assumption? { context.assumption }

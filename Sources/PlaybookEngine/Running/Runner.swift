@@ -44,7 +44,7 @@ package struct Runner: PlaybookWalk {
         self.plan = plan
         plannedEnd = plan.badEnd
         scope = RunScope(
-            setting.scope, run: setting.runID, started: setting.started)
+            setting.scope, run: setting.runID, started: setting.started, context: setting.contextOfRun)
         if let view = plan.view { scope.update(view) }
         planned = Dictionary(grouping: plan.steps, by: \.step.number)
         count = setting.playbook.allSteps.count
@@ -62,6 +62,9 @@ package struct Runner: PlaybookWalk {
                 id: setting.runID, started: setting.started, ended: .now(), person: setting.origin.person),
             quorum: plan.quorum, steps: plan.steps.map(\.record), warnings: plan.warnings(setting))
         record.error = plan.blocker.map { FailureRecord($0) }
+        record.changed = plan.hasChanges
+        record.confirmation = !plan.hasChanges ? RunRecord.Confirmation.none : plan.mayDestroy ? .name : .yes
+        record.against = setting.recorded.map { RunRecord.Source(path: $0.path, recorded: $0.state.recorded) }
         return record
     }
 

@@ -43,6 +43,8 @@ package struct StepContext: Sendable {
     package var planned: ClusterView?
     /// The changes of earlier steps in the same plan; empty in a run, where they are already made.
     package var expected: [Effect] = []
+    /// Answers instead of the cluster; nil if the cluster is asked.
+    var recorded: RecordedCluster?
     /// How many revisions the run lock adds before the step; 0 in a run, where they exist already.
     var lockRevisions: Int64 = 0
 

@@ -69,6 +69,16 @@ package protocol Action: ArgumentSet {
     /// Secrets to resolve before the first change of the run.
     var secretReferences: [SecretReference] { get }
 
+    /// Whether these arguments can make an irreversible change; for plans that do not know the cluster.
+    var mayDestroy: Bool { get }
+    /// The files and backups that the step reads.
+    var sourceFiles: [String] { get }
+    /// Reads and checks one of them without the cluster; returns what it has, in words.
+    func content(of file: String, _ cluster: ClusterReader) async throws(StepFailure) -> String
+    /// Whether the prediction uses values of the cluster. Their sizes, and what ``ClusterReader/comparable(_:with:)``
+    /// gives, do not count: a recorded state has these.
+    func needsValues(_ cluster: ClusterReader) -> Bool
+
     /// The user and password for the rest of the run, if the step enables authentication.
     var loginAfterwards: (user: String, password: SecretReference)? { get }
     /// The password that the step may set for an existing user; nil if it sets none.
@@ -122,6 +132,10 @@ extension Action {
     package static var seesLock: Bool { false }
     package var outputsOfTheMoment: [String] { [] }
     package var secretReferences: [SecretReference] { [] }
+    package var mayDestroy: Bool { Self.canDestroy }
+    package var sourceFiles: [String] { [] }
+    package func content(of file: String, _ cluster: ClusterReader) async throws(StepFailure) -> String { "" }
+    package func needsValues(_ cluster: ClusterReader) -> Bool { true }
     package var observationIfDenied: Observation? { nil }
     package var loginAfterwards: (user: String, password: SecretReference)? { nil }
     package func newPassword(of user: String) -> SecretReference? { nil }

@@ -10,9 +10,11 @@ package struct RunScope: Sendable {
     /// - Parameters:
     ///   - scope: the playbook's names with their types, including inputs and files.
     ///   - started: when the run started, for `run.stamp` and `run.started`.
-    package init(_ scope: Scope, run id: String, started: Timestamp) {
+    ///   - context: for `run.context`; nil if it is unknown.
+    package init(_ scope: Scope, run id: String, started: Timestamp, context: String? = nil) {
         self.scope = scope
         self.scope.knowsOutcomes = true
+        if let context { self.scope.set("run.context", .string(context)) }
         self.scope.set("run.id", .string(id))
         self.scope.set("run.stamp", .string(started.stamp))
         self.scope.set("run.started", .string("\(started)"))

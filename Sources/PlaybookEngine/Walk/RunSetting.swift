@@ -9,8 +9,12 @@ package struct RunSetting: Sendable {
     package var catalog: Catalog
     /// The playbook's names with their types; inputs have values, and `readFile` reads the files of `{file: …}`.
     package var scope: Scope
-    /// Nil for an offline plan.
+    /// Nil for a plan that contacts no cluster.
     package var client: EtcdClient?
+    /// What such a plan reads instead; nil for an offline plan.
+    package var recorded: (path: String, state: RecordedState)?
+    /// Which values of keys the plan shows.
+    package var shownValues = ShownValues.none
     /// The context that the operator chose for the cluster; nil if there is none.
     package var context: String?
     package var secrets: any SecretResolving
@@ -93,6 +97,12 @@ package struct RunSetting: Sendable {
 }
 
 extension RunSetting {
+    /// `run.context`: empty without a context, and unknown in an offline plan.
+    var contextOfRun: String? {
+        if let history { return history.header.cluster?.context ?? "" }
+        return context ?? (client == nil && recorded == nil ? nil : "")
+    }
+
     /// Whether an expression or a report needs all keys that a step reads, and whether it needs their values.
     ///
     /// - Parameter isReported: whether reports show this read. Those of a run do not show what its plan has read.

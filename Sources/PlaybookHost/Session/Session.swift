@@ -1,4 +1,5 @@
 import EtcdClient
+import Glibc
 package import PlaybookEngine
 package import PlaybookLanguage
 package import PlaybookRecord
@@ -93,10 +94,11 @@ private struct SessionOpening {
         let checked = check(bytes)
         // Included files are part of the playbook.
         let whole = bytes + checked.included.flatMap { Array($0.text.utf8) }
-        try request.saved?.expectUsable(identity(whole, name: ""), at: started)
+        try request.saved?.expectUsable(identity(whole, name: ""), at: self.started)
         try request.history?.expectSame(identity(whole, name: ""))
         guard var playbook = checked.playbook else { throw .invalid(checked.findings, checked.sources) }
         let identity = identity(whole, name: playbook.name)
+        let started = await start(of: playbook)
         let secrets = SecretStore(environment, redactor, allowsCommands: request.allowsCommands)
         var notice: RunNotice?
         keepFixedTexts(checked)
@@ -114,6 +116,12 @@ private struct SessionOpening {
             setting.history = request.history
             setting.isOnlyPlanned = request.isOnlyPlanned
             if playbook.cluster == nil, !request.flags.hasPlace { setting.context = request.context?.name }
+            if let recorded = request.recorded {
+                (setting.recorded, setting.context) = (recorded, request.context?.name ?? recorded.state.context)
+            }
+            setting.context =
+                setting.context ?? (playbook.mentions(run: "context") ? request.saved?.plan.cluster?.context : nil)
+            setting.shownValues = request.showsValues ? .all : ShownValues(writtenIn: playbook)
             setting.clusters =
                 request.rehearsal == nil
                 ? OtherClusters(secrets, redactor, isFixed: request.fixedCluster != nil) : NoOtherClusters()
@@ -151,6 +159,19 @@ private struct SessionOpening {
             failure.notice = notice ?? (try? RunNotice(playbook, checked.scope, checked.source, secrets))
             throw failure
         }
+    }
+
+    /// When the run starts. Runs on several clusters take different seconds if only `run.stamp` keeps their files apart.
+    private func start(of playbook: Playbook) async -> Timestamp {
+        guard let folder = request.stamps, !request.isOnlyPlanned, playbook.mentions(run: "stamp"),
+            !playbook.mentions(run: "context")
+        else { return started }
+        var start = started
+        while mkdir("\(folder)/\(start.stamp)", 0o700) != 0, errno == EEXIST {
+            guard (try? await Task.sleep(for: .milliseconds(1_001 - start.milliseconds % 1_000))) != nil else { break }
+            start = .now()
+        }
+        return start
     }
 
     private func control(_ secrets: SecretStore) -> any MemberControl {
@@ -313,6 +334,12 @@ package struct SessionRequest: Sendable {
     package var isOnlyPlanned = false
     /// Whether neither a cluster nor secrets may be used.
     package var isOffline = false
+    /// What an offline plan reads instead of the cluster; nil for nothing.
+    package var recorded: (path: String, state: RecordedState)?
+    /// Whether the plan shows all values of keys, and not only those that are written in the playbook.
+    package var showsValues = false
+    /// The folder in which the runs on several clusters claim their stamps; nil for a single run.
+    package var stamps: String?
     /// The copy of the cluster to run on; nil for the cluster itself.
     package var rehearsal: Rehearsal?
 

@@ -36,7 +36,7 @@ extension CommandOutput: WorkDisplay {
     package func showing<Value, Failure>(
         _ what: String, _ progress: SnapshotProgress = SnapshotProgress(), _ body: () async throws(Failure) -> Value
     ) async throws(Failure) -> Value {
-        guard environment.errorIsTerminal, !environment.terminalIsDumb else { return try await body() }
+        guard showsProgress, environment.errorIsTerminal, !environment.terminalIsDumb else { return try await body() }
         return try await withTaskGroup(of: Void.self, returning: Result<Value, Failure>.self) { group in
             group.addTask { await draw(what, progress) }
             defer { group.cancelAll() }

@@ -19,6 +19,8 @@ package struct CommandOutput: Sendable {
     private let colours: ColourChoice
     /// Nil unless the command has written the playbook itself.
     let origin: PlaybookOrigin?
+    /// Whether work that takes long is shown on the terminal.
+    package var showsProgress = true
     private let result = Written()
 
     /// Whether standard output has something already.

@@ -91,6 +91,8 @@ extension Node {
     /// Whether an expression in `${{ }}` uses the id or the time of the run.
     package var mentionsRun: Bool { holds { $0.mentions(\.isOfRun) } }
 
+    fileprivate func mentions(path: String) -> Bool { holds { $0.mentions { $0 == .path(path) } } }
+
     /// Whether its expressions use no other names than inputs.
     var mentionsOnlyInputs: Bool {
         !holds { node in
@@ -132,5 +134,12 @@ extension Playbook {
         return ["steps", "steps.\(id)", "steps.\(id).outputs", "steps.\(id).outputs.\(name)"].contains {
             mentionedResults.contains(.path($0))
         }
+    }
+}
+
+extension Playbook {
+    /// Whether the arguments of a step use this field of `run`.
+    package func mentions(run field: String) -> Bool {
+        allSteps.contains { $0.arguments.mentions(path: "run.\(field)") }
     }
 }

@@ -128,7 +128,7 @@ extension Scope {
     /// `run.*`. `stamp` is in UTC and sorts by time; `started` is the same time in RFC 3339.
     package static let runFields: [String: FieldType] = [
         "id": FieldType(.string), "stamp": FieldType(.string), "started": FieldType(.string),
-        "backup_age": FieldType(.duration), "max_backup_age": FieldType(.duration),
+        "context": FieldType(.string), "backup_age": FieldType(.duration), "max_backup_age": FieldType(.duration),
     ]
 
     /// How old the backup is, in a rehearsal.

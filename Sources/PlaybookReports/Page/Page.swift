@@ -45,6 +45,8 @@ package struct Page {
         case picture(Markup)
         /// The whole report of a plan or run.
         case report(RunRecord)
+        /// Parts that are folded under a title. Text leaves them out.
+        case details(String, [Part])
     }
 
     /// A paragraph after a label such as `error: `.

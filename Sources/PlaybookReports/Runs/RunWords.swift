@@ -10,6 +10,9 @@ extension RunRecord {
     /// The result in one line.
     var summary: String { kind == .plan ? PlanSummary.of(self) : RunSummary.of(self) }
 
+    /// Whether it is a plan that knows nothing of the cluster.
+    var isOffline: Bool { cluster == nil && against == nil }
+
     /// Why there is no cluster in the report.
     var absentCluster: String {
         switch error?.kind {
@@ -89,24 +92,48 @@ struct QuorumText {
 /// The last line of a plan: what changes, which members are unavailable for how long, and what is uncertain.
 enum PlanSummary {
     static func of(_ record: RunRecord) -> String {
-        guard record.error == nil else { return "Plan: \(Ending.words(record.verdict))." }
-        guard record.cluster != nil else {
-            return "Plan: \(HumanValue.count(record.steps.count, "step")). "
-                + "Run plan without --offline to see what they would change."
+        guard record.error == nil else { return "Plan: \(Ending.words(record.verdict)).\(source(record))" }
+        guard !record.isOffline else {
+            return "Plan: \(HumanValue.count(record.steps.count, "step")). \(confirmation(record)) "
+                + "For the changes themselves, use --against with a recorded state, or the cluster."
         }
+        let more = record.against == nil || record.changed != true ? "" : " " + confirmation(record)
+        return "Plan: \(changes(of: record)).\(more)\(source(record))"
+    }
+
+    /// "3 changes; writes 1 file"
+    static func changes(of record: RunRecord) -> String {
         let effects = record.steps.flatMap(\.effects)
         let end = record.verdict == .failed ? ["a run will fail"] : []
         let parts =
-            [changes(effects), downtime(record, effects)].compactMap { $0 } + files(effects) + steps(record.steps)
-        return "Plan: " + (parts + end).joined(separator: "; ") + "."
+            [changes(effects, isOpen: record.changed == true), downtime(record, effects)].compactMap { $0 }
+            + files(effects) + steps(record.steps)
+        return (parts + end).joined(separator: "; ")
+    }
+
+    private static func source(_ record: RunRecord) -> String {
+        guard let source = record.against else { return "" }
+        let age = max(0, (record.run.started.milliseconds - source.recorded.milliseconds) / 1000)
+        return " The state in \(source.path) is \(HumanValue.age(age))."
+            + (record.cluster == nil ? " It does not show the members, so no guard was checked." : "")
+    }
+
+    private static func confirmation(_ record: RunRecord) -> String {
+        let isSure = record.steps.contains { $0.effects.contains { $0.kind == .destructive } }
+        return switch record.confirmation {
+        case .name?: "A run \(isSure ? "needs" : "may need") --confirm \(record.playbook.name)."
+        case .yes?: "At a terminal, a run asks first, unless it has --yes."
+        default: "None of them changes the cluster."
+        }
     }
 
     /// "3 changes, 1 of which cannot be undone"
-    private static func changes(_ effects: [EffectRecord]) -> String? {
+    private static func changes(_ effects: [EffectRecord], isOpen: Bool) -> String? {
         let final = effects.count { $0.kind == .destructive }
         let all = final + effects.count { $0.kind == .write }
         guard all > 0 else {
-            return effects.contains { $0.kind == .blocking } ? nil : "no change to the cluster"
+            return effects.contains { $0.kind == .blocking }
+                ? nil : isOpen ? "no known change to the cluster" : "no change to the cluster"
         }
         let rest = final == 0 ? "" : final == all ? " that cannot be undone" : ", \(final) of which cannot be undone"
         return HumanValue.count(all, "change") + rest

@@ -57,10 +57,14 @@ struct CheckUpgradeCommand: AsyncParsableCommand {
 
     @concurrent func run() async throws {
         let output = CommandOutput(options)
+        try await SeveralChecks.endCommand(connection, output) { plan, output, cluster throws(SessionFailure) in
+            let record = try await check(plan, output)
+            (cluster.upgrade, cluster.exitCode) = (record, record.exitCode)
+        }
         let record: UpgradeRecord
         do throws(SessionFailure) {
             record = try await output.untilStopped { () async throws(SessionFailure) -> UpgradeRecord in
-                try await check(output)
+                try await check(try connection.plan(output, readsOnly: true), output)
             }
         } catch {
             record = UpgradeRecord(target: to ?? "", verdict: error.verdict, error: error.failure)
@@ -70,8 +74,8 @@ struct CheckUpgradeCommand: AsyncParsableCommand {
         }
     }
 
-    private func check(_ output: CommandOutput) async throws(SessionFailure) -> UpgradeRecord {
-        let client = try await connection.client(output, readsOnly: true)
+    private func check(_ plan: ConnectionPlan, _ output: CommandOutput) async throws(SessionFailure) -> UpgradeRecord {
+        let client = try await connection.client(of: plan, output)
         defer { client.close() }
         do throws(StepFailure) {
             let reader = ClusterReader(outsideOfRuns: client)

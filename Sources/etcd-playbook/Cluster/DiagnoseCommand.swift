@@ -62,8 +62,24 @@ struct DiagnoseCommand: ReportingCommand {
 
     func validate() throws { _ = try metricsEndpoints }
 
+    @concurrent func run() async throws {
+        // These two flags describe one cluster.
+        if etcdConfig == nil, metrics == nil {
+            try await SeveralChecks.endCommand(connection, CommandOutput(options)) {
+                plan, output, cluster throws(SessionFailure) in
+                let record = try await record(plan, output)
+                (cluster.diagnosis, cluster.exitCode) = (record, record.exitCode)
+            }
+        }
+        try await report()
+    }
+
     func record(_ output: CommandOutput) async throws(SessionFailure) -> DiagnosisRecord {
-        let plan = try connection.plan(output, readsOnly: true)
+        try await record(try connection.plan(output, readsOnly: true), output)
+    }
+
+    private func record(_ plan: ConnectionPlan, _ output: CommandOutput) async throws(SessionFailure) -> DiagnosisRecord
+    {
         let client = try await connection.client(of: plan, output)
         defer { client.close() }
         var job = DiagnoseJob(output)

@@ -16,6 +16,7 @@ struct HealthCommand: AsyncParsableCommand {
             Examples:
               etcd-playbook health --endpoints http://127.0.0.1:2379
               etcd-playbook health --endpoints https://10.0.0.1:2379 --cacert ca.pem
+              etcd-playbook health --context 'prod-*'
 
             Exit codes: 0 every member is healthy and no alarm is raised, 1 otherwise, 3 a member is older than \
             reject-old-cluster allows, 69 no member answers, 77 login refused, 78 wrong configuration.
@@ -32,6 +33,10 @@ struct HealthCommand: AsyncParsableCommand {
 
     @concurrent func run() async throws {
         let output = CommandOutput(options, quiet: quiet)
+        try await SeveralChecks.endCommand(connection, output) { plan, output, cluster throws(SessionFailure) in
+            let record = try await observe(plan, SecretStore(output.environment, output.redactor))
+            (cluster.health, cluster.exitCode) = (record, record.exitCode)
+        }
         let record = await record(output)
         guard !output.isQuiet || record.exitCode != 0 else { return }
         try output.finish(record.exitCode) { () throws(SessionFailure) in

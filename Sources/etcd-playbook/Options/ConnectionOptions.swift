@@ -132,7 +132,9 @@ struct ConnectionOptions: ParsableArguments {
         guard contexts.count < 2 else {
             throw SessionFailure(
                 .usage, "this command works on one cluster, and \(contexts.count) contexts are named",
-                help: "choose one with --context; only run and plan take several")
+                help:
+                    "choose one with --context; run, plan, do, health, diagnose, check-upgrade and snapshot save take several"
+            )
         }
         return contexts.first
     }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClusterBackup
 import PlaybookHost
 import PlaybookJobs
 import PlaybookLanguage
@@ -15,6 +16,7 @@ struct PlanCommand: AsyncParsableCommand {
             Examples:
               etcd-playbook plan defragmentation.yaml --endpoints http://127.0.0.1:2379
               etcd-playbook plan --offline backup.yaml
+              etcd-playbook plan --against states/production.yaml weekly.yaml
               etcd-playbook plan --detailed-exitcode --report json=plan.json backup.yaml
               etcd-playbook plan --out reviewed.plan backup.yaml
 
@@ -29,12 +31,24 @@ struct PlanCommand: AsyncParsableCommand {
     @Flag(help: "Do not contact the cluster or look up secrets.")
     var offline = false
 
+    @Option(
+        help: ArgumentHelp(
+            "Plan against a file of record-state, or a snapshot, instead of the cluster.", valueName: "file"),
+        completion: .file(), transform: backupOption)
+    var against: String?
+
+    @OptionGroup(visibility: .hidden)
+    var decryption: DecryptionOptions
+
+    @Flag(help: "Show the old and the new values of keys, not only those that are written in the playbook.")
+    var showValues = false
+
     @Flag(name: .customLong("detailed-exitcode"), help: "Exit with 2 if the playbook would change the cluster.")
     var detailedExitCode = false
 
     @Option(
         help: ArgumentHelp(
-            "Save the plan, so that run applies exactly these changes. Values are compared by size.",
+            "Save the plan, so that run applies exactly these changes.",
             valueName: "plan"), completion: .file(), transform: pathOption)
     var out: String?
 
@@ -57,25 +71,35 @@ struct PlanCommand: AsyncParsableCommand {
     func validate() throws {
         try options.refuseFiguresOfPlan()
         if offline && out != nil { throw ValidationError(offlineOut) }
+        if against != nil, offline { throw ValidationError("--against needs no --offline: it contacts no cluster") }
+        if against != nil, out != nil { throw ValidationError(recordedOut) }
         let others = options.reports.map(\.path) + [options.events].compactMap { $0 }
         if let out, others.contains(out) { throw ValidationError(samePath("the plan, and a report or the events,")) }
     }
 
     @concurrent func run() async throws {
         let context =
-            offline
+            offline || against != nil && connection.context == nil
             ? nil
             : try await SeveralClusters.endCommand(
-                connection, several, options, writing: [out], reading: [file, playbook.inputs], asks: false,
+                connection, several, options, writing: [out], reading: [file, playbook.inputs], state: against,
+                asks: false,
                 readsOnly: true)
         let options = options.with(context, single: connection.singleContext != nil)
         let output = CommandOutput(
             options.output, quiet: options.quiet, hasReader: connection.singleContext != nil)
         var request = playbook.request(file)
-        request.isOffline = offline
+        (request.isOffline, request.showsValues) = (offline || against != nil, showValues)
         request.clusterFile = connection.cluster
         request.context = context
-        if !offline { request.flags = connection.settings(output) }
+        if !request.isOffline { request.flags = connection.settings(output) }
+        if let path = against.map({ pathOfContext($0, context?.name) }) {
+            do throws(SessionFailure) {
+                request.recorded = (
+                    path, try await output.recordedState(BackupSource(path, try decryption.reader(output)))
+                )
+            } catch { throw ExitCode(output.fail(error)) }
+        }
         let file = out.map { PlanFile(path: pathOfContext($0, context?.name), validFor: validFor) }
         let code = await PlaybookJob(request, options.values, output).plan(detailed: detailedExitCode, saving: file)
         if code != 0 { throw ExitCode(code) }
@@ -83,3 +107,4 @@ struct PlanCommand: AsyncParsableCommand {
 }
 
 private let offlineOut = "an offline plan cannot be saved; use either --offline or --out"
+private let recordedOut = "only a plan against the cluster itself can be saved; use either --against or --out"

@@ -124,7 +124,7 @@ struct RunSurroundings {
             throw ExitCode(output.fail(error))
         }
         request.clusterFile = connection.cluster
-        request.context = context
+        (request.context, request.stamps) = (context, several.stamps)
         request.flags = connection.settings(output)
         let job = PlaybookJob(
             request, options.values, output, state: state.value, end: limits.maxDuration.map(RunEnd.init),

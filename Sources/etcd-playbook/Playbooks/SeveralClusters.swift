@@ -1,4 +1,5 @@
 import ArgumentParser
+import EtcdSandbox
 import FoundationEssentials
 import Glibc
 import PlaybookHost
@@ -14,6 +15,9 @@ struct SeveralOptions: ParsableArguments {
 
     @Flag(help: .rare("Continue with the next cluster after a failure."))
     var keepGoing = false
+
+    @Option(help: .private)
+    var stamps: String?
 
     func validate() throws {
         guard (1...100).contains(parallel) else { throw ValidationError("--parallel takes 1 to 100") }
@@ -35,11 +39,12 @@ struct SeveralClusters: Sendable {
     /// - Parameters:
     ///   - paths: further files that the command writes.
     ///   - inputs: the files that it reads.
+    ///   - state: the recorded state that it reads instead of the cluster.
     ///   - asks: whether it asks for a confirmation at a terminal.
     ///   - readsOnly: whether it changes nothing.
     static func endCommand(
         _ connection: ConnectionOptions, _ options: SeveralOptions, _ outputs: RunOutputOptions,
-        writing paths: [String?] = [], reading inputs: [String?], asks: Bool,
+        writing paths: [String?] = [], reading inputs: [String?], state: String? = nil, asks: Bool,
         readsOnly: Bool
     ) async throws -> ContextChoice? {
         let output = CommandOutput(outputs.output, quiet: outputs.quiet)
@@ -50,6 +55,7 @@ struct SeveralClusters: Sendable {
             guard contexts.count > 1 else { return contexts.first }
             let written = outputs.reports.map(\.path) + (paths + [outputs.events]).compactMap { $0 }
             if let path = written.first(where: { !$0.contains(placeholder) }) { throw .onePath(path) }
+            if let state, !state.contains(placeholder) { throw .oneState(state) }
             if inputs.contains("-") { throw .readsInput }
             if options.parallel > 1, asks, output.environment.inputIsTerminal { throw .cannotAsk }
             // A wrong name is found before anything is changed.
@@ -85,11 +91,13 @@ struct SeveralClusters: Sendable {
 
     private func runAll() async -> ClustersRecord {
         let queue = ClusterQueue(contexts.map(\.name), keepsGoing: options.keepGoing)
+        let stamps = try? TemporaryFolder()
+        defer { stamps?.remove() }
         await withTaskGroup(of: Void.self) { group in
             for _ in 0..<min(options.parallel, contexts.count) {
                 group.addTask {
                     while !Task.isCancelled, let context = await queue.next() {
-                        await queue.note(run(context))
+                        await queue.note(run(context, stamps: stamps?.path))
                     }
                 }
             }
@@ -97,9 +105,10 @@ struct SeveralClusters: Sendable {
         return await ClustersRecord(queue.clusters)
     }
 
-    private func run(_ context: String) async -> ClustersRecord.Cluster {
+    private func run(_ context: String, stamps: String?) async -> ClustersRecord.Cluster {
         var command = arguments
-        command.insert(contentsOf: ["--single-context", context], at: command.firstIndex(of: "--") ?? command.count)
+        let own = ["--single-context", context] + (stamps.map { ["--stamps", $0] } ?? [])
+        command.insert(contentsOf: own, at: command.firstIndex(of: "--") ?? command.count)
         var line: (@Sendable (String) -> Void)?
         if options.parallel > 1 {
             line = { [output] text in output.show(line: text, of: context) }
@@ -110,7 +119,11 @@ struct SeveralClusters: Sendable {
         switch result {
         case .success(let ended):
             let report = try? JSONDecoder().decode(RunRecord.self, from: Data(ended.output))
-            return ClustersRecord.Cluster(context: context, exitCode: ended.exitCode, report: report)
+            var cluster = ClustersRecord.Cluster(context: context, exitCode: ended.exitCode, report: report)
+            if report == nil {
+                cluster.error = (try? JSONDecoder().decode(ErrorRecord.self, from: Data(ended.output)))?.error
+            }
+            return cluster
         case .failure(let problem):
             output.warn("\(problem)")
             return ClustersRecord.Cluster(context: context, exitCode: Verdict.configuration.exitCode)
@@ -176,6 +189,12 @@ extension SessionFailure {
         SessionFailure(
             .usage, "several clusters cannot write the same file \(path)",
             help: "write {context} in the path, as in html=report-{context}.html")
+    }
+
+    fileprivate static func oneState(_ path: String) -> SessionFailure {
+        SessionFailure(
+            .usage, "several clusters cannot have the same state \(path)",
+            help: "write {context} in the path, as in states/{context}.yaml")
     }
 
     fileprivate static let readsInput = SessionFailure(

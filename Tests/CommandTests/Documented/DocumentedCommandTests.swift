@@ -18,7 +18,9 @@ extension Command {
 
         @Test(
             "Every command of a page does what the page says",
-            arguments: ["getting-started.md", "ci.md", "schedule.md", "reports.md", "keys-in-git.md"])
+            arguments: [
+                "getting-started.md", "ci.md", "recorded-state.md", "schedule.md", "reports.md", "keys-in-git.md",
+            ])
         func page(_ name: String) async throws {
             let page = try DocumentedPage(name)
             let folder = try PlaybookFolder()

@@ -58,7 +58,8 @@ extension Command {
         func gitHub() async throws {
             let machine = try await machine()
             let workflow = try DocumentedPage("ci.md").yaml(with: "jobs")
-            let jobs = DocumentedJob.gitHub(workflow)
+            // The first job needs no cluster: RecordedStateTests runs it without one.
+            let jobs = DocumentedJob.gitHub(workflow).dropFirst()
             #expect(jobs.count == 3)
             // The signals of a cancelled job reach only the process that its step started.
             #expect(jobs.last?.command.hasPrefix("exec ") == true)

@@ -128,6 +128,10 @@ extension Page {
         if case .report(let record)? = parts.first {
             return HTMLReport.body(of: record, anchors: "report-\(index + 1)-")
         }
+        if case .details(let title, let inner)? = parts.first {
+            let blocks = inner.split { if case .gap = $0 { true } else { false } }.map { block($0, index) }
+            return "<details class=\"folded\"><summary>\(title)</summary>\n\(Markup.joined(blocks))</details>\n"
+        }
         let content = Markup.joined(parts.map(html))
         guard parts.count == 1, case .heading? = parts.first else { return "<section>\n\(content)</section>\n" }
         return content
@@ -135,7 +139,7 @@ extension Page {
 
     private static func html(_ part: Part) -> Markup {
         switch part {
-        case .gap, .report: return ""
+        case .gap, .report, .details: return ""
         case .heading(let title): return "<h2>\(title)</h2>\n"
         case .prose(let prose):
             let tone = prose.tone?.markup ?? ""

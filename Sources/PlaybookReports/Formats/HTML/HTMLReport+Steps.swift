@@ -34,9 +34,13 @@ extension HTMLReport {
         let values: Markup = text.values.map { "<span class=\"values\">\($0)</span>" } ?? ""
         let remark: Markup = text.remark.map { " <em>\($0.0)</em>" } ?? ""
         let warning: Markup = effect.kind == .destructive ? " <em>cannot be undone</em>" : ""
+        let lines = (effect.diff ?? []).map { line -> Markup in
+            "<span class=\"\(line.hasPrefix("+") ? "good" : line.hasPrefix("-") ? "bad" : "faint")\">\(VisibleText.line(line))</span>\n"
+        }
+        let diff: Markup = lines.isEmpty ? "" : "<pre>\(Markup.joined(lines))</pre>"
         return """
             <li class="\(Markup(effect.kind.rawValue))"><span class="sign">\(text.sign)</span><div>\
-            <span class="subject">\(text.subject)</span> \(values)\(warning)\(remark)</div>\(link)</li>
+            <span class="subject">\(text.subject)</span> \(values)\(warning)\(remark)\(diff)</div>\(link)</li>
 
             """
     }

@@ -113,7 +113,7 @@ package struct HTMLReport {
     private var isPlanOnly: Bool { record.kind == .plan && [.done, .changesPending].contains(record.verdict) }
 
     private var word: String {
-        if isPlanOnly { return record.cluster == nil ? "offline plan" : "plan" }
+        if isPlanOnly { return record.isOffline ? "offline plan" : "plan" }
         let word = record.verdict.rawValue.replacing("-", with: " ")
         return record.kind == .plan && record.verdict == .failed ? "will fail" : word
     }

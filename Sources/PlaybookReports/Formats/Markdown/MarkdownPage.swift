@@ -14,6 +14,9 @@ extension Page {
         case .gap, .picture: nil
         case .lines(let lines):
             (["```"] + lines.map { VisibleText.line($0).replacing("```", with: "") } + ["```"]).joined(separator: "\n")
+        case .details(let title, let parts):
+            (["<details><summary>\(MarkdownText.of(title))</summary>"] + parts.compactMap(markdown) + ["</details>"])
+                .joined(separator: "\n\n")
         case .heading(let title): "### \(MarkdownText.of(title))"
         case .prose(let prose):
             (prose.label.isEmpty ? "" : "**\(MarkdownText.of(prose.label))** ") + MarkdownText.of(prose.text)

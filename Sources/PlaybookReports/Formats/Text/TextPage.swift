@@ -95,7 +95,7 @@ extension TextPage {
     fileprivate mutating func add(_ part: Page.Part) {
         switch part {
         case .gap: line()
-        case .picture: break
+        case .picture, .details: break
         case .lines(let lines): for text in lines { line("    " + VisibleText.line(text)) }
         case .heading(let title): line(style.paint(VisibleText.line(title), .strong))
         case .prose(let prose):

@@ -1,0 +1,37 @@
+package import BackupPlaces
+import EtcdClient
+import EtcdSnapshot
+package import PlaybookEngine
+package import PlaybookRecord
+
+extension RecordedState {
+    /// What a backup shows: all keys, leases, users and roles, but not the state of the members.
+    package init(_ backup: OpenedBackup, taken: Timestamp) async throws(BackupProblem) {
+        self = try await backup.read { database throws(SnapshotError) in
+            let summary = try database.summarize()
+            var state = RecordedState(recorded: taken, revision: summary.revision)
+            (state.oldestRevision, state.servesKubernetes) = (
+                max(summary.compactRevision, 1), summary.hasKubernetesKeys
+            )
+            (state.leases, state.prefixes) = (Set(try database.leases().map(\.id)), [[]])
+            var access = AccessRules(isOn: summary.isAuthEnabled)
+            for user in try database.users() { access.users[user.name] = user.roles }
+            for role in try database.roles() {
+                access.roles[role.name] = role.permissions.map {
+                    Permission(
+                        $0.mayRead ? ($0.mayWrite ? .readWrite : .read) : .write,
+                        KeyRange(key: $0.key, rangeEnd: $0.rangeEnd))
+                }
+            }
+            state.access = access
+            try database.forEachKey { key in
+                state.keys.append(
+                    Key(
+                        KeyValue(
+                            key: key.key, value: key.value, createRevision: key.createRevision,
+                            modRevision: key.modRevision, version: key.version, lease: key.lease)))
+            }
+            return state
+        }
+    }
+}

@@ -1,0 +1,104 @@
+package import PlaybookRecord
+
+extension Page {
+    /// One command on several clusters: a row for each, then the cause of each failure. HTML and Markdown also have each
+    /// cluster's own page, folded.
+    package init(_ record: ClustersRecord) {
+        self.init("Clusters")
+        let rows = record.clusters.map(ClusterRow.init)
+        add(.picture(Self.grid(rows)))
+        gap()
+        let hasRuns = record.clusters.contains { $0.report?.kind == .run }
+        var table = TextTable(titles: ["context", "result", "details"] + (hasRuns ? ["run"] : []))
+        table.rows = rows.map {
+            [.init($0.context), .init($0.word, $0.tone), .init($0.details)] + (hasRuns ? [.init($0.run)] : [])
+        }
+        add(.table(table))
+        gap()
+        for row in rows {
+            for cause in row.causes { prose(cause, label: "\(row.context): ", tone: .bad) }
+            if let help = row.help { prose(help, label: "help: ", tone: .quoted, indent: 2) }
+        }
+        gap()
+        for row in rows where !row.parts.isEmpty {
+            add(.details(row.context, row.parts))
+            gap()
+        }
+        let failed = record.clusters.count(where: \.hasFailed)
+        let left = record.clusters.count { $0.exitCode == nil }
+        result = Result(
+            subject: "Clusters",
+            word: failed == 0 ? "\(rows.count - left) of \(rows.count) good" : "\(failed) of \(rows.count) FAILED",
+            details: (left == 0 ? [] : ["\(left) not started"])
+                + [hasRuns ? "for one of them, use etcd-playbook show RUN" : "for one of them, give only its context"],
+            tone: failed > 0 ? .badHead : left > 0 ? .doubtfulHead : .good)
+    }
+
+    private static func grid(_ rows: [ClusterRow]) -> Markup {
+        let tiles = rows.map { row -> Markup in
+            "<li class=\"\(row.tone.markup)\"><b>\(row.context)</b> \(row.word)</li>\n"
+        }
+        return "<ul class=\"tiles\">\n\(Markup.joined(tiles))</ul>\n"
+    }
+}
+
+/// What the page says about one cluster.
+private struct ClusterRow {
+    let context: String
+    var word: String
+    var tone: ReportStyle.Tone
+    var details = ""
+    var run = ""
+    var causes: [String] = []
+    var help: String?
+    /// Its own page.
+    var parts: [Page.Part] = []
+
+    init(_ cluster: ClustersRecord.Cluster) {
+        context = cluster.context
+        word = cluster.exitCode.map { "exit code \($0)" } ?? "not started"
+        tone = cluster.exitCode == nil ? .doubtful : cluster.hasFailed ? .bad : .good
+        if let report = cluster.report { add(report) }
+        if let health = cluster.health {
+            add(Page(health))
+            causes =
+                health.members.compactMap { member in member.problem.map { "\(member.name): \($0)" } } + health.alarms
+            if !health.warnings.isEmpty { details += "; " + HumanValue.count(health.warnings.count, "warning") }
+        }
+        if let diagnosis = cluster.diagnosis {
+            add(Page(diagnosis))
+            causes = diagnosis.problems.map { "\($0.problem): \($0.figures). Now: \($0.now)" }
+        }
+        if let upgrade = cluster.upgrade {
+            add(Page(upgrade))
+            causes = upgrade.findings.filter { $0.severity == .blocker }.map { "\($0.problem). \($0.cure)" }
+        }
+        guard let error = cluster.error ?? cluster.report?.error ?? cluster.health?.error ?? cluster.upgrade?.error
+        else { return }
+        if cluster.error != nil { word = error.kind }
+        (causes, help) = ([error.message] + causes, error.help)
+    }
+
+    private mutating func add(_ page: Page) {
+        (word, details) = (page.result?.word ?? word, page.result?.details.joined(separator: "; ") ?? "")
+        parts = page.parts
+    }
+
+    private mutating func add(_ report: RunRecord) {
+        (word, parts) = (report.verdict.rawValue, [.report(report)])
+        causes = report.error != nil ? [] : report.steps.filter { $0.status == .failed }.compactMap(\.error?.message)
+        guard report.kind == .run else {
+            word = report.verdict == .done ? "planned" : word
+            details = report.error == nil ? PlanSummary.changes(of: report) : ""
+            return
+        }
+        let changed = report.steps.count(where: \.changed)
+        run = report.run.id
+        details =
+            ([
+                changed == 0 ? nil : HumanValue.count(changed, "step") + " changed it",
+                report.run.seconds.map(HumanValue.duration),
+            ])
+            .compactMap(\.self).joined(separator: "; ")
+    }
+}
