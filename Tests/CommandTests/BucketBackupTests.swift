@@ -23,6 +23,21 @@ extension Command {
             try await folder.run(arguments, environment: server.environment)
         }
 
+        @Test("A plan says that the keys of a profile are used instead of its program")
+        func loginWarning() async throws {
+            var environment = server.environment
+            let keys = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"].map {
+                "\($0.lowercased()) = \(environment.removeValue(forKey: $0) ?? "")"
+            }
+            try folder.write(
+                (["[default]", "credential_process = false"] + keys).joined(separator: "\n"), to: "config")
+            environment["AWS_CONFIG_FILE"] = folder.file("config")
+            environment["ETCDCTL_ENDPOINTS"] = try TestCluster.current.endpoints.joined(separator: ",")
+            let plan = try await folder.run(
+                ["snapshot", "save", "s3://backups/a.db", "--dry-run"], environment: environment)
+            plan.expect(0, "of the profile is used instead")
+        }
+
         @Test("An encrypted snapshot is stored, checked, restored and rotated")
         func nightly() async throws {
             let endpoints = try TestCluster.current.endpoints.joined(separator: ",")

@@ -31,6 +31,7 @@ extension RecordedState {
                             key: key.key, value: key.value, createRevision: key.createRevision,
                             modRevision: key.modRevision, version: key.version, lease: key.lease)))
             }
+            state.sortKeys()
             return state
         }
     }

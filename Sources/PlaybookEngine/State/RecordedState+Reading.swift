@@ -59,7 +59,8 @@ extension RecordedState {
         if top["members"] != nil { try readMembers(top) }
         prefixes = try top["prefixes"]?.each { item throws(StepFailure) in try item.key } ?? []
         guard let list = prefixes.isEmpty ? top["keys"] : try top.need("keys") else { return }
-        keys = try list.each(Self.key).sorted { $0.pair.key.lexicographicallyPrecedes($1.pair.key) }
+        keys = try list.each(Self.key)
+        sortKeys()
         if let twice = zip(keys, keys.dropFirst()).first(where: { $0.pair.key == $1.pair.key })?.0 {
             throw list.mistake("has \(KeyText(twice.pair.key)) twice")
         }

@@ -48,6 +48,9 @@ package struct RecordedState: Sendable, Equatable {
     /// The number of keys that a file can have.
     package static let mostKeys = 100_000
 
+    /// Brings the keys into the order of their names.
+    package mutating func sortKeys() { keys.sort { $0.pair.key.lexicographicallyPrecedes($1.pair.key) } }
+
     /// The keys of a range; nil if the state does not cover all of it.
     func keys(in range: KeyRange) -> ArraySlice<Key>? {
         guard prefixes.contains(where: { KeyRange.prefix($0).covers(range) }) else { return nil }

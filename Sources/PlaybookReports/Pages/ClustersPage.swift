@@ -7,30 +7,26 @@ extension Page {
         self.init("Clusters")
         let rows = record.clusters.map(ClusterRow.init)
         add(.picture(Self.grid(rows)))
-        gap()
         let hasRuns = record.clusters.contains { $0.report?.kind == .run }
         var table = TextTable(titles: ["context", "result", "details"] + (hasRuns ? ["run"] : []))
         table.rows = rows.map {
             [.init($0.context), .init($0.word, $0.tone), .init($0.details)] + (hasRuns ? [.init($0.run)] : [])
         }
         add(.table(table))
-        gap()
+        if rows.contains(where: { !$0.causes.isEmpty }) { gap() }
         for row in rows {
             for cause in row.causes { prose(cause, label: "\(row.context): ", tone: .bad) }
             if let help = row.help { prose(help, label: "help: ", tone: .quoted, indent: 2) }
         }
+        for row in rows where !row.parts.isEmpty { add(.details(row.context, row.parts)) }
         gap()
-        for row in rows where !row.parts.isEmpty {
-            add(.details(row.context, row.parts))
-            gap()
-        }
         let failed = record.clusters.count(where: \.hasFailed)
         let left = record.clusters.count { $0.exitCode == nil }
         result = Result(
             subject: "Clusters",
             word: failed == 0 ? "\(rows.count - left) of \(rows.count) good" : "\(failed) of \(rows.count) FAILED",
             details: (left == 0 ? [] : ["\(left) not started"])
-                + [hasRuns ? "for one of them, use etcd-playbook show RUN" : "for one of them, give only its context"],
+                + [hasRuns ? "for details, use etcd-playbook show RUN" : "for details, name one context"],
             tone: failed > 0 ? .badHead : left > 0 ? .doubtfulHead : .good)
     }
 
@@ -38,7 +34,7 @@ extension Page {
         let tiles = rows.map { row -> Markup in
             "<li class=\"\(row.tone.markup)\"><b>\(row.context)</b> \(row.word)</li>\n"
         }
-        return "<ul class=\"tiles\">\n\(Markup.joined(tiles))</ul>\n"
+        return "<ul class=\"clusters\">\n\(Markup.joined(tiles))</ul>\n"
     }
 }
 

@@ -128,11 +128,13 @@ extension Page {
         if case .report(let record)? = parts.first {
             return HTMLReport.body(of: record, anchors: "report-\(index + 1)-")
         }
-        if case .details(let title, let inner)? = parts.first {
-            let blocks = inner.split { if case .gap = $0 { true } else { false } }.map { block($0, index) }
+        let folded = parts.enumerated().compactMap { place, part -> Markup? in
+            guard case .details(let title, let inner) = part else { return nil }
+            let blocks = inner.split { if case .gap = $0 { true } else { false } }.map { block($0, place) }
             return "<details class=\"folded\"><summary>\(title)</summary>\n\(Markup.joined(blocks))</details>\n"
         }
         let content = Markup.joined(parts.map(html))
+        guard folded.isEmpty else { return "<section>\n\(content)</section>\n\(Markup.joined(folded))" }
         guard parts.count == 1, case .heading? = parts.first else { return "<section>\n\(content)</section>\n" }
         return content
     }

@@ -139,9 +139,9 @@ enum HTMLStyle {
         .blocking .sign { color: var(--doubtful); }
         .subject { margin-right: 0.5rem; } .values { color: var(--faint); }
         summary { cursor: pointer; } .folded > summary { padding: 0.3rem 0; font-weight: 600; }
-        .tiles { display: grid; grid-template-columns: repeat(auto-fill, minmax(9rem, 1fr)); gap: 0.5rem; margin: 0; padding: 0; }
-        .tiles li { display: block; padding: 0.4rem 0.6rem; border-left: 0.3rem solid; border-radius: 0.3rem; background: var(--track); }
-        .tiles b { display: block; color: var(--text); }
+        .clusters { display: grid; grid-template-columns: repeat(auto-fill, minmax(9rem, 1fr)); gap: 0.5rem; margin: 0 0 1rem; padding: 0; }
+        .clusters li { display: block; padding: 0.4rem 0.6rem; border-left: 0.3rem solid; border-radius: 0.3rem; background: var(--track); }
+        .clusters b { display: block; color: var(--text); }
         .scroll { overflow-x: auto; }
         table { border-collapse: collapse; margin: 0.5rem 0; font-size: 0.88rem; min-width: 60%; overflow-wrap: normal; }
         th { font-weight: 500; color: var(--faint); text-align: left; }

@@ -13,7 +13,7 @@ import Testing
 
 /// Real servers are the judge: a plan against their recorded state is their own plan, or says what it does not know.
 @Suite("Plans against recorded states, compared with live ones", .startsProcesses)
-struct RecordedPlanTests {
+struct RecordedPlansOnClusters {
     /// What a reviewer sees of a step.
     private struct Seen: Equatable {
         var status: StepRecord.Status
@@ -25,14 +25,23 @@ struct RecordedPlanTests {
 
         init(_ step: StepRecord, withGuards: Bool) {
             status = step.status
+            // Each look at the members adds to their logs, which moves the sizes of their databases.
+            func steady(_ text: String) -> String {
+                text.replacing(/\d+KiB|(estimate|reclaim): Optional\(.*?\)/, with: "SIZE")
+            }
             effects = step.effects.map {
-                "\($0.id) \($0.kind) \($0.change) \($0.before ?? "") \($0.after ?? "") \($0.outcome)"
+                steady("\($0.id) \($0.kind) \($0.change) \($0.before ?? "") \($0.after ?? "") \($0.outcome)")
+            }
+            // Of equal members, the one that has responded faster takes over, also in two live plans.
+            if step.action != "move-leader" {
+                effects = effects.map { $0.hasPrefix("move-leader:") ? "hand-over" : $0 }
             }
             guards = withGuards ? step.guards.map { "\($0.name) \($0.ruling)" } : []
-            // The response times of the members differ each time, and so do the system's words for a closed port.
+            // These have the response times of the members.
             outputs = step.outputs.filter { $0.name != "members" }
-            error = step.error?.message.replacing(/\): .*/, with: ")")
-            notes = step.notes.map { $0.replacing(/\): .*/, with: ")") }
+            error = step.error?.message
+            // Only a plan without the cluster says what an unknown step intends.
+            notes = step.status == .undetermined ? [] : step.notes.map(steady)
         }
     }
 
@@ -64,7 +73,7 @@ struct RecordedPlanTests {
                     for number in 0..<30 {
                         let steps = try RandomPlaybook.steps(folder, withMembers: number < 5, &random)
                         var problems: [String] = []
-                        // The sizes of the databases move a little while they are idle.
+                        // On a busy host, a disk can be slow in one observation and not in the next.
                         for attempt in 0..<3 where attempt == 0 || !problems.isEmpty {
                             if attempt > 0 { sources = try await states(live, folder) }
                             problems = try await differences(steps, live, sources, &compared, &unknown)
@@ -121,7 +130,9 @@ struct RecordedPlanTests {
                 let (expected, found) = (
                     Seen(real, withGuards: state.view != nil), Seen(recorded, withGuards: state.view != nil)
                 )
-                if expected != found { problems.append("live: \(expected)\nrecorded: \(found)") }
+                if expected != found {
+                    problems.append("live: \(expected)\nrecorded: \(found)".replacing("PlaybookRecord.", with: ""))
+                }
             }
             if isKnown,
                 truth.steps.count != plan.steps.count || truth.verdict != plan.verdict || truth.changed != plan.changed
