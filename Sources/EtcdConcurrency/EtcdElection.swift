@@ -2,6 +2,8 @@ public import EtcdClient
 import Synchronization
 
 /// An election among sessions of any number of programs: one leads until it resigns or its session ends.
+///
+/// Tasks that share a session lead one after another, too. A campaign of the task that leads only proclaims its value.
 public struct EtcdElection: Sendable {
     private let line: WaitingLine
 
@@ -13,18 +15,16 @@ public struct EtcdElection: Sendable {
     /// - Parameter value: What the others see as the leader; it can be changed by ``Leadership/proclaim(_:)-([UInt8])``.
     /// - Throws: `sessionExpired` where the session ends meanwhile. Who is cancelled stands for election no more.
     public func campaign(_ value: [UInt8]) async throws -> Leadership {
-        var revision: Int64?
+        let front = try await line.reachFront(value)
+        let place = front.place
+        let leadership = Leadership(line: line, ticket: front.ticket, revision: place.revision, header: place.header)
         do {
-            let place = try await line.join(value)
-            revision = place.revision
-            let header = place.isFirst ? place.header : try await line.waitForTurn(place.revision)
-            let leadership = Leadership(line: line, revision: place.revision, header: header)
             if let found = place.found, found.value != value { try await leadership.proclaim(value) }
-            return leadership
         } catch {
-            await line.leave(revision, after: error)
+            if !front.isAgain { await line.leave(place.revision, front.ticket) }
             throw error
         }
+        return leadership
     }
 
     /// Waits to be elected; the value is text.
@@ -39,7 +39,8 @@ public struct EtcdElection: Sendable {
         guard let first = response.keyValues.first, first.key == line.key, first.createRevision == revision else {
             throw await line.session.notLeader()
         }
-        return Leadership(line: line, revision: revision, header: response.header)
+        let ticket = line.session.turns.resume(line.prefix, await Caller.current(), revision: revision)
+        return Leadership(line: line, ticket: ticket, revision: revision, header: response.header)
     }
 
     /// The leader's pair: its value is what the leader proclaims, its lease the leader's session.
@@ -77,8 +78,12 @@ public struct EtcdElection: Sendable {
 }
 
 /// A leadership, until it is resigned or its session ends.
+///
+/// Keep this value while you lead. If it is discarded, the session still leads, and the next of its tasks that campaigns
+/// takes over.
 public struct Leadership: Sendable {
     fileprivate let line: WaitingLine
+    fileprivate let ticket: Turns.Ticket
     /// The revision that made the leader's key. Whoever leads later has a higher one.
     public let revision: Int64
     /// The header of the answer that told of the election.
@@ -104,9 +109,7 @@ public struct Leadership: Sendable {
     public func proclaim(_ value: String) async throws { try await proclaim([UInt8](value.utf8)) }
 
     /// Gives up the leadership; without effect where it is over.
-    public func resign() async throws {
-        try await line.session.client.txn(Txn(if: [isLeader], then: [.delete(DeleteRequest(.key(line.key)))]))
-    }
+    public func resign() async throws { _ = try await line.release(revision, ticket) }
 }
 
 extension EtcdSession {

@@ -2,7 +2,8 @@ public import EtcdClient
 
 /// A lock that sessions of any number of programs take in turn, in the order in which they ask.
 ///
-/// One session holds or waits for it once: to exclude tasks of one program from each other give each a session.
+/// Tasks that share a session take it one after another, too. The task that holds it can take it again, and so can the
+/// body of its ``withLock(_:)`` with the tasks that this body starts.
 ///
 /// Such a lock cannot prevent that two clients believe they hold it: a holder that is suspended for longer than the life of
 /// its lease does not notice the loss. If a change must only happen under the lock, make it in a transaction that compares
@@ -17,63 +18,62 @@ public struct EtcdMutex: Sendable {
     ///
     /// That it is still ours is checked again after the wait. Throws `sessionExpired` where the session ends
     /// meanwhile; who is cancelled gives up the place in the line.
-    public func lock() async throws -> EtcdLock {
-        var revision: Int64?
-        do {
-            let place = try await line.join([])
-            revision = place.revision
-            let header = place.isFirst ? place.header : try await line.waitForTurn(place.revision)
-            return EtcdLock(line: line, revision: place.revision, header: header)
-        } catch {
-            await line.leave(revision, after: error)
-            throw error
-        }
-    }
+    public func lock() async throws -> EtcdLock { EtcdLock(line, try await line.reachFront([])) }
 
     /// Takes the lock if it is free; nil if another holder has it.
     ///
     /// Where the place in the line could not be given up again, the error of that is thrown: until the session ends the
     /// lock may come to it yet.
-    public func tryLock() async throws -> EtcdLock? {
-        var revision: Int64?
-        do {
-            let place = try await line.join([])
-            revision = place.revision
-            if place.isFirst { return EtcdLock(line: line, revision: place.revision, header: place.header) }
-        } catch {
-            await line.leave(revision, after: error)
-            throw error
-        }
-        if let error = await line.leave(revision) { throw error }
-        return nil
-    }
+    public func tryLock() async throws -> EtcdLock? { try await line.tryFront().map { EtcdLock(line, $0) } }
 
     /// Runs `body` with the lock, and gives it back afterwards.
     ///
     /// `body` is cancelled when the session is lost; then `sessionExpired` is thrown. In an actor, `body` can use the
-    /// actor's state.
+    /// actor's state. If calls are nested, the last one to end gives the lock back.
     public func withLock<Result: Sendable>(
         @_inheritActorContext @_implicitSelfCapture _ body: @escaping @Sendable (EtcdLock) async throws -> Result
     ) async throws -> Result {
-        let lock = try await lock()
-        do {
-            let result = try await line.session.whileAlive { try await body(lock) }
-            try await lock.unlock()
-            return result
-        } catch {
-            await line.leave(lock.revision)
+        let lock = try await lockForBody()
+        let result: Result
+        do { result = try await line.session.whileAlive { try await body(lock) } } catch {
+            if lock.ticket.endBody() { await line.leave(lock.revision, lock.ticket) }
             throw error
+        }
+        guard lock.ticket.endBody() else {
+            try await lock.expectHeld()
+            return result
+        }
+        do { try await lock.release() } catch {
+            await line.leave(lock.revision, lock.ticket)
+            throw error
+        }
+        return result
+    }
+
+    private func lockForBody() async throws -> EtcdLock {
+        while true {
+            // The body that has started this task may just have ended.
+            let lock = try await lock()
+            if lock.ticket.beginBody() { return lock }
         }
     }
 }
 
 /// A lock that is held, until it is given back or its session ends.
+///
+/// Keep this value while you need the lock. If it is discarded, the session keeps the lock, and the next of its tasks
+/// that asks takes it over.
 public struct EtcdLock: Sendable {
-    fileprivate let line: WaitingLine
+    private let line: WaitingLine
+    fileprivate let ticket: Turns.Ticket
     /// The fencing token: the revision that made the lock's key. Whoever gets the lock later has a higher one.
     public let revision: Int64
     /// The header of the answer that said the lock is ours.
     public let header: ResponseHeader
+
+    fileprivate init(_ line: WaitingLine, _ front: WaitingLine.Front) {
+        (self.line, ticket, revision, header) = (line, front.ticket, front.place.revision, front.place.header)
+    }
 
     /// The lock's key.
     public var key: [UInt8] { line.key }
@@ -81,14 +81,24 @@ public struct EtcdLock: Sendable {
     /// Holds in a transaction where the lock is still held.
     public var isOwner: Compare { Compare(.key(line.key), .equal, .createRevision(revision)) }
 
-    /// Gives the lock back.
+    /// Gives the lock back, however often it was taken. If it was taken again inside of `withLock`, it is held until that
+    /// ends.
     ///
     /// - Throws: `sessionExpired` if the session is lost; `lockReleased` if the lock is not held for another reason.
     public func unlock() async throws {
-        let txn = Txn(if: [isOwner], then: [.delete(DeleteRequest(.key(line.key)))])
-        guard try await line.session.client.txn(txn).succeeded else {
-            if let loss = await line.session.findLoss() { throw ConcurrencyError.sessionExpired(loss) }
-            throw ConcurrencyError(.lockReleased, "the lock is no longer held")
-        }
+        if ticket.isNested { try await expectHeld() } else { try await release() }
+    }
+
+    fileprivate func release() async throws {
+        guard try await line.release(revision, ticket) else { throw await notHeld() }
+    }
+
+    fileprivate func expectHeld() async throws {
+        guard try await line.ownKey(revision) != nil else { throw await notHeld() }
+    }
+
+    private func notHeld() async -> ConcurrencyError {
+        if let loss = await line.session.findLoss() { return .sessionExpired(loss) }
+        return ConcurrencyError(.lockReleased, "the lock is no longer held")
     }
 }

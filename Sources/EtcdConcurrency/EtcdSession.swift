@@ -9,6 +9,7 @@ public final class EtcdSession: Sendable {
     public let client: EtcdClient
     /// The session's lease.
     public let lease: Int64
+    let turns = Turns()
 
     private struct State {
         var loss: EtcdError?
@@ -53,13 +54,16 @@ public final class EtcdSession: Sendable {
     /// Runs `body` as long as the lease is alive, and cancels it when the lease is lost, which throws `sessionExpired`
     /// as soon as `body` has ended.
     ///
-    /// In an actor, `body` can use the actor's state.
+    /// In an actor, `body` can use the actor's state. It holds the locks that the calling task holds, and so do the tasks
+    /// that it starts.
     public func whileAlive<Result: Sendable>(
         @_inheritActorContext @_implicitSelfCapture _ body: @escaping @Sendable () async throws -> Result
     ) async throws -> Result {
-        try await withThrowingTaskGroup(of: Result.self) { group in
+        let caller = await Caller.current()
+        let held = turns.held(by: caller)
+        return try await withThrowingTaskGroup(of: Result.self) { group in
             group.addTask {
-                do { return try await body() } catch {
+                do { return try await caller.represented(holding: held) { try await body() } } catch {
                     // The body may be the first to notice.
                     throw await self.errorIfLost(after: error) ?? error
                 }

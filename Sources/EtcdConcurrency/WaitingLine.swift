@@ -72,11 +72,14 @@ struct WaitingLine: Sendable {
         try await session.whileAlive {
             while let before = try await predecessor(of: revision) { try await waitForDeletion(before) }
         }
-        let own = try await session.client.get(GetRequest(.key(key)))
-        guard own.keyValues.first?.createRevision == revision else {
-            throw ConcurrencyError.sessionExpired(session.loss)
-        }
+        guard let own = try await ownKey(revision) else { throw ConcurrencyError.sessionExpired(session.loss) }
         return own.header
+    }
+
+    /// The session's key, if `revision` has created it.
+    func ownKey(_ revision: Int64) async throws -> (found: KeyValue, header: ResponseHeader)? {
+        let own = try await session.client.get(GetRequest(.key(key)))
+        return own.keyValues.first { $0.createRevision == revision }.map { ($0, own.header) }
     }
 
     private func predecessor(of revision: Int64) async throws -> (key: [UInt8], from: Int64)? {
@@ -87,7 +90,8 @@ struct WaitingLine: Sendable {
         return response.keyValues.first.map { ($0.key, response.header.revision + 1) }
     }
 
-    private func waitForDeletion(_ before: (key: [UInt8], from: Int64)) async throws {
+    /// Waits until a key is deleted, or the revision is compacted.
+    func waitForDeletion(_ before: (key: [UInt8], from: Int64)) async throws {
         var request = WatchRequest(.key(before.key), startRevision: before.from, leavesOut: [.put])
         // A deletion that is missed would be waited for until the session ends.
         request.checksContinuity = true
@@ -98,25 +102,5 @@ struct WaitingLine: Sendable {
         } catch let error as EtcdError where error.code == .compacted {
             // Whether it is still there is read again.
         }
-    }
-
-    /// Gives up the place after `error`. The place may exist although no response said so.
-    func leave(_ revision: Int64?, after error: any Error) async {
-        guard revision != nil || (error as? EtcdError)?.outcome == .unknown else { return }
-        await leave(revision)
-    }
-
-    /// Gives up the place that `revision` made, nil for whichever there is, also where the caller is cancelled.
-    ///
-    /// - Returns: why it could not be given up, so that it ends with the session; nil where it is.
-    @discardableResult
-    func leave(_ revision: Int64?) async -> EtcdError? {
-        let result: EtcdError?? = await completing { [self] in
-            let compares = revision.map { [Compare(.key(key), .equal, .createRevision($0))] } ?? []
-            let txn = Txn(if: compares, then: [.delete(DeleteRequest(.key(key)))])
-            do throws(EtcdError) { try await session.client.txn(txn, options: .leaving) } catch { return error }
-            return nil
-        }
-        return result ?? nil
     }
 }

@@ -44,6 +44,29 @@ extension Examples {
         }
     }
 
+    @Test("The tasks of a service share one session")
+    func service() async throws {
+        try await Self.onCluster { _, client in
+            let orders = AsyncStream<Int> { stream in
+                for order in 1...10 { stream.yield(order) }
+                stream.finish()
+            }
+            @Sendable func ship(_ order: Int) async throws {
+                let shipped = Int(try await client.get("shipped")?.valueText ?? "") ?? 0
+                try await client.put("shipped", "\(shipped + order)")
+            }
+            try await client.withSession(ttl: .seconds(15)) { session in
+                let mutex = EtcdMutex(session, name: "locks/stock")
+                try await withThrowingDiscardingTaskGroup { group in
+                    for await order in orders {
+                        group.addTask { try await mutex.withLock { _ in try await ship(order) } }
+                    }
+                }
+            }
+            #expect(try await client.get("shipped")?.valueText == "55")
+        }
+    }
+
     @Test("A ledger refuses who holds the lock no more")
     func fencing() throws {
         struct StaleHolder: Error {}
