@@ -74,7 +74,7 @@ public final class EtcdCluster: Sendable {
         for member in members { try? member.signal(9) }
         for member in members { await member.kill() }
         network?.stop()
-        folder.remove()
+        await claim.deleteNow()
     }
 
     func append(_ member: ClusterMember) {
@@ -171,6 +171,7 @@ extension EtcdCluster {
     }
 
     private func startFirstMembers() async throws(SandboxError) {
+        if options.isPrivate { try await claim.deleteAfterKill() }
         var places: [MemberPlace] = []
         for number in 1...max(1, options.members) { places.append(try place("m\(number)", peerURL: nil)) }
         let initial = places.map { "\($0.name)=\($0.peerURL)" }.joined(separator: ",")

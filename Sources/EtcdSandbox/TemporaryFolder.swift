@@ -1,5 +1,6 @@
 import FoundationEssentials
 import Glibc
+import Synchronization
 import SystemTools
 
 /// A new folder in `TMPDIR` (otherwise `/tmp`), which only its owner can read. It is deleted when this value is
@@ -37,9 +38,12 @@ public final class TemporaryFolder: Sendable {
 package final class FolderClaim: Sendable {
     private static let fileName = "owner"
     private let descriptor: Int32
+    private let folder: TemporaryFolder
+    private let cleaner = Mutex<ChildProcess?>(nil)
 
     /// Locks a file in the folder. The file gets its final name only once it is locked.
     package init(_ folder: TemporaryFolder) throws(SandboxError) {
+        self.folder = folder
         let (unlocked, locked) = (folder.file(Self.fileName + ".new"), folder.file(Self.fileName))
         descriptor = open(unlocked, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
         guard descriptor >= 0, flock(descriptor, LOCK_EX | LOCK_NB) == 0, rename(unlocked, locked) == 0 else {
@@ -47,7 +51,33 @@ package final class FolderClaim: Sendable {
         }
     }
 
-    deinit { unlockAndClose(descriptor) }
+    deinit {
+        cleaner.withLock { _ = $0?.signal(SIGKILL) }
+        unlockAndClose(descriptor)
+    }
+
+    /// Starts a process that deletes the folder as soon as this process has ended, even by SIGKILL. It is in a session of
+    /// its own, so a signal to the process group does not reach it.
+    package func deleteAfterKill() async throws(SandboxError) {
+        var launch = ChildLaunch(
+            "/bin/sh", ["-c", Self.cleaning, "etcd-playbook-cleaner", folder.path],
+            environment: ["PATH": "/usr/bin:/bin:" + (ProcessEnvironment.current["PATH"] ?? "/sbin")])
+        launch.isIndependent = true
+        let child = try await ChildProcess.started(launch)
+        cleaner.withLock { $0 = child }
+    }
+
+    /// Deletes the folder now, and ends the process that would have done it.
+    package func deleteNow() async {
+        folder.remove()
+        await cleaner.withLock { $0.take() }?.kill()
+    }
+
+    /// Members that are being killed can still create a file, so it tries several times.
+    private static let cleaning = """
+        trap '' HUP INT TERM; cd / && exec 9<"$1/\(fileName)" && flock -s 9 || exit
+        for try in 1 2 3 4 5; do rm -rf -- "$1" && exit; sleep 1; done
+        """
 
     /// Deletes the folders next to `folder` whose owners have ended.
     package static func sweep(beside folder: TemporaryFolder) {

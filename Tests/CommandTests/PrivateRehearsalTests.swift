@@ -43,6 +43,27 @@ extension Command {
             #expect(Self.names(in: folder.file(temporary)) == ["other"])
         }
 
+        @Test("Nothing of it stays on disk after the command is killed with its process group")
+        func killed() async throws {
+            let folder = try await Self.folderWithSnapshot(.v35)
+            try folder.write("", to: "it's tmp/other")
+            try folder.playbook("slow", "  - action: watch\n    with: {key: never}\n    timeout: 1h")
+            let command = try await BuiltCommand.start(
+                try Self.arguments("slow.yaml", .v35) + ["--events", "events.jsonl"],
+                environment: ["TMPDIR": folder.file("it's tmp")], folder: folder.path)
+            defer { command.signal(SIGKILL) }
+            try await eventually("the step waits") {
+                command.status != nil || (try? folder.read("events.jsonl"))?.contains("\"event\":\"waiting\"") == true
+            }
+            // The folders of the copy and of its journal.
+            try #require(Self.names(in: folder.file("it's tmp")).count == 3, "\(command.errors)")
+            await command.kill()
+            try await eventually("the folders are gone") { Self.names(in: folder.file("it's tmp")) == ["other"] }
+            try await eventually("no process is left") {
+                !Self.names(in: "/proc").contains { Self.text("/proc/\($0)/cmdline").contains(folder.path) }
+            }
+        }
+
         @Test(
             "Logins, metrics and changes of members work there", arguments: EtcdRelease.allCases,
             ["grpc", "json-gateway"])

@@ -68,21 +68,25 @@ struct RehearseCommand: AsyncParsableCommand {
         var request = playbook.request(file)
         request.clusterFile = connection.cluster
         let source: CopySource
-        let folder: TemporaryFolder
+        let (folder, claim): (TemporaryFolder, FolderClaim)
         do throws(SessionFailure) {
             request.context = try connection.oneContext(output.environment, readsOnly: snapshot == nil)
             request.flags = connection.settings(output)
             let reader = try backups.decryption.reader(output)
             source = CopySource(
                 snapshot.map { BackupSource($0, at: backups.moment, reader) }, members: members, etcd: etcd)
-            // Its journal is useless after the copy is deleted.
-            do { folder = try TemporaryFolder() } catch {
+            // Its journal is useless after the copy is deleted, and can have keys of it.
+            do throws(SandboxError) {
+                folder = try TemporaryFolder()
+                claim = try FolderClaim(folder)
+                try await claim.deleteAfterKill()
+            } catch {
                 throw SessionFailure(.outputUnwritable, "\(error)", help: "set TMPDIR to a folder that can be written")
             }
         } catch { throw ExitCode(output.fail(error)) }
-        defer { folder.remove() }
         let code = await PlaybookJob(request, options.values, output, state: JobState(folder.path), on: source)
             .run(Confirmations(yes: true, name: nil))
+        await claim.deleteNow()
         if code != 0 { throw ExitCode(code) }
     }
 }
