@@ -48,7 +48,14 @@ package struct BackupReader: Sendable {
     /// Reads a file with changes, and checks its digest.
     package func read(_ segment: FollowedPlace.Segment) async throws(BackupProblem) -> ChangeSegment {
         var bytes: [UInt8] = []
-        do throws(BackupProblem) { _ = try await read(segment.address, nil) { bytes += $0 } } catch {
+        do throws(BackupProblem) {
+            let tooLarge = BackupProblem(.damaged, ChangeSegment.tooLarge("\(segment.address)").message)
+            guard segment.bytes <= ChangeSegment.largest else { throw tooLarge }
+            _ = try await read(segment.address, nil) { piece throws(BackupProblem) in
+                guard bytes.count + piece.count <= ChangeSegment.largest else { throw tooLarge }
+                bytes += piece
+            }
+        } catch {
             throw error.kind == .damaged
                 ? BackupProblem(.damaged, error.message, advice: ChangeSegment.adviceIfDamaged) : error
         }

@@ -62,16 +62,15 @@ package final class Bucket: Sendable {
 
     /// All objects whose name begins with `prefix`, in the order of their names.
     package func list(_ prefix: String) async throws(StoreError) -> [Entry] {
-        var entries: [Entry] = []
+        var listing = ObjectListing(of: "\(settings.name)/\(prefix)")
         var next: String?
         repeat {
             var query = [("list-type", "2"), ("prefix", prefix), ("encoding-type", "url")]
             if let next { query.append(("continuation-token", next)) }
             let page = try await send("listing \(prefix)", .get, "", query: query)
-            entries += page.elements("Contents").compactMap(Entry.init)
-            next = page.text(of: "IsTruncated") == "true" ? page.text(of: "NextContinuationToken") : nil
+            next = try listing.add(page.body, after: next)
         } while next != nil
-        return entries
+        return listing.entries
     }
 
     /// The size of an object, and what was stored with it.
@@ -225,16 +224,6 @@ extension [HTTPField] {
         let own = filter { $0.name.hasPrefix(prefix) }
         return Dictionary(
             own.map { (String($0.name.dropFirst(prefix.count)), $0.value) }, uniquingKeysWith: { first, _ in first })
-    }
-}
-
-extension Bucket.Entry {
-    /// Nil if the part has no name or size.
-    fileprivate init?(_ part: XMLPart) {
-        guard let name = part.elements("Key").first?.unescaped.urlDecoded,
-            let bytes = part.elements("Size").first.flatMap({ Int64($0.text) })
-        else { return nil }
-        self.init(name: name, bytes: bytes, modified: part.elements("LastModified").first?.unescaped ?? "")
     }
 }
 

@@ -35,7 +35,28 @@ package func readFile(_ path: String, limit: Int) -> String? {
     defer { close(descriptor) }
     let size = Int(lseek(descriptor, 0, SEEK_END))
     if size >= 0 { lseek(descriptor, off_t(max(0, size - limit)), SEEK_SET) }
-    return String(decoding: readToEnd(descriptor).prefix(limit), as: UTF8.self)
+    return String(decoding: read(descriptor, upTo: limit), as: UTF8.self)
+}
+
+/// The text of a file or a pipe; nil if it cannot be opened. Throws if it has more than `mebibytes`, or if the task is
+/// cancelled while the pipe is silent.
+package func readWholeFile(_ path: String, mebibytes: Int) throws(FileProblem) -> String? {
+    let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
+    guard descriptor >= 0 else { return nil }
+    defer { close(descriptor) }
+    var (bytes, buffer) = ([UInt8](), [UInt8](repeating: 0, count: 65_536))
+    while bytes.count <= mebibytes << 20 {
+        var source = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
+        guard poll(&source, 1, 100) > 0 else {
+            if Task.isCancelled { throw FileProblem(path, "was not read to its end", ECANCELED) }
+            continue
+        }
+        let count = read(descriptor, &buffer, buffer.count)
+        if count < 0, errno == EAGAIN || errno == EINTR { continue }
+        guard count > 0 else { return String(decoding: bytes, as: UTF8.self) }
+        bytes += buffer[..<count]
+    }
+    throw FileProblem(path, "exceeds the limit of \(mebibytes) MiB")
 }
 
 /// All bytes of a file.
@@ -58,14 +79,15 @@ package func writeFile(_ path: String, _ bytes: [UInt8]) throws(FileProblem) {
     }
 }
 
-private func readToEnd(_ descriptor: Int32) -> [UInt8] {
+private func read(_ descriptor: Int32, upTo limit: Int) -> [UInt8] {
     var bytes: [UInt8] = []
     var buffer = [UInt8](repeating: 0, count: 65_536)
-    while true {
-        let count = read(descriptor, &buffer, buffer.count)
-        guard count > 0 else { return bytes }
+    while bytes.count < limit {
+        let count = read(descriptor, &buffer, min(buffer.count, limit - bytes.count))
+        guard count > 0 else { break }
         bytes += buffer[..<count]
     }
+    return bytes
 }
 
 /// The operating system's text for an errno.

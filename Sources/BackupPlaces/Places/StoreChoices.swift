@@ -27,9 +27,7 @@ package struct StoreChoices: Sendable {
 
     /// The settings for a bucket, with what the AWS tools would use for the rest. It logs in if that is needed.
     package func settings(for name: String, environment: [String: String]) async throws(StoreError) -> BucketSettings {
-        let found = try AWSSettings(profile: profile, environment: environment) { path in
-            readFile(path, limit: 1 << 20)
-        }
+        let found = try awsSettings(environment)
         found.warnings.forEach(warnOnce)
         let options = options.completed(by: found.options)
         if let problem = options.problems.first {
@@ -52,6 +50,20 @@ package struct StoreChoices: Sendable {
             authorities: authorities ?? found.authorities, usesPathStyle: options.usesPathStyle)
         settings.newObjectFields = options.newObjectFields
         return settings
+    }
+
+    private func awsSettings(_ environment: [String: String]) throws(StoreError) -> AWSSettings {
+        var problem: FileProblem?
+        let found = Result { () throws(StoreError) in
+            try AWSSettings(profile: profile, environment: environment) { path in
+                do throws(FileProblem) { return try readWholeFile(path, mebibytes: 16) } catch { problem = error }
+                return nil
+            }
+        }
+        guard let problem else { return try found.get() }
+        throw StoreError(
+            .configuration, "the AWS file \(problem)",
+            advice: "check AWS_CONFIG_FILE and AWS_SHARED_CREDENTIALS_FILE")
     }
 
     /// Nil if there is no login.

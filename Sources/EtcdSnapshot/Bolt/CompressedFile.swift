@@ -69,15 +69,17 @@ struct CompressedFile {
         guard target >= 0 else { throw noRoom(folder, errno) }
         unlink(name)
         do throws(SnapshotError) {
-            var size = 0
+            var (size, limit) = (0, Self.largestText)
             try decompress { (piece: ArraySlice<UInt8>) throws(SnapshotError) in
-                // A file that is something else must not fill the disk.
-                if size == 0, isDatabase, piece.withUnsafeBytes({ BoltMeta($0) }) == nil {
-                    throw SnapshotError(
-                        .damaged, "\(path) is compressed, but has no etcd database, or a damaged one",
-                        advice: "use a snapshot file")
-                }
+                if size == 0, isDatabase { limit = try self.limit(ofDatabase: piece) }
                 size += piece.count
+                guard size <= limit else {
+                    throw SnapshotError(
+                        .damaged,
+                        "\(path) is compressed, and its content exceeds the limit of \(limit >> 20) MiB"
+                            + (isDatabase ? " for a database with its number of pages" : ""),
+                        advice: "check where the file comes from; if you trust it, decompress it first")
+                }
                 let failure = piece.withUnsafeBytes { writeAll($0, to: target) }
                 guard failure == 0 else { throw noRoom(folder, failure) }
             }
@@ -88,15 +90,42 @@ struct CompressedFile {
         return target
     }
 
-    /// The content of a small file that is plain, or compressed with zstd; nil if it is damaged.
+    private static let largestText = 64 << 30
+
+    /// How large a database that begins like this can be. A file that is something else must not fill the disk.
+    private func limit(ofDatabase start: ArraySlice<UInt8>) throws(SnapshotError) -> Int {
+        guard let first = start.withUnsafeBytes({ BoltMeta($0) }) else {
+            throw SnapshotError(
+                .damaged, "\(path) is compressed, but has no etcd database, or a damaged one",
+                advice: "use a snapshot file")
+        }
+        let second = start.dropFirst(first.pageSize).withUnsafeBytes { BoltMeta($0) }
+        let size = Int(min(max(first.pageCount, second?.pageCount ?? 0), 1 << 36)) * first.pageSize
+        if let room = UnnamedFile.room, room < size { throw noRoom(UnnamedFile.folder, ENOSPC) }
+        // The file of a member has room for more pages.
+        return 2 * size + 64 << 20
+    }
+
+    /// The content of a file with changes that is plain, or compressed with zstd; nil if it is damaged.
     static func content(of bytes: [UInt8], name: String) throws(SnapshotError) -> [UInt8]? {
         guard Format(bytes) == .zstd else { return bytes }
+        // Much is kept in memory only when it is known to be within the limit.
+        guard let (start, size) = try content(of: bytes, name: name, keeping: 32 << 20) else { return nil }
+        return start.count == size ? start : try content(of: bytes, name: name, keeping: size)?.start
+    }
+
+    private static func content(
+        of bytes: [UInt8], name: String, keeping most: Int
+    ) throws(SnapshotError) -> (start: [UInt8], size: Int)? {
         let stream = try newStream(.zstd, for: name)
-        var (content, output, rest) = ([UInt8](), [UInt8](repeating: 0, count: 1 << 16), bytes[...])
+        var (start, size) = ([UInt8](), 0)
+        var (output, rest) = ([UInt8](repeating: 0, count: 1 << 16), bytes[...])
         while let step = stream.decompress(rest, to: &output) {
-            content += output[..<step.written]
+            size += step.written
+            guard size <= ChangeSegment.largest else { throw ChangeSegment.tooLarge(name) }
+            if size <= most { start += output[..<step.written] }
             rest = rest.dropFirst(step.read)
-            if step.isComplete { return content }
+            if step.isComplete { return (start, size) }
         }
         return nil
     }

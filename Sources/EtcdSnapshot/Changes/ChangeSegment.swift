@@ -195,6 +195,16 @@ package struct ChangeSegment: Sendable {
         guard first > 0, isWhole, hasEachRevision else { throw damage }
     }
 
+    /// How many bytes the encoded form may have. A follower ends a file at 8 MiB, but never within a revision.
+    package static let largest = 2 << 30
+
+    /// The error for a file that has more.
+    package static func tooLarge(_ name: String) -> SnapshotError {
+        SnapshotError(
+            .damaged, "\(name) exceeds the limit of \(largest >> 30) GiB for a file with changes",
+            advice: adviceIfDamaged)
+    }
+
     /// What to do if a segment cannot be read.
     package static let adviceIfDamaged =
         "choose a moment before it, or after the next snapshot: etcd-playbook snapshot list shows them"

@@ -47,7 +47,11 @@ struct DecryptionOptions: ParsableArguments {
     func reader(_ output: CommandOutput) throws(SessionFailure) -> BackupReader {
         let places = Places(output)
         guard let keyFile else { return BackupReader(places) }
-        guard let text = readFile(keyFile, limit: 1 << 20) else {
+        let text: String?
+        do throws(FileProblem) { text = try readWholeFile(keyFile, mebibytes: 1) } catch {
+            throw SessionFailure(.configuration, "the key file \(error)", help: "check --decrypt-with")
+        }
+        guard let text else {
             guard AgeSecrets.occur(in: keyFile) else {
                 let reason = isRegularFile(keyFile) ? "cannot be read by this user" : "does not exist, or is no file"
                 throw SessionFailure(.inputMissing, "\(keyFile) \(reason)", help: "check --decrypt-with")
