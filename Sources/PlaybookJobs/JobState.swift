@@ -65,7 +65,7 @@ extension RunOrigin {
         _ request: SessionRequest, _ inputs: GivenInputs, by person: JournalPerson, isConfirmed: Bool, mayDestroy: Bool
     ) {
         self.init()
-        self.inputs = inputs
+        self.inputs = inputs.withoutWebhooks
         folder = absolutePath(".")
         self.person = person
         connection = Connection(request)
@@ -75,6 +75,7 @@ extension RunOrigin {
         self.isConfirmed = isConfirmed
         self.mayDestroy = mayDestroy
         saved = request.saved
+        saved?.inputs = self.inputs
     }
 }
 

@@ -80,6 +80,10 @@ package struct GivenInputs: Sendable, Hashable, Codable {
     package var file: File?
     /// The environment variables that set inputs.
     package var environment: [String: String] = [:]
+    /// The URLs of webhooks among them, which a journal must not have.
+    package var webhooks: [String] = []
+
+    private enum CodingKeys: String, CodingKey { case only, skip, settings, file, environment }
 
     package init() {}
 

@@ -6,7 +6,7 @@ import Testing
 
 extension Command {
     /// The promises of docs/security.md, in its order. Commands and their environment: `SecretStoreTests`; output:
-    /// `SecretLeakTests`.
+    /// `SecretLeakTests`; each promise for each command: `EveryCommandTests`.
     @Suite("Security", .cluster(.one, on: [.v34, .v35]))
     struct Security {
         private let folder: PlaybookFolder
@@ -125,6 +125,58 @@ extension Command {
                 cluster: "cluster: {endpoints: [\"\(other)\"], username: reader, password: {env: ETCDCTL_PASSWORD}}\n",
                 Steps.status)
             (try await folder.run("plan", "named.yaml", environment: login)).expect(78, "ETCDCTL_PASSWORD is not sent")
+        }
+
+        @Test(
+            "4. The command of a secret gets the keys of a store only in version 1, with a warning", arguments: [1, 2])
+        func storeKeys(version: Int) async throws {
+            try folder.playbook(
+                "key", version: version, cluster: "lock: {prefix: /key\(version)/}\n",
+                "  - action: user-add\n    with: {user: key\(version), password: {command: [printenv, AWS_SESSION_TOKEN]}}"
+            )
+            let ended = try await folder.run(
+                ["run", "key.yaml", "--yes", "--allow-command"] + flags,
+                environment: ["AWS_SESSION_TOKEN": "Long-Token-0123"])
+            if version == 1 {
+                ended.expect(0, "gets the keys of a store: AWS_SESSION_TOKEN; with version: 2, it does not")
+            } else {
+                ended.expect(78, "it does not get AWS_SESSION_TOKEN")
+            }
+        }
+
+        @Test(
+            "5. The URL of a webhook is not in the journal, and a resumed run still notifies it",
+            arguments: ["--set", "--inputs", "variable", "plan", "lost"])
+        func webhooks(source: String) async throws {
+            let hook = try WebhookStub()
+            let (url, key) = (hook.url + "/T0KEN", "hook/\(UInt32.random(in: 0 ... .max))")
+            try folder.playbook(
+                "hook",
+                inputs:
+                    "inputs: {to: {type: string}}\nnotify: {url: '${{ inputs.to }}', on: [done, failed]}\nlock: {prefix: /\(key)/}\n",
+                """
+                  - {action: notify, with: {url: "${{ inputs.to }}"}}
+                  - {action: wait-for, timeout: 100ms, with: {until: "len(cluster.members) == 2"}}
+                """)
+            try folder.write("to: '\(url)'\n", to: "inputs.yaml")
+            var (words, environment) = (["hook.yaml", "--set", "to=\(url)"], [String: String]())
+            switch source {
+            case "--inputs", "lost": words = ["hook.yaml", "--inputs", "inputs.yaml"]
+            case "variable": (words, environment) = (["hook.yaml"], ["ETCD_PLAYBOOK_INPUT_TO": url])
+            case "plan":
+                (try await folder.run(["plan", "--out", "hook.plan"] + words + flags)).expect(0)
+                words = ["hook.plan"]
+            default: break
+            }
+            let state = ["--state-dir", "state"]
+            (try await folder.run(["run", "--yes"] + words + state + flags, environment: environment)).expect(1)
+            if source == "lost" { try FileManager.default.removeItem(atPath: folder.file("state/runs-playbooks")) }
+            let resumed = try await folder.run(["resume"] + state)
+            resumed.expect(1, source == "lost" ? "this run sends no messages" : "Resuming")
+            #expect(hook.calls.count { $0.head.hasPrefix("POST /T0KEN ") } == (source == "lost" ? 2 : 3))
+            for name in try FileManager.default.contentsOfDirectory(atPath: folder.file("state/runs")) {
+                #expect(try !folder.read("state/runs/\(name)").contains("T0KEN"))
+            }
         }
 
         @Test(

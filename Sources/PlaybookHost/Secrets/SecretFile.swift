@@ -5,6 +5,8 @@ import PlaybookLanguage
 /// Reads the file of a `{file: PATH}` secret.
 enum SecretFile {
     static let limit = 64 << 10
+    /// How a warning about the mode of a file begins.
+    static let openWarning = "other users can read the secret in"
 
     struct Content {
         var bytes: [UInt8]
@@ -59,7 +61,7 @@ enum SecretFile {
 }
 
 private func tooOpen(_ path: String, _ mode: mode_t) -> String {
-    "other users can read the secret in \(path) (mode 0\(String(mode & 0o777, radix: 8))); change its mode to 0600"
+    "\(SecretFile.openWarning) \(path) (mode 0\(String(mode & 0o777, radix: 8))); change its mode to 0600"
 }
 
 private func systemText(_ number: Int32) -> String { String(cString: strerror(number)) }

@@ -20,14 +20,17 @@ package final class SecretStore: SecretResolving {
     private let redactor: Redactor
     private let allowsCommands: Bool
     private let commandTimeout: Duration
+    private let version: LanguageVersion
 
     /// - Parameters:
     ///   - allowsCommands: whether `{command: …}` may run.
     ///   - commandTimeout: how long such a command may take.
+    ///   - version: that of the playbook, which decides whether such a command gets the keys of a store.
     package init(
         _ environment: HostEnvironment, _ redactor: Redactor, allowsCommands: Bool = false,
-        commandTimeout: Duration = .seconds(30)
+        commandTimeout: Duration = .seconds(30), version: LanguageVersion = .latest
     ) {
+        self.version = version
         self.environment = environment
         self.redactor = redactor
         self.allowsCommands = allowsCommands
@@ -72,6 +75,15 @@ package final class SecretStore: SecretResolving {
             !hidden.contains(name) && !values.contains(value) && !redactor.knowsSecret(in: value)
         }
         return environment
+    }
+
+    /// Whether a variable can hold a key of a store.
+    static func isOfStore(_ variable: String) -> Bool {
+        let keys = [
+            "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "AWS_SECURITY_TOKEN",
+            "AWS_CONTAINER_AUTHORIZATION_TOKEN",
+        ]
+        return variable.hasPrefix("RCLONE_") || keys.contains(variable)
     }
 
     package func resolve(_ reference: SecretReference) async throws(StepFailure) -> Secret {
@@ -127,12 +139,24 @@ package final class SecretStore: SecretResolving {
 
     /// The output of a command. A part of a secret is secret too, and so is the output of a command that fails.
     private func output(of words: [String]) async throws(StepFailure) -> [UInt8] {
-        let printed = try await SecretCommand.run(words, commandEnvironment, within: commandTimeout)
+        let program = words.first ?? ""
+        var environment = commandEnvironment
+        let keys = environment.variables.keys.filter(Self.isOfStore).sorted()
+        if version > .one {
+            for name in keys { environment.variables[name] = nil }
+        } else if !keys.isEmpty {
+            // Released jobs read secrets with such commands as aws secretsmanager.
+            let warning = passedKeys(keys, to: program)
+            notes.withLock { if !$0.contains(warning) { $0.append(warning) } }
+        }
+        let printed = try await SecretCommand.run(words, environment, within: commandTimeout)
         redactor.register(Secret(printed.secret))
         let said = redactor.redact(String(decoding: printed.errors, as: UTF8.self))
             .split(whereSeparator: \.isNewline).joined(separator: "; ").prefix(1000)
-        let program = words.first ?? ""
-        if let failure = printed.failure { throw .command(program, said.isEmpty ? failure : "\(failure): \(said)") }
+        if let failure = printed.failure {
+            throw .command(
+                program, said.isEmpty ? failure : "\(failure): \(said)", withheld: version > .one ? keys : [])
+        }
         if !said.isEmpty {
             notes.withLock {
                 $0.append("the command \(program), which printed a secret, wrote to standard error: \(said)")
@@ -165,6 +189,11 @@ package final class SecretStore: SecretResolving {
 private let weakSecret =
     "a password or token is so short or so common that it is not removed from output; choose a long random one"
 
+private func passedKeys(_ names: [String], to program: String) -> String {
+    "the command \(program), which prints a secret, gets the keys of a store: \(names.joined(separator: ", ")); "
+        + "with version: 2, it does not"
+}
+
 extension StepFailure {
     fileprivate static func noText(_ name: String) -> StepFailure {
         StepFailure(
@@ -178,8 +207,13 @@ extension StepFailure {
             help: "set \(name) for this command")
     }
 
-    fileprivate static func command(_ program: String, _ what: String) -> StepFailure {
-        StepFailure(.configuration, "the command \(program), which should print a secret, \(what)")
+    fileprivate static func command(_ program: String, _ what: String, withheld: [String]) -> StepFailure {
+        let help =
+            "it does not get \(withheld.joined(separator: ", ")). If it needs them, give it a profile of its own, "
+            + "or read the secret into a variable before the run, and write {env: NAME}"
+        return StepFailure(
+            .configuration, "the command \(program), which should print a secret, \(what)",
+            help: withheld.isEmpty ? nil : help)
     }
 
     fileprivate static func emptySecret(_ reference: SecretReference) -> StepFailure {

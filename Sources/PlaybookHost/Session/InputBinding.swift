@@ -22,7 +22,7 @@ struct InputBinding {
     }
 
     func bind(_ playbook: Playbook, _ checked: CheckedPlaybook) async throws(SessionFailure) -> Bound {
-        let (given, file) = try await given(to: playbook)
+        var (given, file) = try await given(to: playbook)
         let resolution = InputResolver(playbook.inputs).resolve(
             playbook: checked.source.name, settings: given.settings.map { ($0.name, $0.text) }, file: file,
             environment: given.environment, withoutText: isNew ? environment.namesWithoutText : [])
@@ -36,6 +36,7 @@ struct InputBinding {
         resolution.apply(to: &scope, playbook.inputs)
         scope.readFile = Self.content
         scope.expandHome = HomeFolder(environment).expand
+        given.webhooks = GivenInputs.webhooks(of: playbook, scope)
         return Bound(scope: scope, findings: resolution.findings, sources: sources, given: given)
     }
 
@@ -43,7 +44,7 @@ struct InputBinding {
     private var isNew: Bool { request.saved == nil && request.history == nil }
 
     private func given(to playbook: Playbook) async throws(SessionFailure) -> (GivenInputs, file: YAMLDocument?) {
-        if var given = request.saved?.inputs ?? request.history?.header.origin.inputs {
+        if var given = request.saved?.inputs ?? request.history?.header.origin.inputs.restoring(request.webhooks) {
             // Inputs that the journal omits because they are secret must be given again.
             given.settings += request.settings.map { GivenInputs.Setting(name: $0.name, text: $0.text) }
             return (given, given.file.map { YAMLDocument.parse($0.text, name: $0.name) })

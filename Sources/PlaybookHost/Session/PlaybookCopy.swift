@@ -13,6 +13,8 @@ package struct PlaybookCopy: Sendable, Codable {
     private let playbook: Data
     /// In the order in which they were read.
     private let included: [Included]
+    /// The URLs of webhooks that the journal omits; nil if there are none.
+    var webhooks: [String]?
 
     private struct Included: Sendable, Codable {
         var name: String

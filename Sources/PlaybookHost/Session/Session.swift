@@ -30,7 +30,11 @@ package struct Session: Sendable {
     private let secrets: SecretStore
 
     /// Warnings about the secrets that have been resolved so far.
-    package var secretWarnings: [String] { secrets.warnings }
+    package var secretWarnings: [String] { secrets.warnings.filter { !setting.warnings.contains($0) } }
+    /// The warnings about files with secrets that others can read.
+    package var accessWarnings: [String] {
+        (setting.warnings + secretWarnings).filter { $0.hasPrefix(SecretFile.openWarning) }
+    }
 
     fileprivate init(
         _ setting: RunSetting, _ findings: [Diagnostic], _ sources: [SourceText], _ inputs: GivenInputs,
@@ -49,6 +53,10 @@ package struct Session: Sendable {
         log: RunLog = RunLog()
     ) async throws(SessionFailure) -> Session {
         var request = request
+        request.webhooks = request.original?.webhooks ?? []
+        if request.webhooks.isEmpty, request.history?.header.origin.inputs.lacksWebhooks == true {
+            request.warnings.append(lostWebhooks)
+        }
         let earlier = request.history?.header.playbook ?? request.saved?.plan.playbook
         request.original = earlier.flatMap { [kept = request.original] in
             kept?.isOf($0) == true ? kept : PlaybookCopy.shipped($0)
@@ -97,7 +105,8 @@ private struct SessionOpening {
         try request.history?.expectSame(identity(whole, name: ""))
         guard var playbook = checked.playbook else { throw .invalid(checked.findings, checked.sources) }
         let identity = identity(whole, name: playbook.name)
-        let secrets = SecretStore(environment, redactor, allowsCommands: request.allowsCommands)
+        let secrets = SecretStore(
+            environment, redactor, allowsCommands: request.allowsCommands, version: checked.scope.version)
         var notice: RunNotice?
         keepFixedTexts(checked)
         do throws(SessionFailure) {
@@ -135,9 +144,9 @@ private struct SessionOpening {
             var session = Session(
                 setting, checked.findings + inputs.findings, checked.sources + inputs.sources, inputs.given, secrets)
             session.notice = notice
-            if request.path != "-", !hasSecret(checked) {
-                session.copy = PlaybookCopy(bytes, included: checked.included)
-            }
+            // An input with a secret is stored nowhere.
+            session.inputs.webhooks.removeAll { redactor.redact($0) != $0 }
+            session.copy = copy(bytes, checked, webhooks: session.inputs.webhooks)
             session.changeWarning = changeWarning
             session.loginHelp = client?.loginHelp
             session.rehearsal = request.rehearsal?.record
@@ -158,6 +167,14 @@ private struct SessionOpening {
         // A plan that is only shown runs no command, so it needs no permission.
         let isAllowed = request.allowsCommands || request.hasTypedCommand || request.isOnlyPlanned
         return MemberCommands(isAllowed: isAllowed, secrets: secrets, redactor: redactor)
+    }
+
+    private func copy(_ bytes: [UInt8], _ checked: CheckedPlaybook, webhooks: [String]) -> PlaybookCopy? {
+        let mayBeStored = !hasSecret(checked)
+        guard request.path != "-", mayBeStored || !webhooks.isEmpty else { return nil }
+        var copy = mayBeStored ? PlaybookCopy(bytes, included: checked.included) : PlaybookCopy([])
+        copy.webhooks = webhooks.isEmpty ? nil : webhooks
+        return copy
     }
 
     /// Whether a secret is written in the playbook, even if only in a comment.
@@ -265,6 +282,9 @@ extension SavedPlan {
     }
 }
 
+private let lostWebhooks =
+    "the URL of the webhook was stored with the copy of the playbook, which is gone; this run sends no messages"
+
 private let planWithoutDigests =
     "an earlier release saved this plan, with the sizes of values and not their digests: a value of the same size may differ"
 
@@ -297,6 +317,8 @@ package struct SessionRequest: Sendable {
     package var history: RunHistory?
     /// The playbook as it was when that run began; nil to read it from `path`.
     package var original: PlaybookCopy?
+    /// The URLs of webhooks that the journal of that run omits.
+    var webhooks: [String] = []
     /// The values of the connection flags.
     package var flags = ConnectionSettings()
     /// `--cluster FILE`.

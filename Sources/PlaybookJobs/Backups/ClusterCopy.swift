@@ -199,7 +199,7 @@ private struct CopyMaking {
 
     private func rehearsal(_ cluster: EtcdCluster) -> Rehearsal {
         var rehearsal = Rehearsal(endpoints: cluster.endpoints, record: record)
-        (rehearsal.warnings, rehearsal.longestAge) = (warnings, longestAge)
+        (rehearsal.warnings, rehearsal.longestAge) = (live.accessWarnings + warnings, longestAge)
         rehearsal.restart = { name in
             guard let member = cluster.members.first(where: { $0.name == name }) else {
                 return "the copy has no member \(name)"
