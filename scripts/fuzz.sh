@@ -14,7 +14,8 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 seconds=${1:-600}
 shift || true
 targets=("$@")
-[ "${#targets[@]}" -gt 0 ] || targets=(FuzzYAML FuzzExpressions FuzzValues FuzzSnapshot Servers)
+[ "${#targets[@]}" -gt 0 ] ||
+    targets=(FuzzYAML FuzzExpressions FuzzValues FuzzSnapshot FuzzSegment FuzzAge FuzzXML FuzzAWSSettings Servers)
 
 # What people write is what to start from.
 seeds() {
@@ -38,6 +39,28 @@ seeds() {
         done
         ;;
     FuzzSnapshot) python3 scripts/small-database.py "$2/database" ;;
+    FuzzSegment)
+        find Tests/StoredFiles -name '*.seg' -exec cp {} "$2/" ';'
+        # One change of the key k, without the digest.
+        python3 -c 'import struct, sys
+head = struct.pack("<10QBI", 1, 2, 2, 1, 1000, 2, 0, 0, 0, 1, 17, 9) + struct.pack(">QcQ", 2, b"_", 0)
+sys.stdout.buffer.write(b"etcdlog2" + head + bytes([10, 1, 107, 16, 2, 24, 2, 32, 1]))' >"$2/content"
+        ;;
+    FuzzAge)
+        cp Tests/StoredFiles/*/age.key Tests/StoredFiles/*/*.age "$2/"
+        printf '%s\n' '-----BEGIN AGE ENCRYPTED FILE-----' "$(base64 -w 64 Tests/StoredFiles/*/*.age)" \
+            '-----END AGE ENCRYPTED FILE-----' >"$2/armored"
+        ;;
+    FuzzXML)
+        printf '%s' '<Contents><Key>a%2F+&amp;&#x41;&#66;</Key><Size>1</Size><LastModified>2026</LastModified></Contents>' \
+            '<IsTruncated>true</IsTruncated><NextContinuationToken>t</NextContinuationToken>' >"$2/page"
+        ;;
+    FuzzAWSSettings)
+        printf '%s\n' '[default]' 'role_arn = arn:aws:iam::1:role/r' 'source_profile = a' 'duration_seconds = 900' \
+            'services = s' 's3 =' '  addressing_style = path' '[profile a]' 'credential_process = "a b" c\ d' \
+            'region = r' '[services s]' 's3 =' '  endpoint_url = http://127.0.0.1:1' >"$2/config"
+        printf '[default]\nweb_identity_token_file = t\nrole_arn = r\0[a]\naws_access_key_id: i\naws_secret_access_key: s' >"$2/both"
+        ;;
     esac
 }
 
