@@ -55,7 +55,7 @@ let package = Package(
             name: "PlaybookHost",
             dependencies: [
                 "PlaybookEngine", "SystemTools", "PlaybookRecord", "PlaybookLanguage", "EtcdClientYAML", "YAMLSyntax",
-                "EtcdClient", "Digests",
+                "EtcdClient", "Digests", "EtcdSnapshot",
             ]
         ),
         .target(name: "PlaybookReports", dependencies: ["PlaybookRecord", "PlaybookLanguage", "YAMLSyntax"]),

@@ -32,7 +32,7 @@ enum Rooms {
             "PlaybookHost",
             [
                 "PlaybookEngine", "SystemTools", "PlaybookRecord", "PlaybookLanguage", "EtcdClientYAML", "YAMLSyntax",
-                "EtcdClient", "Digests",
+                "EtcdClient", "Digests", "EtcdSnapshot",
             ]),
         Room("PlaybookReports", ["PlaybookRecord", "PlaybookLanguage", "YAMLSyntax"]),
         Room(

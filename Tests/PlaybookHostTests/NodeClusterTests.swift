@@ -87,16 +87,33 @@ import Testing
 
     @Test("A host without etcd has no such context, and nothing is said about it")
     func none() throws {
-        // An agent of k3s, and a server of k3s with another database.
-        try write([
-            "/var/lib/rancher/k3s/agent/client-ca.crt": "", "/var/lib/rancher/k3s/server/db/state.db": "",
-            "/var/lib/rancher/k3s/server/tls/etcd/client.crt": "", "/etc/kubernetes/kubelet.conf": "",
-        ])
+        try write(["/var/lib/rancher/k3s/agent/client-ca.crt": "", "/etc/kubernetes/kubelet.conf": ""])
         #expect(try found() == nil)
         let plan = try ConnectionPlan(flags: ConnectionSettings(), clusterFile: nil, environment(), Redactor())
         #expect(plan.warnings.isEmpty)
         let failure = #expect(throws: SessionFailure.self) { try self.plan("this-node", environment()) }
         #expect(failure?.failure.message == "no etcd of Kubernetes was found on this host")
+    }
+
+    @Test(
+        "A control plane with another database has no such context, and the reason is given",
+        arguments: [
+            ("/var/lib/rancher/k3s/server/db/state.db", "", "k3s keeps its data in SQLite"),
+            ("/var/lib/k0s/db/state.db", "", "k0s keeps its data in SQLite"),
+            ("/etc/rancher/k3s/config.yaml", "datastore-endpoint: mysql://a:secret@b/c", "k3s uses another database"),
+            ("/var/snap/k8s/common/args/kube-apiserver", "--etcd-servers=\"unix:///a/k8s-dqlite.sock\"", "in dqlite"),
+        ])
+    func otherDatabase(file: String, text: String, reason: String) throws {
+        let folder = "/var/lib/rancher/k3s/server"
+        try write([
+            file: text, "\(folder)/db/etcd/name": "a-1234", "\(folder)/tls/etcd/server-ca.crt": "",
+            "\(folder)/tls/etcd/client.crt": "",
+        ])
+        #expect(try found() == nil)
+        let plan = try ConnectionPlan(flags: ConnectionSettings(), clusterFile: nil, environment(), Redactor())
+        #expect(plan.warnings.contains { $0.hasPrefix("Kubernetes has no etcd on this host") && $0.contains(reason) })
+        let failure = #expect(throws: SessionFailure.self) { try self.plan("this-node", environment()) }
+        #expect(failure?.failure.message.contains(reason) == true)
     }
 
     @Test("Of two clusters, one must be named")
@@ -211,7 +228,101 @@ struct Distribution: Sendable, CustomStringConvertible {
         name: "k3s", authority: "/var/lib/rancher/k3s/server/tls/etcd/server-ca.crt",
         certificate: "/var/lib/rancher/k3s/server/tls/etcd/client.crt",
         key: "/var/lib/rancher/k3s/server/tls/etcd/client.key",
-        others: ["/var/lib/rancher/k3s/server/db/etcd/name": "a-1234"])
+        others: ["/var/lib/rancher/k3s/server/db/etcd/member/snap/db": ""])
+
+    /// With another folder for its data, and only IPv6.
+    static let k3sElsewhere = Distribution(
+        name: "k3s", endpoints: ["https://[::1]:2379"], authority: "/data/server/tls/etcd/server-ca.crt",
+        certificate: "/data/server/tls/etcd/client.crt", key: "/data/server/tls/etcd/client.key",
+        others: [
+            "/etc/rancher/k3s/config.yaml": "data-dir: /old\n",
+            "/etc/rancher/k3s/config.yaml.d/50-disk.yaml": "data-dir: /data\n",
+            "/data/server/db/etcd/config": "listen-client-urls: https://[fd00::1]:2379,https://[::1]:2379\n",
+        ])
+
+    static let k3sExternal = Distribution(
+        name: "k3s", endpoints: ["https://a:2379", "https://b:2379"], authority: "/tls/ca.pem",
+        certificate: "/tls/a.pem",
+        key: "/tls/a.key",
+        others: [
+            "/etc/rancher/k3s/config.yaml": """
+            datastore-endpoint: https://a:2379,https://b:2379
+            datastore-cafile: /tls/ca.pem
+            datastore-certfile: /tls/a.pem
+            datastore-keyfile: /tls/a.key
+
+            """
+        ])
+
+    static let k0sExternal = Distribution(
+        name: "k0s", endpoints: ["https://a:2379"], authority: "/tls/ca.pem", certificate: "/tls/a.pem",
+        key: "/tls/a.key",
+        others: [
+            "/etc/k0s/k0s.yaml": """
+            spec:
+              storage:
+                etcd:
+                  externalCluster:
+                    endpoints: ["https://a:2379"]
+                    caFile: /tls/ca.pem
+                    clientCertFile: /tls/a.pem
+                    clientKeyFile: /tls/a.key
+
+            """
+        ])
+
+    /// A pod with everything that the kubelet and the API server accept.
+    static let kubeadmEdited = Distribution(
+        name: "kubeadm", endpoints: ["https://a:2379", "https://b:2379"], authority: "/host/ca.crt",
+        certificate: "/host/a.crt", key: "/host/a.key",
+        others: [
+            "/etc/kubernetes/manifests/kube-apiserver.yml": """
+            spec:
+              containers:
+              - command: [kube-apiserver, --etcd-servers, "https://$(FIRST):2379", "--etcd-servers=https://b:2379"]
+                args: [--etcd-cafile=/old.crt, --etcd_cafile=/pki/ca.crt, --etcd-certfile, /pki/a.crt, --etcd-keyfile=/pki/a.key]
+                env: [{name: FIRST, value: a}]
+                volumeMounts: [{name: keys, mountPath: /pki}]
+              volumes: [{name: keys, hostPath: {path: /host}}]
+
+            """
+        ])
+
+    /// Older releases start the API server with a shell.
+    static let kops: Distribution = {
+        let folder = "/srv/kubernetes/kube-apiserver"
+        return Distribution(
+            name: "kops", endpoints: ["https://127.0.0.1:4001"], authority: "\(folder)/etcd-ca.crt",
+            certificate: "\(folder)/etcd-client.crt", key: "\(folder)/etcd-client.key",
+            others: [
+                "/etc/kubernetes/manifests/kube-apiserver.manifest": """
+                spec:
+                  containers:
+                  - command:
+                    - /bin/sh
+                    - -c
+                    - exec kube-apiserver --etcd-cafile=\(folder)/etcd-ca.crt --etcd-certfile=\(folder)/etcd-client.crt
+                      --etcd-keyfile=\(folder)/etcd-client.key --etcd-servers=https://127.0.0.1:4001 > /tmp/pipe
+
+                """
+            ])
+    }()
+
+    /// Not every such file is one of kubespray.
+    static let variables = Distribution(
+        name: "/etc/etcd.env", endpoints: ["https://a:2379"], authority: "/my keys/ca.pem",
+        certificate: "/my keys/a.pem",
+        key: "/my keys/a.key",
+        others: [
+            "/etc/etcd.env": """
+            ETCD_ADVERTISE_CLIENT_URLS=https://a:2379
+            # ETCDCTL_ENDPOINTS=https://old:2379
+            ETCD_TRUSTED_CA_FILE="/my keys/ca.pem"
+            ETCD_CERT_FILE='/my keys/a.pem'
+            ETCD_KEY_FILE=/my keys/a.key
+
+            """
+        ])
 
     static let rke2 = Distribution(
         name: "rke2", authority: "/var/lib/rancher/rke2/server/tls/etcd/server-ca.crt",
@@ -248,7 +359,11 @@ struct Distribution: Sendable, CustomStringConvertible {
             ])
     }()
 
-    static let all = [kubeadm, kubeadmEtcd, kubespray, kubesprayEtcd, k3s, rke2, k0s, openShift]
+    static let all = [
+        kubeadm, kubeadmEtcd, kubeadmEdited, kubespray, kubesprayEtcd, variables, k3s, k3sElsewhere, k3sExternal, rke2,
+        k0s,
+        k0sExternal, openShift, kops,
+    ]
 
     /// The manifest of an API server, as kubeadm writes it.
     private static func apiServer(_ endpoints: String, _ authority: String, _ client: String) -> String {

@@ -12,6 +12,8 @@ package struct ConnectionPlan: Sendable {
     package var warnings: [String] = []
     /// Says which cluster was found on this host; nil if another source names the cluster.
     package private(set) var announcement: String?
+    /// The distribution of Kubernetes on this host that installs and upgrades the cluster; nil for other clusters.
+    package private(set) var bundler: String?
 
     /// Why the operator's login is not used, and what to do; nil if it is used, or if there is none.
     private(set) var loginHelp: String?
@@ -26,6 +28,7 @@ package struct ConnectionPlan: Sendable {
             if let node = try ContextFile.node(context.name, environment) {
                 file = ConnectionSettings(node.settings)
                 announcement = node.announcement
+                if node.isBundled { bundler = node.owner }
             } else {
                 (file, warnings) = try ContextFile(environment).settings(of: context.name, redactor)
             }
@@ -38,9 +41,9 @@ package struct ConnectionPlan: Sendable {
             settings = named.over(variables).over(.defaults).takingPassword(from: environment)
             if let clusterFile { try Self.requireEndpoints(settings, of: clusterFile) }
             if clusterFile == nil, context == nil, !named.over(variables).describesServer,
-                NodeCluster.exists(environment) == true
+                let hint = NodeCluster.hint(environment)
             {
-                warnings.append(nodeIsNotUsed)
+                warnings.append(hint)
             }
             if clusterFile == nil, !flags.hasPlace, let choice = Self.choice(context, named, variables, environment) {
                 warnings.append(choice)
@@ -143,8 +146,6 @@ private func variableCounts(_ variable: String, _ context: String) -> String {
     "\(variable) is used, and not the current context \(context); to use the context, unset the variable or pass "
         + "--context \(context)"
 }
-private let nodeIsNotUsed =
-    "this host has the etcd of Kubernetes; to use it, add --context \(NodeCluster.context)"
 private func endpointsOverridden(_ endpoints: [String]) -> String {
     "--endpoints overrides the cluster in the playbook: \(endpoints.joined(separator: ", "))"
 }

@@ -40,13 +40,17 @@ struct HealthCommand: AsyncParsableCommand {
     }
 
     private func record(_ output: CommandOutput) async -> HealthRecord {
+        var warnings: [String] = []
         do throws(SessionFailure) {
             let plan = try connection.plan(output, readsOnly: true)
+            warnings = plan.warnings
             return try await output.showing("Waiting for the members") { () throws(SessionFailure) in
                 try await observe(plan, SecretStore(output.environment, output.redactor))
             }
         } catch {
-            return HealthRecord(verdict: error.verdict, error: error.failure)
+            var record = HealthRecord(verdict: error.verdict, error: error.failure)
+            record.warnings = warnings
+            return record
         }
     }
 

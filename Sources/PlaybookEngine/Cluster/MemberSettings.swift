@@ -1,18 +1,18 @@
-package import PlaybookEngine
 import SystemTools
 import YAMLSyntax
 
-/// How etcd is started on this host, from a static pod, a unit of systemd, a file of variables, or etcd's own YAML.
+/// How etcd is started on this host, from a static pod, a unit of systemd, a file of variables or of flags, or
+/// etcd's own YAML.
 package struct MemberSettings: Sendable {
     package let path: String
     /// By the names of the flags.
-    private(set) var values: [String: String] = [:]
+    package private(set) var values: [String: String] = [:]
     /// The words after the program, if it has a command line. etcd rejects only unknown flags, not unknown variables.
-    private(set) var arguments: [String] = []
+    package private(set) var arguments: [String] = []
     /// The path of the program of a unit.
-    private(set) var program: String?
+    package private(set) var program: String?
     /// The release in the image of a pod.
-    private(set) var release: String?
+    package private(set) var release: String?
     /// The folders of a pod, and where they are on the host.
     private var mounts: [(inside: String, host: String)] = []
     /// The folder that stands for `/`.
@@ -23,7 +23,7 @@ package struct MemberSettings: Sendable {
         "/etc/kubernetes/manifests/etcd.yaml", "/var/lib/rancher/k3s/server/db/etcd/config",
         "/var/lib/rancher/rke2/server/db/etcd/config", "/etc/etcd.env", "/etc/etcd/etcd.conf.yml",
         "/etc/etcd/etcd.conf",
-        "/etc/systemd/system/etcd.service", "/etc/default/etcd",
+        "/etc/systemd/system/etcd.service", "/etc/default/etcd", "/var/snap/k8s/common/args/etcd",
     ]
 
     /// The first of the usual files that names a member; nil if there is none that this user may read.
@@ -31,9 +31,14 @@ package struct MemberSettings: Sendable {
         usualPaths.lazy.compactMap { try? MemberSettings(path: root + $0, root: root) }.first
     }
 
-    package init(path: String, root: String = "") throws(StepFailure) {
+    /// Reads the flags of any program, such as an API server.
+    package init(ofProgramIn path: String, root: String) throws(StepFailure) {
         (self.path, self.root) = (path, root)
         try read(path)
+    }
+
+    package init(path: String, root: String = "") throws(StepFailure) {
+        try self.init(ofProgramIn: path, root: root)
         // With this flag, etcd ignores all other flags and variables.
         if let file = values["config-file"] {
             values = [:]
@@ -55,6 +60,8 @@ package struct MemberSettings: Sendable {
             $0.drop { $0.isWhitespace }
         }
         if lines.contains(where: { $0.contains(/^(export +)?ETCD_[A-Z_]+=|^ExecStart=/) }) { return readUnit(lines) }
+        let used = lines.filter { !$0.isEmpty && !$0.hasPrefix("#") }
+        if used.first?.contains(/^--\w/) == true { return setArguments(used.flatMap(Self.words)[...]) }
         var options = YAMLOptions.strict
         options.seesTypography = false
         guard let node = YAMLDocument.parse(text, name: path, options: options).root else { return }
@@ -77,10 +84,14 @@ package struct MemberSettings: Sendable {
     }
 
     private mutating func readPod(_ container: Node, volumes: [Node]) {
+        var words = ((container["command"]?.items ?? []) + (container["args"]?.items ?? [])).compactMap(\.scalar?.text)
         for variable in container["env"]?.items ?? [] {
-            set(variable["name"]?.scalar?.text ?? "", variable["value"]?.scalar?.text ?? "")
+            guard let name = variable["name"]?.scalar?.text, let value = variable["value"]?.scalar?.text else {
+                continue
+            }
+            set(name, value)
+            words = words.map { $0.replacing("$(\(name))", with: value) }
         }
-        let words = ((container["command"]?.items ?? []) + (container["args"]?.items ?? [])).compactMap(\.scalar?.text)
         setArguments(words.drop { !$0.hasPrefix("-") })
         release = container["image"]?.scalar?.text.firstMatch(of: /:v?(3\.\d+\.\d+)/).map { String($0.1) }
         for mount in container["volumeMounts"]?.items ?? [] {
@@ -116,7 +127,8 @@ package struct MemberSettings: Sendable {
         setArguments(command.dropFirst().filter { !$0.hasPrefix("$") }[...])
     }
 
-    private static func words(_ line: Substring) -> [String] {
+    /// The words of a line, as a shell splits and unquotes them.
+    package static func words(_ line: Substring) -> [String] {
         line.matches(of: /(?:"[^"]*"|'[^']*'|[^\s"'])+/).map { String($0.output.filter { $0 != "\"" && $0 != "'" }) }
     }
 
@@ -131,7 +143,7 @@ package struct MemberSettings: Sendable {
     }
 
     /// The flags of a command line, as `--name=value` or `--name value`.
-    static func flags(in words: ArraySlice<String>) -> [String: String] {
+    package static func flags(in words: ArraySlice<String>) -> [String: String] {
         var (flags, rest) = ([String: String](), words)
         while let word = rest.popFirst() {
             guard word.hasPrefix("-") else { continue }
@@ -145,18 +157,17 @@ package struct MemberSettings: Sendable {
     // MARK: With etcd's defaults
 
     package var name: String { values["name"] ?? "default" }
-    var dataFolder: String { onHost(values["data-dir"] ?? "\(name).etcd") }
-    var logFolder: String { values["wal-dir"].map(onHost) ?? dataFolder + "/member/wal" }
-    var database: String { dataFolder + "/member/snap/db" }
-    var peerURLs: [String] { urls("initial-advertise-peer-urls", or: "http://localhost:2380") }
-    var peerListeners: [String] { urls("listen-peer-urls", or: "http://localhost:2380") }
-    var clientURLs: [String] { urls("advertise-client-urls", or: "http://localhost:2379") }
-    var listeners: [String] {
-        peerListeners + urls("listen-client-urls", or: "http://localhost:2379") + urls("listen-metrics-urls", or: "")
-    }
-    var joinsExisting: Bool { values["initial-cluster-state"] == "existing" }
+    package var dataFolder: String { onHost(values["data-dir"] ?? "\(name).etcd") }
+    package var logFolder: String { values["wal-dir"].map(onHost) ?? dataFolder + "/member/wal" }
+    package var database: String { dataFolder + "/member/snap/db" }
+    package var peerURLs: [String] { urls("initial-advertise-peer-urls", or: "http://localhost:2380") }
+    package var peerListeners: [String] { urls("listen-peer-urls", or: "http://localhost:2380") }
+    package var clientURLs: [String] { urls("advertise-client-urls", or: "http://localhost:2379") }
+    package var clientListeners: [String] { urls("listen-client-urls", or: "http://localhost:2379") }
+    package var listeners: [String] { peerListeners + clientListeners + urls("listen-metrics-urls", or: "") }
+    package var joinsExisting: Bool { values["initial-cluster-state"] == "existing" }
     /// Why etcd rejects its timing; nil if it does not.
-    var timingProblem: String? {
+    package var timingProblem: String? {
         guard let beat = Int32(values["heartbeat-interval"] ?? "100"),
             let election = Int32(values["election-timeout"] ?? "1000"),
             Int(election) < 5 * Int(beat) || election > 50_000
@@ -165,18 +176,18 @@ package struct MemberSettings: Sendable {
             "--election-timeout is \(election), and must be between five times --heartbeat-interval, \(beat), and 50000"
     }
     /// The entries of `--initial-cluster`.
-    var initialCluster: [(name: String, url: String)] {
+    package var initialCluster: [(name: String, url: String)] {
         urls("initial-cluster", or: "").map {
             (String($0.prefix { $0 != "=" }), String($0.drop { $0 != "=" }.dropFirst()))
         }
     }
     /// The files of certificates and keys, by their flags.
-    var files: [(flag: String, path: String)] {
+    package var files: [(flag: String, path: String)] {
         values.filter { $0.key.contains(/(cert|key|ca)-file$/) && $0.value.hasPrefix("/") }.sorted { $0.key < $1.key }
             .map { ($0.key, onHost($0.value)) }
     }
     /// Whether a value is known only when etcd starts, such as `$(POD_IP)` or `%H`.
-    var hasOpenValues: Bool {
+    package var hasOpenValues: Bool {
         ([name, dataFolder] + peerURLs + listeners).contains { $0.contains("$") || $0.contains(/%[a-zA-Z]/) }
     }
 
@@ -184,7 +195,8 @@ package struct MemberSettings: Sendable {
         (values[flag] ?? byDefault).split(separator: ",").map { $0.filter { !$0.isWhitespace } }
     }
 
-    private func onHost(_ path: String) -> String {
+    /// Where a path of the program is on the host.
+    package func onHost(_ path: String) -> String {
         let mount = mounts.filter { (path + "/").hasPrefix($0.inside + "/") }.max { $0.inside.count < $1.inside.count }
         return root + (mount.map { $0.host + path.dropFirst($0.inside.count) } ?? path)
     }
