@@ -1,4 +1,4 @@
-/// A kind of objects that Kubernetes has built in, and where it stores them below `/registry/`.
+/// A kind of objects that Kubernetes has built in, and where it stores them below its root.
 struct KubernetesKind: Sendable {
     /// As people write it: the singular, the plural, and the short names of kubectl.
     let names: [String]

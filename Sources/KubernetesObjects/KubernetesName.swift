@@ -6,16 +6,21 @@ package struct KubernetesName: Sendable, Hashable, CustomStringConvertible {
     /// Nil if the object is in no namespace.
     package var namespace: String?
     package var name: String
+    package var root = KubernetesRoot.registry
 
     package var description: String { "\(kind) \(namespace.map { "\($0)/" } ?? "")\(name)" }
 
     /// The object that is stored at a key; nil for another key.
     package init?(key: some Sequence<UInt8>) {
-        let parts = String(decoding: Array(key), as: UTF8.self).split(separator: "/", omittingEmptySubsequences: false)
-        guard parts.count >= 4, parts[0].isEmpty, parts[1] == "registry", !parts.dropFirst(2).contains("") else {
-            return nil
-        }
-        let rest = parts.dropFirst(2).map(String.init)
+        let key = Array(key)
+        guard let root = KubernetesRoot(of: key) else { return nil }
+        let parts = String(decoding: key, as: UTF8.self).split(separator: "/", omittingEmptySubsequences: false)
+        guard parts.count >= 4, !parts.dropFirst(2).contains("") else { return nil }
+        self.init(path: parts.dropFirst(2).map(String.init))
+        self.root = root
+    }
+
+    private init?(path rest: [String]) {
         for length in [2, 1] where rest.count > length {
             guard let known = KubernetesKind.stored(at: rest[..<length].joined(separator: "/")) else { continue }
             self.init(known.singular, rest[length...], isNamespaced: known.isNamespaced)
@@ -50,7 +55,7 @@ package struct KubernetesName: Sendable, Hashable, CustomStringConvertible {
 
     /// The key. For a custom resource it is a guess, because only its definition has the plural.
     package var key: [UInt8] {
-        Array(("/registry/\(Self.path(of: kind))/" + (namespace.map { "\($0)/" } ?? "") + name).utf8)
+        Array(("\(root.rawValue)\(Self.path(of: kind))/" + (namespace.map { "\($0)/" } ?? "") + name).utf8)
     }
 
     /// Whether the place of the kind is certain.
@@ -82,7 +87,7 @@ package enum KubernetesChoice: Sendable, Hashable {
 
     /// Nil if the text is not such a name: a kind that Kubernetes has, or the plural and group of a custom resource; one
     /// space; and a valid name. No key of Kubernetes has a space, and other keys rarely look like this.
-    package init?(_ text: String) {
+    package init?(_ text: String, below root: KubernetesRoot = .registry) {
         let words = text.split(separator: " ", omittingEmptySubsequences: false)
         guard words.count == 2, Self.isKind(words[0]) else { return nil }
         let kind = String(words[0])
@@ -90,6 +95,7 @@ package enum KubernetesChoice: Sendable, Hashable {
         guard names.count <= 2, names.allSatisfy(Self.isName) else { return nil }
         let known = KubernetesKind.named(kind)
         var name = KubernetesName(kind: known?.singular ?? kind.lowercased(), name: names[names.count - 1])
+        name.root = root
         if names.count == 2 {
             guard known?.isNamespaced != false else { return nil }
             name.namespace = names[0]
@@ -97,7 +103,7 @@ package enum KubernetesChoice: Sendable, Hashable {
         } else if known?.isNamespaced == false {
             self = .object(name)
         } else {
-            self = .prefix("/registry/\(KubernetesName.path(of: name.kind))/\(names[0])/")
+            self = .prefix("\(root.rawValue)\(KubernetesName.path(of: name.kind))/\(names[0])/")
         }
     }
 

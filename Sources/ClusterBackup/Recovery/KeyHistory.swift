@@ -86,10 +86,9 @@ package struct KeyHistory: Sendable {
     }
 
     private static func isEnding(_ key: [UInt8], _ value: [UInt8]) -> Bool {
-        key.starts(with: registry) && KubernetesObject(value)?.isBeingDeleted == true
+        KubernetesRoot(of: key) != nil && KubernetesObject(value)?.isBeingDeleted == true
     }
 
-    private static let registry = Array("/registry/".utf8)
     private static let mostKeys = 200_000
 }
 
@@ -145,7 +144,7 @@ extension KeyHistory {
     /// object that is being deleted.
     private mutating func removeEnding(since own: Int64, _ cluster: ClusterReader) async throws(StepFailure) {
         let doubtful = states.values.compactMap(\.loss).filter {
-            $0.isDeletion && $0.revisions.lowerBound < first && $0.revision >= own && $0.key.starts(with: Self.registry)
+            $0.isDeletion && $0.revisions.lowerBound < first && $0.revision >= own && KubernetesRoot(of: $0.key) != nil
         }
         for loss in doubtful {
             var request = GetRequest(.key(loss.key))

@@ -44,7 +44,7 @@ package struct LostKey: Sendable {
     package var name: String { KubernetesName(key: loss.key)?.description ?? "\(KeyText(loss.key))" }
 
     var isFleeting: Bool {
-        ["events", "leases", "masterleases", "ranges"].contains { loss.key.starts(with: "/registry/\($0)/".utf8) }
+        KubernetesRoot.isKey(loss.key, ofKinds: ["events", "leases", "masterleases", "ranges"])
     }
 
     /// etcd's locks and elections name their keys after the lease.
@@ -54,7 +54,7 @@ package struct LostKey: Sendable {
     }
 
     fileprivate var rank: Int {
-        let isRoutine = isFleeting || loss.key.starts(with: "/registry/pods/".utf8)
+        let isRoutine = isFleeting || KubernetesRoot.isKey(loss.key, ofKinds: ["pods"])
         return isRoutine ? 3 : loss.exists ? 2 : leftOut == nil ? 0 : 1
     }
 }

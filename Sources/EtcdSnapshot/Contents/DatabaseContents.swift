@@ -9,7 +9,7 @@ public struct DatabaseSummary: Sendable, Hashable {
     public var compactRevision: Int64 = 0
     /// How many keys exist.
     public var keys = 0
-    /// Whether there are keys of Kubernetes, which begin with `/registry/`.
+    /// Whether there are keys of Kubernetes, which begin with `/registry/`, or on OpenShift with `/kubernetes.io/`.
     public var hasKubernetesKeys = false
     /// How many items all buckets have together: each revision of a key, and leases, users and so on.
     public var items = 0

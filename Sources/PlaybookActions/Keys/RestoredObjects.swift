@@ -62,6 +62,8 @@ struct RestoredObjects: Sendable {
     /// Why the only object cannot be written.
     var refusal: StepFailure { StepFailure(.refused, refused.first?.reason ?? "") }
 
+    private var root: String { (objects.first?.name.root ?? .registry).rawValue }
+
     private static let mostNamed = 1_000
 
     /// Refuses the objects for which `reason` returns one.
@@ -85,6 +87,7 @@ struct RestoredObjects: Sendable {
                 names[owner] = KubernetesName(
                     kind: owner.kind, apiVersion: owner.apiVersion, name: owner.name,
                     besideNamespace: object.name.namespace)
+                names[owner]?.root = object.name.root
             }
         }
         guard !names.isEmpty else { return }
@@ -132,7 +135,7 @@ struct RestoredObjects: Sendable {
             return
         }
         var (addresses, ports): ([String: KubernetesName], [UInt64: KubernetesName]) = ([:], [:])
-        var pages = RangeReader(.prefix("/registry/services/specs/"), revision: 0)
+        var pages = RangeReader(.prefix("\(root)services/specs/"), revision: 0)
         while let pairs = try await pages.next(cluster) {
             for pair in pairs {
                 guard let name = KubernetesName(key: pair.key), let facts = KubernetesObject(pair.value) else {
@@ -163,7 +166,7 @@ struct RestoredObjects: Sendable {
         let names = Set(objects.compactMap(\.name.namespace)).subtracting(restored).sorted()
         var ending: Set<String> = []
         for name in names {
-            let key = "/registry/namespaces/\(name)"
+            let key = "\(root)namespaces/\(name)"
             let found = try await cluster.get(GetRequest(key: key)).keyValues.first
             if found == nil, !coming.contains(Array(key.utf8)) {
                 notes.append("the namespace \(name) does not exist; bring it back, too")

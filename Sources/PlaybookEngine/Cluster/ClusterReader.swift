@@ -149,11 +149,21 @@ package struct ClusterReader: Sendable {
         return try await get(request).count > 0
     }
 
-    /// Whether a Kubernetes API server stores its objects here: there are keys below `/registry/`, or its compaction
-    /// key.
+    /// Whether a Kubernetes API server stores its objects here: there are keys below `/registry/` or the prefix of
+    /// OpenShift, or its compaction key.
     package func servesKubernetes() async throws(StepFailure) -> Bool {
         if try await hasKey("compact_rev_key") { return true }
-        var request = GetRequest(.prefix("/registry/"))
+        if try await hasKeys(below: "/registry/") { return true }
+        // Users need no permission for this prefix.
+        do { return try await hasKeys(below: "/kubernetes.io/") } catch {
+            guard error.kind == .denied else { throw error }
+            return false
+        }
+    }
+
+    /// Whether any key begins with this.
+    package func hasKeys(below prefix: String) async throws(StepFailure) -> Bool {
+        var request = GetRequest(.prefix(prefix))
         request.countOnly = true
         request.limit = 1
         return try await get(request).count > 0

@@ -8,7 +8,7 @@ import PlaybookReports
 
 /// Finds lost keys, lets the operator choose, and brings them back.
 package struct UndeleteJob: Sendable {
-    let selection: KeySelection
+    private(set) var selection: KeySelection
     /// Whether the operator has named each key.
     let namesKeys: Bool
     /// The words with which the operator has chosen.
@@ -35,6 +35,16 @@ package struct UndeleteJob: Sendable {
     ///
     /// - Parameter request: gives the request for the playbook at a path.
     package func run(
+        _ client: EtcdClient, _ outputs: PlaybookJob.Outputs, _ state: JobState, request: (String) -> SessionRequest
+    ) async throws(SessionFailure) -> Int32 {
+        var job = self
+        job.selection = try await output.untilStopped { [selection] () async throws(SessionFailure) in
+            await selection.settled(by: client)
+        }
+        return try await job.bringBack(client, outputs, state, request: request)
+    }
+
+    private func bringBack(
         _ client: EtcdClient, _ outputs: PlaybookJob.Outputs, _ state: JobState, request: (String) -> SessionRequest
     ) async throws(SessionFailure) -> Int32 {
         var search = LostKeysSearch(client, for: selection, in: from, output)

@@ -22,18 +22,25 @@ struct KubernetesNameTests {
             "widgets.example.com shop/one": "/registry/example.com/widgets/shop/one",
         ])
     func key(name: String, key: String) throws {
-        #expect(KeySelection(keys: [name]) == .keys([Array(key.utf8)]))
-        #expect(KeySelection(keys: name.split(separator: " ").map(String.init)) == .keys([Array(key.utf8)]))
+        #expect(KeySelection(keys: [name], below: .registry) == .keys([Array(key.utf8)]))
+        #expect(
+            KeySelection(keys: name.split(separator: " ").map(String.init), below: .registry)
+                == .keys([Array(key.utf8)]))
         #expect(KubernetesName(key: key.utf8)?.description == name)
+        let other = key.replacing("/registry/", with: "/kubernetes.io/")
+        #expect(KubernetesName(key: other.utf8)?.description == name)
+        #expect(KubernetesName(key: other.utf8)?.key == Array(other.utf8))
+        for key in [key, other] { #expect(Array(key.utf8).withUnsafeBytes(KeySelection(keys: [name]).filter)) }
     }
 
     @Test("A prefix can be all objects of a kind, or a namespace")
     func prefixes() {
-        #expect(KeySelection(prefix: "secret shop") == .prefix(Array("/registry/secrets/shop/".utf8)))
-        #expect(KeySelection(prefix: "cm shop") == .prefix(Array("/registry/configmaps/shop/".utf8)))
-        #expect(KeySelection(prefix: "Secret shop/a") == .keys([Array("/registry/secrets/shop/a".utf8)]))
+        #expect(KeySelection(prefix: "secret shop", below: .registry) == .prefix(Array("/registry/secrets/shop/".utf8)))
+        #expect(KeySelection(prefix: "cm shop", below: .registry) == .prefix(Array("/registry/configmaps/shop/".utf8)))
         #expect(
-            KeySelection(prefix: "widgets.example.com shop")
+            KeySelection(prefix: "Secret shop/a", below: .registry) == .keys([Array("/registry/secrets/shop/a".utf8)]))
+        #expect(
+            KeySelection(prefix: "widgets.example.com shop", below: .registry)
                 == .prefix(Array("/registry/example.com/widgets/shop/".utf8)))
         let isInShop = KeySelection(prefix: "namespace shop").filter
         let keys = [
@@ -44,6 +51,16 @@ struct KubernetesNameTests {
         #expect(
             keys.map { Array($0.utf8).withUnsafeBytes(isInShop) } == [true, true, true, true]
                 + Array(repeating: false, count: 5))
+    }
+
+    @Test("A namespace of OpenShift has its routes, too")
+    func openShift() {
+        let keys = [
+            "/kubernetes.io/secrets/shop/a", "/kubernetes.io/namespaces/shop", "/openshift.io/routes/shop/web",
+            "/openshift.io/routes/other/shop", "/kubernetes.iox/secrets/shop/a",
+        ]
+        let isInShop = KeySelection(prefix: "namespace shop").filter
+        #expect(keys.map { Array($0.utf8).withUnsafeBytes(isInShop) } == [true, true, true, false, false])
     }
 
     @Test(
