@@ -24,6 +24,8 @@ steps:
 
   - name: All members hold the same data
     action: check-hash
+    # Not on k0s, where the other members do not respond to this host.
+    when: cluster.healthy
 
   - name: An API server writes
     action: watch

@@ -12,6 +12,9 @@ struct CheckHealth: Action {
         serves a linearizable read. Its /health page is not used, because it responds even while the member is \
         blocked. A database that fills 80% of its quota and a certificate that expires within 30 days are \
         reported, but do not fail the step.
+
+        If the members take clients only from their own hosts, as those of k0s do, the step checks the member of \
+        this host. The others must keep sending messages to it.
         """
     static let examples = [
         ActionExample(
@@ -52,12 +55,18 @@ struct CheckHealth: Action {
         var outputs = Outputs()
         outputs.healthy = true
         outputs.members = seen.members.map { MemberHealth($0, seen) }
-        return Prediction(outputs: outputs, notes: [seen.fullest].compactMap { $0 } + seen.warnings())
+        let remote = seen.members.filter(seen.worksOnItsHost).map {
+            "\($0.reference) sends messages to this member; only a run on its own host can check more"
+        }
+        return Prediction(outputs: outputs, notes: [seen.fullest].compactMap { $0 } + remote + seen.warnings())
     }
 
     private func complaints(_ view: ClusterView) -> [String] {
         // The CORRUPT alarm is reported with the other alarms below.
-        var complaints = view.members.filter { !$0.isServing }.map { "\($0.reference): \($0.healthProblem)" }
+        var complaints = view.members.filter { !$0.isServing && !view.worksOnItsHost($0) }.map { member in
+            let silence = view.isConfinedToItsHost(member) ? ", and no message from it was seen here" : ""
+            return "\(member.reference): \(member.healthProblem)\(silence)"
+        }
         if !view.isLed { complaints.append(view.missingLeader) }
         if let voters, voters != Int64(view.voters.count) {
             complaints.append("there are \(view.voters.count) voters, not \(voters)")
@@ -84,7 +93,11 @@ struct CheckHealth: Action {
 
     private static func help(_ view: ClusterView) -> String? {
         guard view.hasQuorum else { return ClusterView.lostQuorum }
-        return view.members.contains { !$0.isReachable && $0.withheld == nil } ? ClusterView.lostMember : nil
+        let silent = view.members.filter { !$0.isReachable && !view.worksOnItsHost($0) }
+        if silent.contains(where: { view.isConfinedToItsHost($0) && $0.peerReport == nil }) {
+            return "run etcd-playbook health on the host of that member"
+        }
+        return silent.isEmpty ? nil : ClusterView.lostMember
     }
 
     private func slowness(of member: MemberView, _ view: ClusterView) -> [String] {
@@ -108,7 +121,8 @@ extension ClusterView {
         guard let member = known.max(by: { $0.quotaShare ?? 0 < $1.quotaShare ?? 0 }), let share = member.quotaShare,
             let quota = member.status?.dbQuota
         else { return nil }
-        return "\(member.reference) fills \(Int(share * 100))% of its quota of \(ByteSize(quota)), the others no more"
+        return "\(member.reference) fills \(Int(share * 100))% of its quota of \(ByteSize(quota))"
+            + (known.count == members.count ? ", the others no more" : "; not all quotas are known here")
     }
 }
 
@@ -116,7 +130,7 @@ extension ClusterView {
 struct MemberHealth: OutputRecord {
     @Output("The member's name.") var name: String?
     @Output("The member's id, in hexadecimal.") var id: String?
-    @Output("Whether it is healthy.") var healthy: Bool?
+    @Output("Whether it is healthy; missing if it takes clients only from another host.") var healthy: Bool?
     @Output("leader, follower or learner.") var role: String?
     @Output("How many raft entries it is behind the leader.") var lag: Int64?
     @Output("Its response time.") var latency: PlaybookDuration?
@@ -129,9 +143,10 @@ struct MemberHealth: OutputRecord {
     init(_ member: MemberView, _ view: ClusterView) {
         name = member.name
         id = member.hexID
-        healthy = member.isHealthy
+        let isSeen = !view.worksOnItsHost(member)
+        healthy = isSeen ? member.isHealthy : nil
         role = member.role(in: view)
-        lag = member.withheld == nil ? Int64(clamping: view.lag(of: member)) : nil
+        lag = member.withheld == nil && isSeen ? Int64(clamping: view.lag(of: member)) : nil
         latency = member.status.map { PlaybookDuration($0.latency) }
         dbSize = member.status.map { ByteSize($0.dbSize) }
         if let quota = member.status?.dbQuota, quota > 0 { dbQuota = ByteSize(quota) }

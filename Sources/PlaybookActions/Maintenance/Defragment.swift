@@ -14,8 +14,8 @@ struct Defragment: Action {
         leases, so it transfers leadership before its turn if another voter can lead as well.
 
         Learners cannot be defragmented and are skipped. Members that are down are skipped, too, unless they are \
-        named. The new file is written next to the old one, so each member needs free disk space for a second copy \
-        of its data.
+        named. So are those that take clients only from their own hosts, as on k0s: run the step on each host. \
+        The new file is written next to the old one, so each member needs free disk space for a second copy of its data.
 
         Members that would reclaim less than min-reclaim are skipped. etcd counts compacted space as free only with \
         the next write, so omit min-reclaim after compact. Without where and min-reclaim, every member is rewritten, \
@@ -197,6 +197,7 @@ struct Defragment: Action {
         if member.isLearner { return "learners cannot be defragmented" }
         try member.expectShown()
         guard let status = member.status else {
+            if takesAll, view.worksOnItsHost(member) { return "only a run on its own host can defragment it" }
             // A member that works for the others is only unreachable from this host, and would be forgotten.
             guard takesAll, !member.isWorking else { throw Self.notReached(member) }
             return "it does not respond"

@@ -97,6 +97,7 @@ extension ClusterView {
                 + ", so the cluster tolerates fewer failures: check the network between their peer URLs, or run etcd-playbook diagnose"
         }
         warnings += members.compactMap { $0.fullness(isTooLate: hasAlarm(.noSpace)) }
+        warnings += unknownQuotas
         if hasAlarm(.noSpace) { warnings.append("the cluster rejects writes: \(Self.reclaimSpace)") }
         for member in members {
             guard let expires = member.certificateExpires, let when = expires.soon(after: now) else { continue }
@@ -112,6 +113,20 @@ extension ClusterView {
                     + "all its certificates become invalid")
         }
         return warnings
+    }
+}
+
+extension ClusterView {
+    /// The databases that may soon be full, although their members show no quota to this host.
+    fileprivate var unknownQuotas: [String] {
+        let known = members.compactMap(\.status?.dbQuota).filter { $0 > 0 }.min()
+        let (quota, whose) = (known ?? 2 << 30, known == nil ? "etcd's default" : "that of another member")
+        return members.compactMap { member in
+            guard let status = member.status, status.dbQuota == nil, status.dbSize >= quota / 5 * 4 else { return nil }
+            return
+                "the quota of \(member.reference) is not known here; its database has \(ByteSize(status.dbSize)), and "
+                + "\(whose) is \(ByteSize(quota)): run etcd-playbook health on its host"
+        }
     }
 }
 

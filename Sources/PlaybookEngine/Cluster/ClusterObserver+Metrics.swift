@@ -14,7 +14,7 @@ extension ClusterObserver {
     /// Those distributions, like kubeadm, have them on port 2381. A page elsewhere counts only if it has the member's id.
     func metrics(of id: UInt64, at endpoint: EtcdEndpoint) async -> ServerMetrics? {
         @Sendable func page(_ endpoint: EtcdEndpoint, _ limit: Duration) async -> ServerMetrics? {
-            try? await client.serverMetrics(of: endpoint, options: .timeout(limit))
+            try? await client.serverMetrics(of: endpoint, options: .page(within: limit))
         }
         func own(_ page: ServerMetrics?) -> ServerMetrics? {
             page?.samples("etcd_server_id").contains { $0.labels["server_id"] == String(id, radix: 16) } == true
@@ -124,13 +124,23 @@ package struct KeptHistory: Sendable, Equatable {
 extension ClusterObserver {
     /// The history as one of the members reports it; nil if none does.
     package func history(in view: ClusterView) async -> KeptHistory? {
-        for endpoint in view.members.lazy.filter({ !$0.isLearner }).compactMap(\.endpoint) {
-            let limit = min(patience, .seconds(2))
-            guard let metrics = try? await client.serverMetrics(of: endpoint, options: .timeout(limit)) else {
+        let hasty = ClusterObserver(client, patience: min(patience, .seconds(2)))
+        for member in view.voters {
+            guard let endpoint = member.endpoint, let metrics = await hasty.metrics(of: member.id, at: endpoint) else {
                 continue
             }
             return KeptHistory(metrics)
         }
         return nil
+    }
+}
+
+extension CallOptions {
+    /// For a page such as `/metrics`. A port that speaks only gRPC closes the connection, and would do so again until
+    /// the time is up.
+    static func page(within limit: Duration) -> CallOptions {
+        var options = CallOptions.timeout(limit)
+        options.maxRetries = 1
+        return options
     }
 }

@@ -75,7 +75,9 @@ package struct ClusterObserver: Sendable {
         view.alarms = await raised ?? Self.alarms(reportedBy: view.members)
         Self.addClosedLinks(found.map(\.metrics), to: &view)
         let isHidden = view.members.contains { !$0.isReachable && $0.isStarted }
-        if votes || peers && isHidden {
+        view.explainConfinedMembers()
+        // Only its peers can tell whether a confined member works, so a detailed view asks them.
+        if votes || peers && isHidden || quotas && view.members.contains(where: view.isConfinedToItsHost) {
             let known = quotas || votes ? found.map(\.metrics) : await metrics(of: view.members)
             Self.add(known, to: &view)
             await addPeerReports(known, to: &view)
@@ -120,7 +122,8 @@ package struct ClusterObserver: Sendable {
     // Most releases show the member list to every user, but only voters serve it. All releases let users read their own
     // roles.
     private func withheld(at endpoint: EtcdEndpoint) async -> (header: ResponseHeader, status: WithheldStatus)? {
-        async let versions = try? client.serverVersions(of: endpoint, options: .timeout(min(patience, .seconds(1))))
+        async let versions = try? client.serverVersions(
+            of: endpoint, options: .page(within: min(patience, .seconds(1))))
         let options = CallOptions.timeout(patience)
         let member = client.pinned(to: endpoint)
         do {
@@ -236,7 +239,9 @@ package struct ClusterObserver: Sendable {
     // The health page decides nothing, because a blocked member still serves it. Its text helps to find the cause.
     private func ownReason(of endpoint: EtcdEndpoint) async -> String? {
         let limit = min(patience, .seconds(1))
-        guard let health = try? await client.serverHealth(of: endpoint, options: .timeout(limit)) else { return nil }
+        guard let health = try? await client.serverHealth(of: endpoint, options: .page(within: limit)) else {
+            return nil
+        }
         return health.isHealthy || health.reason.isEmpty ? nil : health.reason
     }
 

@@ -27,12 +27,12 @@ extension ClusterReader {
 
     /// The keys of the old v2 API that a member shows.
     package func legacyKeys(at endpoint: EtcdEndpoint) async -> LegacyKeys {
-        await client.legacyKeys(of: endpoint, options: .timeout(.seconds(3)))
+        await client.legacyKeys(of: endpoint, options: .page(within: .seconds(3)))
     }
 
     /// The arguments with which a member's process was started; nil if it does not show them.
     package func arguments(at endpoint: EtcdEndpoint) async -> [String]? {
-        await client.serverArguments(of: endpoint, options: .timeout(.seconds(3)))
+        await client.serverArguments(of: endpoint, options: .page(within: .seconds(3)))
     }
 
     /// What the members have done with their raft logs by now, by their ids.
@@ -56,7 +56,7 @@ extension ClusterReader {
     package func agreedVersion(in view: ClusterView) async -> String? {
         for member in [view.leader].compactMap(\.self) + view.members {
             guard let endpoint = member.endpoint,
-                let versions = try? await client.serverVersions(of: endpoint, options: .timeout(.seconds(3)))
+                let versions = try? await client.serverVersions(of: endpoint, options: .page(within: .seconds(3)))
             else { continue }
             return TargetRelease(minorOf: versions.cluster)?.line
         }
