@@ -43,6 +43,8 @@ package struct KubernetesUpgrade: Sendable, Hashable, Codable {
     package var etcd: String
     /// What to upgrade, in this order; Kubernetes itself is the last.
     package var order: [String]
+    /// The distribution that upgrades etcd by itself; nil if there is none.
+    package var distribution: String?
 
     package init(release: String, etcd: String, order: [String]) {
         self.release = release

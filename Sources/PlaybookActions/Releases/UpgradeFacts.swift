@@ -8,6 +8,8 @@ package import PlaybookEngine
 package struct UpgradeFacts: Sendable {
     package var view: ClusterView
     var target: TargetRelease
+    /// The distribution of Kubernetes that installs etcd by itself; nil if the operator does.
+    package var distribution: String?
     /// The keys of the old v2 API that the members show, by the members' ids.
     var legacyKeys: [UInt64: LegacyKeys]
     /// The command lines of the members' processes, by the members' ids.

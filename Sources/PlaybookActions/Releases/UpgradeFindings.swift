@@ -71,7 +71,8 @@ extension UpgradeFacts {
         let newest = ServerVersion.newest(of: TargetRelease(minorOf: needed)?.line ?? needed)
         return blocker(
             "before etcd \(target.line), every member must run \(needed) or later, but \(members.joined(separator: ", "))",
-            "upgrade every member to \(newest) first, with the playbook upgrade and to=\(newest)")
+            distribution.map { "first install a patch release of your present \($0) that has etcd \(needed) or later" }
+                ?? "upgrade every member to \(newest) first, with the playbook upgrade and to=\(newest)")
     }
 
     private var mixture: UpgradeFinding? {
@@ -99,6 +100,10 @@ extension UpgradeFacts {
                     blocker(
                         "\(member.reference) is listed as a voter but has no vote, because of an etcd bug",
                         "remove the member, and add it again"))
+            } else if view.worksOnItsHost(member) {
+                findings.append(
+                    warning(
+                        "\(member.reference) was not checked: \(member.healthProblem)", "run this check there, too"))
             } else if !member.isHealthy {
                 findings.append(
                     blocker(

@@ -156,6 +156,11 @@ extension Page {
 
 extension KubernetesUpgrade {
     fileprivate var words: String {
+        if let distribution {
+            return
+                "\(distribution) brings its own etcd, so do not upgrade etcd yourself. The check is for the etcd that "
+                + "kubeadm has with Kubernetes \(release), \(etcd)."
+        }
         let belongs = "Kubernetes \(release) comes with etcd \(etcd)."
         guard order.count > 1 else {
             return "\(belongs) The members need no upgrade."

@@ -71,16 +71,20 @@ struct CheckUpgradeCommand: AsyncParsableCommand {
     }
 
     private func check(_ output: CommandOutput) async throws(SessionFailure) -> UpgradeRecord {
-        let client = try await connection.client(output, readsOnly: true)
+        let plan = try connection.plan(output, readsOnly: true)
+        let client = try await connection.client(of: plan, output)
         defer { client.close() }
         do throws(StepFailure) {
             let reader = ClusterReader(outsideOfRuns: client)
-            let kubernetes = kubernetes.flatMap { KubernetesRelease($0) }
+            var kubernetes = kubernetes.flatMap { KubernetesRelease($0) }
+            let distribution = plan.bundler ?? kubernetes?.distribution
+            kubernetes?.distribution = distribution
             var target = to.flatMap { TargetRelease($0) }
             if let kubernetes { target = kubernetes.target(for: try await reader.view()) }
             guard let target else { throw StepFailure(.failed, "there is no release to check for") }
             let facts = try await output.showing("Checking the members") { () throws(StepFailure) in
                 var facts = try await UpgradeFacts.read(to: target, reader)
+                facts.distribution = distribution
                 try await facts.complete(reader)
                 return facts
             }

@@ -18,6 +18,11 @@ struct UpgradeFindingsTests {
             ("1.37", ["3.4.45"], "3.7", ["etcd 3.5.33", "etcd 3.6.14", "etcd 3.7.1", "Kubernetes 1.37"]),
             ("1.36", ["3.6.8", "3.6.11"], "3.6", ["Kubernetes 1.36"]),
             ("1.34", ["3.7.0"], "3.7", ["Kubernetes 1.34"]),
+            ("1.33.5", ["3.5.21"], "3.5", ["Kubernetes 1.33"]),
+            ("1.33.6", ["3.5.21"], "3.5", ["etcd 3.5.33", "Kubernetes 1.33"]),
+            ("1.34.0", ["3.6.4"], "3.6", ["Kubernetes 1.34"]),
+            ("v1.34.3+k3s1", ["3.5.30"], "3.6", ["Kubernetes 1.34"]),
+            ("v1.34.3-eks-1", ["3.5.30"], "3.6", ["etcd 3.6.14", "Kubernetes 1.34"]),
         ])
     func kubernetes(release: String, versions: [String], target: String, order: [String]) throws {
         let members = versions.enumerated().map { number, version in
@@ -36,6 +41,13 @@ struct UpgradeFindingsTests {
         "Other texts are no known release of Kubernetes",
         arguments: ["", "1", "1.30", "1.99", "2.36", "1.36.x", "1.36.1.2"])
     func unknownKubernetes(text: String) { #expect(KubernetesRelease(text) == nil) }
+
+    @Test("Where a distribution brings etcd, the cure is a release of that distribution")
+    func bundled() throws {
+        let facts = try Self.facts("3.5.21", to: "3.6") { $0.distribution = "k3s" }
+        let cures = facts.findings.filter { $0.severity == .blocker }.map(\.cure)
+        #expect(cures == ["first install a patch release of your present k3s that has etcd 3.5.26 or later"])
+    }
 
     /// Voters that run these releases, led by the first; their database agrees with the list.
     private static func facts(
