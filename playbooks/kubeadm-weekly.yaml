@@ -54,7 +54,11 @@ inputs:
   notify:
     type: string
     default: ""
-    description: The URL of a webhook to notify if the run does not succeed; none by default.
+    description: The URL of a webhook to notify if the run does not succeed, or space runs out; none by default.
+  max_quota_usage:
+    type: percent
+    required: false
+    description: Fail at the end if a database fills more of its quota than this; by default the run does not fail.
 
 cluster:
   # Without endpoints, this section does not apply.
@@ -67,6 +71,7 @@ cluster:
   request-timeout: 10s
 
 # If all nodes run this at the same time, one of them does the work, and the others only write their snapshots.
+# On k0s, each run reaches only the member of its node: add --lock-timeout 30m, and the runs take turns.
 lock: {if-held: succeed, ttl: 3m}
 
 notify:
@@ -114,6 +119,27 @@ steps:
     with:
       voters: ${{ default(inputs.voters, len(cluster.voters)) }}
       max-lag: 1000
+    retry: {attempts: 3, backoff: 5s, on: [failed, unreachable, timed-out]}
 
   - name: All members hold the same data
     action: check-hash
+    # Not on k0s, where the other members do not respond to this host.
+    when: cluster.healthy
+
+  # At 100 %, etcd rejects all writes.
+  - name: Send a message about each database that fills 80% of its quota
+    for-each: {members: all, where: member.db_quota_usage >= 80%}
+    action: notify
+    with:
+      url: ${{ inputs.notify }}
+      message: >-
+        The etcd database of ${{ member.name }} is nearly full: free space, or raise its quota.
+        "etcd-playbook usage" shows what fills it.
+    on-failure: continue
+
+  - name: No database fills more of its quota than max_quota_usage
+    when: exists(inputs.max_quota_usage)
+    for-each: {members: all, where: "member.db_quota_usage > default(inputs.max_quota_usage, 100%)"}
+    action: assert
+    with:
+      that: ["member.db_quota_usage <= default(inputs.max_quota_usage, 100%)"]

@@ -48,7 +48,7 @@ build_debian() {
     install -m 644 packaging/systemd/* "$root/usr/lib/systemd/system"
     install -D -m 644 packaging/sysusers.conf "$root/usr/lib/sysusers.d/etcd-playbook.conf"
     chmod 750 "$root/etc/etcd-playbook"
-    install -m 755 packaging/{postinst,prerm} "$root/DEBIAN"
+    install -m 755 packaging/{postinst,prerm,postrm} "$root/DEBIAN"
     {
         printf 'Format: https://www.debian.org/doc/packaging-manuals/copyright-format/1.0/\n\n'
         printf 'Files: *\nCopyright: the authors of etcd-playbook\nLicense: Apache-2.0\n'

@@ -145,9 +145,9 @@ pod = job["spec"]["jobTemplate"]["spec"]["template"]["spec"]
 [container] = pod["containers"]
 assert pod["securityContext"]["runAsUser"] == 0, "only root can read the keys of kubeadm"
 
-pki = f"{node}/etc/kubernetes/pki/etcd"
-os.makedirs(pki)
-for name, file in {"CACERT": "ca.crt", "CERT": "healthcheck-client.crt", "KEY": "healthcheck-client.key"}.items():
+pki = f"{node}/etc/kubernetes/pki"
+os.makedirs(f"{pki}/etcd")
+for name, file in {"CACERT": "etcd/ca.crt", "CERT": "apiserver-etcd-client.crt", "KEY": "apiserver-etcd-client.key"}.items():
     shutil.copy(os.environ[f"ETCDCTL_{name}"], f"{pki}/{file}")
 
 command = ["bwrap", "--bind", root, "/", "--proc", "/proc", "--dev", "/dev"]
@@ -158,7 +158,7 @@ for mount in container["volumeMounts"]:
         os.makedirs(node + volume["path"], 0o755)
     command += ["--ro-bind" if mount.get("readOnly") else "--bind", node + volume["path"], mount["mountPath"]]
 command += ["--remount-ro", "/", "--cap-drop", "ALL", "--chdir", image["WorkingDir"], *image["Entrypoint"]]
-command += [word.replace("https://$(NODE_IP):2379", os.environ["ETCDCTL_ENDPOINTS"]) for word in container["args"]]
+command += [word.replace("https://[$(NODE_IP)]:2379", os.environ["ETCDCTL_ENDPOINTS"]) for word in container["args"]]
 os.execvpe("bwrap", command, dict(variable.split("=", 1) for variable in image["Env"]))
 END
     "$command" sandbox --members 1 --tls -- /usr/bin/python3 "$work/pod.py" "$1" "$work/layout" "$work/node"

@@ -106,8 +106,9 @@ extension Command {
         @Test("As a plugin of kubectl, the command names itself as it was called")
         func plugin() async throws {
             let folder = try PlaybookFolder()
-            try FileManager.default.createSymbolicLink(
-                atPath: folder.file("kubectl-etcd"), withDestinationPath: BuiltCommand.path)
+            let link = try #require(try DocumentedPage("kubernetes.md").text.firstMatch(of: /sudo (ln -s .*)/)).1
+            let line = link.replacing("/usr/local/bin/", with: "")
+            (try await folder.shell("PATH=${ETCD_PLAYBOOK%/*}:$PATH\n\(line)")).expect(0)
             (try await folder.shell("./kubectl-etcd run --help")).expect(0, "kubectl etcd run --dry-run backup.yaml")
             (try await folder.shell("./kubectl-etcd")).expect(64, "USAGE: kubectl etcd <subcommand>")
             (try await folder.shell("./kubectl-etcd context show")).expect(78, "with kubectl etcd context use NAME")
@@ -131,10 +132,15 @@ extension Command {
             try await withEtcdCluster(options) { cluster in
                 try folder.layOutNode(of: cluster, certificates)
                 var documented = try DocumentedJob.cronJob(job)
-                documented.command = documented.command.replacing("https://$(NODE_IP):2379", with: cluster.endpoints[0])
+                documented.command = documented.command.replacing("$(NODE_IP)", with: "127.0.0.1")
+                    .replacing(":2379", with: cluster.endpoints[0].trimmingPrefix("https://127.0.0.1"))
                 documented.command += " --set pki=\(folder.file("node/etc/kubernetes/pki/etcd")) --set backups=backups"
                 let machine = JobMachine(folder: folder, endpoints: cluster.endpoints[0])
                 (try await machine.run(documented)).expect(0, "Run: done")
+                // The same argument is a URL on a node with IPv6.
+                let other = try DocumentedJob.cronJob(job).command.replacing("$(NODE_IP)", with: "fd00::1")
+                let url = try #require(other.firstMatch(of: /endpoints=(\S+)/)).1
+                #expect(try EtcdEndpoint(String(url)).host == "fd00::1")
             }
         }
     }

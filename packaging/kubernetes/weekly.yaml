@@ -41,7 +41,8 @@ spec:
                 - run
                 - /playbooks/kubeadm-weekly.yaml
                 - --set
-                - endpoints=https://$(NODE_IP):2379
+                # The brackets are for IPv6, and do no harm with IPv4.
+                - endpoints=https://[$(NODE_IP)]:2379
                 - --yes
                 - --progress
                 - plain
@@ -61,8 +62,9 @@ spec:
                 - {name: journals, mountPath: /var/lib/etcd-playbook}
           volumes:
             - {name: ca, hostPath: {path: /etc/kubernetes/pki/etcd/ca.crt, type: File}}
-            - {name: certificate, hostPath: {path: /etc/kubernetes/pki/etcd/healthcheck-client.crt, type: File}}
-            - {name: key, hostPath: {path: /etc/kubernetes/pki/etcd/healthcheck-client.key, type: File}}
+            # The certificate of the API server, so that the run notices when that one expires.
+            - {name: certificate, hostPath: {path: /etc/kubernetes/pki/apiserver-etcd-client.crt, type: File}}
+            - {name: key, hostPath: {path: /etc/kubernetes/pki/apiserver-etcd-client.key, type: File}}
             - {name: backups, hostPath: {path: /var/backups/etcd, type: DirectoryOrCreate}}
             # Not /var/lib/etcd-playbook, which belongs to the user of the systemd units.
             - {name: journals, hostPath: {path: /var/lib/etcd-playbook-cronjob, type: DirectoryOrCreate}}
