@@ -25,6 +25,7 @@ LONG = "|".join([
     r"BackupPlacesTests\.RealStoreTests/",
     r"ClusterBackupTests\.SimulatedHistoryTests/atLength",
     r"CommandTests\.PowerCutTests/",
+    r"CommandTests\.DistributionTests/\w*[aA]tLength",
     r"EtcdClientTests\.\w+/(Histories|Restarts)/",
     r"EtcdClientTests\.OnClusters/Watching/slowAmidAnswer",
     r"PlaybookActionsTests\.OnRealClusters/(Advice|GuardsAndTruth)/atLength",
