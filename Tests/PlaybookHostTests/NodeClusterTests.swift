@@ -290,7 +290,7 @@ struct Distribution: Sendable, CustomStringConvertible {
 
     /// Older releases start the API server with a shell.
     static let kops: Distribution = {
-        let folder = "/srv/kubernetes/kube-apiserver"
+        let folder = "/etc/kubernetes/pki/kube-apiserver"
         return Distribution(
             name: "kops", endpoints: ["https://127.0.0.1:4001"], authority: "\(folder)/etcd-ca.crt",
             certificate: "\(folder)/etcd-client.crt", key: "\(folder)/etcd-client.key",

@@ -39,7 +39,7 @@ extension NodeFiles {
     private func staticPod() throws(SessionFailure) -> [NodeCluster] {
         for ending in ["yaml", "manifest", "yml", "json"] {
             guard let server = try apiServer("\(Self.manifests)/kube-apiserver.\(ending)") else { continue }
-            if server.authority?.hasPrefix(path("/srv/kubernetes/")) == true, ending == "manifest" {
+            if server.authority?.hasSuffix("/kube-apiserver/etcd-ca.crt") == true, ending == "manifest" {
                 return clusters(of: server, "kops", isBundled: true)
             }
             let isKubespray = server.authority?.hasPrefix(path("/etc/ssl/etcd/")) == true

@@ -14,10 +14,9 @@ enum KubernetesDistribution: String, CaseIterable, Sendable {
 
     var dataFolder: String {
         switch self {
-        case .kubeadm, .kubespray, .openshift: "/var/lib/etcd"
+        case .kubeadm, .kubespray, .openshift, .kops: "/var/lib/etcd"
         case .k3s, .rke2: "\(rancher)/db/etcd"
         case .k0s: "/var/lib/k0s/etcd"
-        case .kops: "/mnt/main/data"
         case .canonical: "/var/snap/k8s/common/var/lib/etcd/data"
         }
     }
@@ -32,7 +31,8 @@ enum KubernetesDistribution: String, CaseIterable, Sendable {
         case .kubespray: ["ca.pem", "node-a.pem", "node-a-key.pem"].map { "/etc/ssl/etcd/ssl/\($0)" }
         case .k3s, .rke2: files("\(rancher)/tls/etcd", "server-ca.crt", "client")
         case .k0s: files("/var/lib/k0s/pki", "etcd/ca.crt", "apiserver-etcd-client")
-        case .kops: files("/srv/kubernetes/kube-apiserver", "etcd-ca.crt", "etcd-client")
+        // The folder differs between its releases; the manifest names it.
+        case .kops: files("/etc/kubernetes/pki/kube-apiserver", "etcd-ca.crt", "etcd-client")
         case .openshift:
             files(
                 Self.operatorFiles, "configmaps/etcd-all-bundles/server-ca-bundle.crt",
