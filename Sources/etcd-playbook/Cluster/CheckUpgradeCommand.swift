@@ -79,12 +79,15 @@ struct CheckUpgradeCommand: AsyncParsableCommand {
         defer { client.close() }
         do throws(StepFailure) {
             let reader = ClusterReader(outsideOfRuns: client)
-            let kubernetes = kubernetes.flatMap { KubernetesRelease($0) }
+            var kubernetes = kubernetes.flatMap { KubernetesRelease($0) }
+            let distribution = plan.bundler ?? kubernetes?.distribution
+            kubernetes?.distribution = distribution
             var target = to.flatMap { TargetRelease($0) }
             if let kubernetes { target = kubernetes.target(for: try await reader.view()) }
             guard let target else { throw StepFailure(.failed, "there is no release to check for") }
             let facts = try await output.showing("Checking the members") { () throws(StepFailure) in
                 var facts = try await UpgradeFacts.read(to: target, reader)
+                facts.distribution = distribution
                 try await facts.complete(reader)
                 return facts
             }
