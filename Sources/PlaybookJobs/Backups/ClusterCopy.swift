@@ -18,6 +18,8 @@ package struct CopySource: Sendable {
     var members: Int?
     /// The etcd program; nil for the one on PATH.
     var etcd: String?
+    /// The members that are stopped before the run: by their names in the copy, or in the cluster.
+    package var down: [String] = []
 
     package init(_ backup: BackupSource?, members: Int?, etcd: String?) {
         (self.backup, self.members, self.etcd) = (backup, members, etcd)
@@ -156,10 +158,31 @@ private struct CopyMaking {
                     .failed, "a member of the copy has other data than \(record.snapshot)",
                     help: "check the snapshot with etcd-playbook snapshot verify, and report this")
             }
+            try await takeDown(in: cluster, of: found.summary)
             return ClusterCopy(rehearsal: rehearsal(cluster), cluster: cluster)
         } catch {
             await cluster.stop()
             throw error
+        }
+    }
+
+    /// The members of the copy stand for the voters in the order of their names.
+    private mutating func takeDown(in cluster: EtcdCluster, of data: DatabaseSummary) async throws(SessionFailure) {
+        let voters = Array(zip(data.members.filter { !$0.isLearner }.map(\.name).sorted(), cluster.members))
+        for name in source.down {
+            guard
+                let member = voters.first(where: { $0.0 == name })?.1
+                    ?? cluster.members.first(where: { $0.name == name })
+            else {
+                let names = voters.map(\.0) + cluster.members.dropFirst(voters.count).map(\.name)
+                throw SessionFailure(
+                    .usage, "--down names no member: \(name)", help: "the members are \(names.joined(separator: ", "))")
+            }
+            begin("stopping \(name)")
+            // A leader hands over first.
+            await member.terminate()
+            warnings.append(
+                "\(name) is down, as --down says" + (member.name == name ? "" : "; the copy calls it \(member.name)"))
         }
     }
 

@@ -15,6 +15,7 @@ struct RehearseCommand: AsyncParsableCommand {
         discussion: """
             Examples:
               etcd-playbook rehearse weekly.yaml --endpoints http://127.0.0.1:2379
+              etcd-playbook rehearse weekly.yaml --down m2
               etcd-playbook rehearse rehearse-backup.yaml --snapshot /var/backups/etcd
 
             The copy is made from a snapshot, with as many members, as etcd processes on this host. The live cluster only \
@@ -46,6 +47,9 @@ struct RehearseCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("How many members the copy has; otherwise as many as the cluster.", valueName: "number"))
     var members: Int?
 
+    @Option(help: ArgumentHelp("Stop this member of the copy before the run; may be repeated.", valueName: "member"))
+    var down: [String] = []
+
     @Option(help: ArgumentHelp("The etcd program to run; otherwise the one on PATH.", valueName: "path"))
     var etcd: String?
 
@@ -67,7 +71,7 @@ struct RehearseCommand: AsyncParsableCommand {
         let output = CommandOutput(options.output, quiet: options.quiet)
         var request = playbook.request(file)
         request.clusterFile = connection.cluster
-        let source: CopySource
+        var source: CopySource
         let (folder, claim): (TemporaryFolder, FolderClaim)
         do throws(SessionFailure) {
             request.context = try connection.oneContext(output.environment, readsOnly: snapshot == nil)
@@ -75,6 +79,7 @@ struct RehearseCommand: AsyncParsableCommand {
             let reader = try backups.decryption.reader(output)
             source = CopySource(
                 snapshot.map { BackupSource($0, at: backups.moment, reader) }, members: members, etcd: etcd)
+            source.down = down
             // Its journal is useless after the copy is deleted, and can have keys of it.
             do throws(SandboxError) {
                 folder = try TemporaryFolder()

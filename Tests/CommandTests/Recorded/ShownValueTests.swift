@@ -5,7 +5,7 @@ import TestSupport
 import Testing
 
 extension Command {
-    @Suite("Values in plans", .cluster(.one))
+    @Suite("Plans for a review", .cluster(.one))
     struct ShownValues {
         private let folder: PlaybookFolder
 
@@ -55,6 +55,16 @@ extension Command {
                     with: Data(try await run("\(command) p.yaml -w json").output.utf8))
                 #expect((json as? [String: Any])?["changed"] as? Bool == changed, "\(command)")
             }
+        }
+
+        @Test("A rehearsal with a member down shows what the guards do then")
+        func down() async throws {
+            try folder.playbook("p", "  - {action: put, with: {key: down, value: x}}")
+            try folder.playbook("all", "  - {action: defragment, with: {min-reclaim: 0B}}")
+            let flags = "--members 3 --etcd \(try EtcdRelease.v35.binary.resolve()) --down"
+            (try await run("rehearse p.yaml \(flags) m2")).expect(0, "m2 is down")
+            (try await run("rehearse all.yaml \(flags) m1")).expect(3, "voters-healthy")
+            (try await run("rehearse p.yaml \(flags) m9")).expect(64, "the members are m1, m2, m3")
         }
 
         @Test("record-state replaces its own file, and no other")
