@@ -47,7 +47,7 @@ head = struct.pack("<10QBI", 1, 2, 2, 1, 1000, 2, 0, 0, 0, 1, 17, 9) + struct.pa
 sys.stdout.buffer.write(b"etcdlog2" + head + bytes([10, 1, 107, 16, 2, 24, 2, 32, 1]))' >"$2/content"
         ;;
     FuzzAge)
-        cp Tests/StoredFiles/*/age.key Tests/StoredFiles/*/*.age "$2/"
+        cp Tests/StoredFiles/age.key Tests/StoredFiles/*/*.age "$2/"
         printf '%s\n' '-----BEGIN AGE ENCRYPTED FILE-----' "$(base64 -w 64 Tests/StoredFiles/*/*.age)" \
             '-----END AGE ENCRYPTED FILE-----' >"$2/armored"
         ;;
