@@ -128,14 +128,18 @@ steps:
 
   # At 100 %, etcd rejects all writes.
   - name: Send a message about each database that fills 80% of its quota
-    for-each: {members: all, where: member.db_quota_usage >= 80%}
-    action: notify
-    with:
-      url: ${{ inputs.notify }}
-      message: >-
-        The etcd database of ${{ member.name }} is nearly full: free space, or raise its quota.
-        "etcd-playbook usage" shows what fills it.
-    on-failure: continue
+    for-each: {members: all, where: "default(member.db_quota_usage, 0%) >= 80%"}
+    block:
+      - action: notify
+        with:
+          url: ${{ inputs.notify }}
+          message: >-
+            The etcd database of ${{ member.name }} is nearly full: free space, or raise its quota.
+            "etcd-playbook usage" shows what fills it.
+    rescue:
+      then: continue
+      steps:
+        - {name: The message was not sent; these are the sizes, action: status}
 
   - name: No database fills more of its quota than max_quota_usage
     when: exists(inputs.max_quota_usage)

@@ -12,7 +12,9 @@ package struct KeyProgram: Sendable, Equatable {
     /// Nil if the command is empty, or ends inside of quotes or with a backslash.
     init?(_ command: String, profile: String, environment: [String: String]) {
         guard let words = Self.words(of: command), !words.isEmpty else { return nil }
-        (self.words, self.profile, self.environment) = (words, profile, environment)
+        (self.words, self.profile, self.environment) = (
+            words, profile, environment.filter { !$0.key.hasPrefix("ETCDCTL_") }
+        )
     }
 
     func keys() async throws(StoreError) -> IssuedKeys {

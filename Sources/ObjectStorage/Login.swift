@@ -32,9 +32,9 @@ package indirect enum Login: Sendable, Equatable {
 
     /// The token in a file. Kubernetes replaces such files, so they are read for each login.
     static func token(in file: String, of owner: String) throws(StoreError) -> String {
-        guard let token = readFile(file, limit: 1 << 20)?.withoutLineEnd, !token.isEmpty else {
+        guard let token = (try? readWholeFile(file, mebibytes: 1))?.withoutLineEnd, !token.isEmpty else {
             throw StoreError(
-                .configuration, "the token file of \(owner) is empty or cannot be read: \(file)",
+                .configuration, "the token file of \(owner) is empty, larger than 1 MiB, or cannot be read: \(file)",
                 advice: "check the path, and that this user may read the file")
         }
         return token

@@ -142,6 +142,7 @@ package struct PlaybookJob: Sendable {
             }
             let planned = Runner.record(of: plan, session.setting)
             let journal = try await begun.get()
+            journal.hide(session.inputs.webhooks)
             keepPlaybook(of: session)
             var outcome = await journalled(setting, journal) { [plan] setting in
                 var record = await progress.during { await Runner.run(plan, setting) }
@@ -167,6 +168,7 @@ package struct PlaybookJob: Sendable {
     {
         await perform(.run) { session async throws(SessionFailure) in
             var setting = session.setting
+            journal.hide(session.inputs.webhooks)
             guard let origin = setting.history?.header.origin else {
                 return await journalled(setting, journal, Runner.resume)
             }

@@ -5,6 +5,8 @@ package struct ClustersRecord: Sendable, Codable {
     /// The exit code of the first cluster that failed, in the order of the list; otherwise the largest one.
     package var exitCode: Int32
     package var clusters: [Cluster]
+    /// Whether a run has changed a cluster, or a plan would; nil if there are neither.
+    package var changed: Bool?
 
     package struct Cluster: Sendable, Codable {
         package var context: String
@@ -31,6 +33,8 @@ package struct ClustersRecord: Sendable, Codable {
 
     package init(_ clusters: [Cluster]) {
         self.clusters = clusters
+        let changes = clusters.compactMap(\.report?.changed)
+        changed = changes.isEmpty ? nil : changes.contains(true)
         exitCode = clusters.first(where: \.hasFailed)?.exitCode ?? clusters.compactMap(\.exitCode).max() ?? 0
     }
 }

@@ -119,8 +119,12 @@ package final class Redactor: Sendable {
 
 extension Redactor {
     /// The JSON of `value` without known secrets.
-    package func json(_ value: some Encodable) throws -> JSONValue {
-        try JSONValue(encoding: value, JSONForm(changingTexts: redact))
+    ///
+    /// - Parameter hidden: further texts to remove.
+    package func json(_ value: some Encodable, hiding hidden: [String] = []) throws -> JSONValue {
+        try JSONValue(
+            encoding: value,
+            JSONForm(changingTexts: { hidden.reduce(self.redact($0)) { $0.replacing($1, with: "***") } }))
     }
 
     /// The same value without known secrets.

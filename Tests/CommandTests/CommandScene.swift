@@ -95,7 +95,9 @@ struct CommandScene {
         let reports = ["json", "html", "markdown", "junit"].map { "--report \($0)=report.\($0)" }.joined(separator: " ")
         return [
             "validate": [Use("validate \(work)")],
-            "plan": [Use("plan \(work) \(reports)", writes: "report.")],
+            "plan": [
+                Use("plan \(work) \(reports)", writes: "report."), Use("plan \(work) --against secret.age \(key)"),
+            ],
             "run": [
                 Use("run \(work) --yes --events events \(reports)", code: 1, writes: "exports", "events", "report.")
             ],

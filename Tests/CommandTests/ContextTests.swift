@@ -93,7 +93,7 @@ extension Command {
         func wrong() async throws {
             (try await run("health", "--context", "nwe")).expect(78, "has no context \"nwe\"", "did you mean \"new\"?")
             (try await run("context", "use", "other")).expect(78, "has no context \"other\"")
-            (try await run("health", "--context", "old,new")).expect(64, "works on one cluster", "only run and plan")
+            (try await run("usage", "--context", "old,new")).expect(64, "works on one cluster", "take several")
             (try await run("health", "--context", "old", "--cluster", "c.yaml")).expect(64, "cannot be combined")
             (try await run("health", "--context", ",")).expect(64, "--context is empty")
             try folder.write(
@@ -116,7 +116,9 @@ extension Command {
             let ended = try await run(
                 "run", "put.yaml", "--yes", "--context", "old,new", "--parallel", parallel, "--report",
                 "json={context}.json")
-            ended.expect(0, "Context old", "Context new", "old done 1 step", "new done 1 step")
+            ended.expect(
+                0, parallel == "1" ? "Context new" : "new: [1/1] put", "2 of 2 good", "old done 1 step",
+                "new done 1 step")
             #expect(folder.names.contains("old.json") && folder.names.contains("new.json"))
             for release in [EtcdRelease.v34, .v35] {
                 try await withEtcdClient(TestCluster.of(release).clientConfiguration) { client in

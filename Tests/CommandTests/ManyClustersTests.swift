@@ -40,6 +40,8 @@ struct ManyClustersTests {
         #expect(try await JSONSchemaCheck.problems(in: [json], against: "report.schema.json") == [])
         for (name, text) in [
             ("p/team/wrong.yaml", Self.good + "  - action: nothing\n"), ("p/team/broken.yaml", Self.good + "  - [\n"),
+            ("p/team/step.yaml", Self.good.replacing("steps", with: "step")),
+            ("p/team/old.yaml", Self.good.replacing("version: 2\n", with: "")),
             ("p/misspelt.yaml", "version: 2\nname: a\nstep: []\n"),
         ] {
             try write(name, text)
@@ -115,6 +117,7 @@ struct ManyClustersTests {
             #expect(
                 try await run("do", "record-state", "to=${{ run.context }}.yaml", "--context", "*").status == .exited(0)
             )
+            #expect(try await run("do", "record-state", "to=a.yaml", "--context", "b").status == .exited(1))
             await cluster.members[0].kill()
             try write(
                 "p.yaml", "version: 2\nname: p\nsteps: [{action: role-add, with: {role: 'of-${{ run.context }}'}}]\n")
@@ -124,6 +127,8 @@ struct ManyClustersTests {
                 plans.status == .exited(0) && plans.outputText.matches(of: /role of-[abc]/).count >= 3,
                 "\(plans.outputText)")
             #expect(try await run("plan", "p.yaml", "--against", "b.yaml").outputText.contains("role of-b"))
+            let other = try await run("plan", "p.yaml", "--against", "b.yaml", "--context", "a")
+            #expect(other.outputText.contains("was recorded from the context b"), "\(other.outputText)")
         }
     }
 

@@ -179,6 +179,30 @@ extension Command {
             }
         }
 
+        @Test("No journal has the URLs of a list, or a token that is a part of one")
+        func webhookParts() async throws {
+            let hook = try WebhookStub()
+            try folder.playbook(
+                "parts", inputs: "inputs: {all: {type: list, of: string}, token: {type: string}}\n",
+                """
+                  - for-each: ${{ inputs.all }}
+                    block:
+                      - {action: notify, with: {url: "${{ item }}"}}
+                      - {action: notify, with: {url: "\(hook.url)/${{ inputs.token }}"}}
+                  - {action: wait-for, timeout: 100ms, with: {until: "len(cluster.members) == 2"}}
+                """)
+            let inputs = [
+                "--set", "all=\(hook.url)/T0KEN-a,\(hook.url)/T0KEN-b", "--set", "token=T0KEN-part", "--state-dir",
+                "state",
+            ]
+            (try await folder.run(["run", "parts.yaml", "--yes"] + inputs + flags)).expect(1)
+            (try await folder.run(["resume", "--state-dir", "state"])).expect(1, "Resuming")
+            #expect(hook.calls.count { $0.head.hasPrefix("POST /T0KEN-") } == 4)
+            for name in try FileManager.default.contentsOfDirectory(atPath: folder.file("state/runs")) {
+                #expect(try !folder.read("state/runs/\(name)").contains("T0KEN"))
+            }
+        }
+
         @Test(
             "5. No finding shows a password that is written in a playbook",
             arguments: [

@@ -202,7 +202,15 @@ struct RclonePlace: Place {
     private func output(_ flags: [String], _ names: String...) async throws(BackupProblem) -> [UInt8]? {
         let child = try await start(flags, names)
         var bytes: [UInt8] = []
-        while case let piece = await child.read(), !piece.isEmpty { bytes += piece }
+        while case let piece = await child.read(), !piece.isEmpty {
+            guard bytes.count + piece.count <= 1 << 30 else {
+                await child.stop()
+                throw BackupProblem(
+                    .place, "the listing of \(address(names.last ?? "")) exceeds the limit of 1 GiB",
+                    advice: "keep the backups in a folder of their own")
+            }
+            bytes += piece
+        }
         return try await finish(child, names.last ?? "") ? bytes : nil
     }
 

@@ -95,11 +95,13 @@ package struct KeyHistory: Sendable {
 extension KeyHistory {
     /// Reads the newest changes of a cluster, back to its last compaction.
     ///
-    /// All keys are watched, because each revision then has an event: this shows when the newest one has arrived.
+    /// With all keys, each revision has an event, which shows when the newest one has arrived. But a member reads the rest
+    /// of its history again for each thousand revisions that it sends, and blocks writes meanwhile. So of a long history,
+    /// only the selected range is watched, if the members' word on the progress of a watch can be trusted.
     ///
     /// - Parameters:
     ///   - stored: what a follower has stored, up to a revision. It is continued if the cluster has all later ones.
-    ///   - most: how many revisions to read. A member reads all of them again for each thousand that it sends.
+    ///   - most: how many revisions to read.
     package static func read(
         _ client: EtcdClient, of selection: KeySelection, after stored: (history: KeyHistory, last: Int64)? = nil,
         most: Int64 = 100_000
@@ -110,9 +112,11 @@ extension KeyHistory {
         let newest = try await reader.get(request).header.revision
         var first = max(newest - most + 1, 2, (stored?.last ?? 0) + 1)
         var start: KeyHistory { stored.flatMap { $0.last + 1 == first ? $0.history : nil } ?? KeyHistory(from: first) }
+        let range = newest - first > 2_000 && selection.range != .all ? await trustedRange(selection, reader) : .all
         while first <= newest {
             do {
-                var history = try await client.watch(WatchRequest(.all, startRevision: first)) { watch in
+                var history = try await client.watch(WatchRequest(range, startRevision: first)) { watch in
+                    async let _ = range == .all ? () : keepAsking(watch)
                     var history = start
                     while true {
                         let update = try await watch.next()
@@ -138,6 +142,25 @@ extension KeyHistory {
             } catch { throw StepFailure(.cancelled, "reading the history was cancelled") }
         }
         return start
+    }
+
+    /// The range of the selection; all keys if a member may report progress before its events.
+    private static func trustedRange(_ selection: KeySelection, _ cluster: ClusterReader) async -> KeyRange {
+        guard let members = try? await cluster.view().members.filter(\.isReachable), !members.isEmpty else {
+            return .all
+        }
+        let isTrusted = members.allSatisfy { $0.version.map { ServerVersion.has(["3.4.31", "3.5.13"], $0) } == true }
+        return isTrusted ? selection.range : .all
+    }
+
+    /// A member ignores the question while the watch is behind. Over the JSON gateway, each one starts the watch again,
+    /// so the pauses grow.
+    private static func keepAsking(_ watch: WatchStream) async {
+        var pause = Duration.milliseconds(100)
+        while (try? await Task.sleep(for: pause)) != nil {
+            watch.requestProgress()
+            pause = pause * 1.2
+        }
     }
 
     /// Removes objects of Kubernetes that were marked for deletion before the first revision: their last value is that of an

@@ -14,8 +14,8 @@ struct RecordState: Action {
         The file has the members with their releases, sizes and alarms, the users and roles, and the names and \
         digests of the keys below the prefixes. A digest reveals a value that can be guessed, such as a short password.
 
-        What the user may not read is left out, with a warning; root can read everything. The step replaces an \
-        earlier recorded state, and no other file. A file holds up to 100,000 keys.
+        Other parts that the user may not read are left out, with a warning. The step replaces an earlier recorded \
+        state, unless that is of another context, and no other file. A file holds up to 100,000 keys.
         """
     static let examples = [
         ActionExample(
@@ -48,11 +48,18 @@ struct RecordState: Action {
         try await StepFailure.wrapping { () async throws(BackupProblem) in
             let address = BackupAddress.file(to)
             try await places.check(address, replacing: true)
-            guard try await places.facts(of: address) != nil,
-                !RecordedState.isOne(try await places.of(address).start(of: to, count: 4096))
-            else { return }
+            guard try await places.facts(of: address) != nil else { return }
+            let start = try await places.of(address).start(of: to, count: 4096)
+            guard RecordedState.isOne(start) else {
+                throw BackupProblem(
+                    .place, "\(to) exists and is no recorded state", advice: "choose another name, or remove it")
+            }
+            guard let own = cluster.contextName, let other = RecordedState.context(in: start), other != own else {
+                return
+            }
             throw BackupProblem(
-                .place, "\(to) exists and is no recorded state", advice: "choose another name, or remove it")
+                .place, "\(to) has the state of the context \(other)",
+                advice: "write ${{ run.context }} in the name, or remove the file")
         }
     }
 
@@ -97,8 +104,8 @@ struct RecordState: Action {
         (view.revision, state.context) = (state.revision, cluster.contextName)
         state.view = view
         guard view.hasQuorum else {
-            cluster.warn("the cluster has no quorum, so only its members are recorded")
-            return state
+            throw StepFailure(
+                .failed, "the keys and users cannot be read without a quorum", help: ClusterView.lostQuorum)
         }
         try await addKeys(to: &state, cluster)
         func allowed<Part>(_ what: String, _ read: () async throws(StepFailure) -> Part) async throws(StepFailure)
@@ -137,7 +144,15 @@ struct RecordState: Action {
             guard !state.prefixes.contains(where: { prefix.starts(with: $0) }) else { continue }
             state.prefixes.append(prefix)
             var pages = RangeReader(.prefix(prefix), revision: state.revision)
-            while let pairs = try await pages.next(cluster) {
+            func next() async throws(StepFailure) -> [KeyValue]? {
+                do { return try await pages.next(cluster) } catch {
+                    guard error.code == .permissionDenied else { throw error }
+                    throw StepFailure(
+                        .denied, "permission denied: this user may not read all keys below \(KeyText(prefix))",
+                        help: "choose prefixes that it may read, or run as root")
+                }
+            }
+            while let pairs = try await next() {
                 state.keys += pairs.filter { $0.key != cluster.lockKey }.map(RecordedState.Key.init)
                 guard state.keys.count <= RecordedState.mostKeys else {
                     throw .tooMany("\(RecordedState.mostKeys) keys")

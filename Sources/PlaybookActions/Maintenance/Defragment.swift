@@ -167,6 +167,7 @@ struct Defragment: Action {
             let next = rest.remove(at: indexOfNext(rest, leader: view.leader))
             if next.id == view.leader?.id, try await moveLeader(from: next, performer) {
                 view = try await performer.reader.view()
+                leadership.see(view, at: .now)
             }
             performer.progress(
                 .init(

@@ -60,8 +60,10 @@ extension Runner {
             }
     }
 
+    /// Not if each host reaches only its own member: the other run cannot do the work of this one then.
     private var mayLeaveWork: Bool {
         setting.isLocked && setting.history == nil && setting.playbook.lock.ifHeld.value == .succeed
+            && plan.view.map { $0.members.contains(where: $0.isConfinedToItsHost) } != true
     }
 
     /// Skips every step after the backups with which the run begins.

@@ -47,15 +47,16 @@ extension Planner {
         }.first
     }
 
-    /// Under a NOSPACE alarm the servers reject new keys and leases. If an earlier step changes the alarms, the result
-    /// is known only in the run.
+    /// Under a NOSPACE alarm the servers reject new keys and leases, and under CORRUPT every change of keys. If an earlier
+    /// step changes the alarms, the result is known only in the run.
     func expectSpace(
         _ outcome: Result<any PlannedAction, StepFailure>
     ) -> Result<any PlannedAction, StepFailure> {
-        guard view?.hasAlarm(.noSpace) == true, touched.step(touching: [.alarms]) == nil,
-            case .success(let ready) = outcome, ready.effects.contains(where: \.takesSpace)
+        guard let view, !view.alarms.isEmpty, touched.step(touching: [.alarms]) == nil,
+            case .success(let ready) = outcome
         else { return outcome }
-        return .failure(.noSpace)
+        if view.hasAlarm(.noSpace), ready.effects.contains(where: \.takesSpace) { return .failure(.noSpace) }
+        return view.hasAlarm(.corrupt) && ready.effects.contains(where: \.changesKeys) ? .failure(.corrupt) : outcome
     }
 
     // A cluster without a leader can still be read and saved to a snapshot, but changes would time out.
@@ -72,6 +73,13 @@ extension Planner {
 }
 
 extension Effect {
+    fileprivate var changesKeys: Bool {
+        switch change {
+        case .key, .keys, .keysWritten: true
+        default: false
+        }
+    }
+
     /// Whether the effect writes a key or grants a lease; deletions need no space.
     fileprivate var takesSpace: Bool {
         switch change {
@@ -83,6 +91,10 @@ extension Effect {
 }
 
 extension StepFailure {
+    fileprivate static let corrupt = StepFailure(
+        .failed, "corrupt cluster (CORRUPT alarm): the cluster rejects every change of keys",
+        help: "find the member that differs with etcd-playbook do check-hash, and replace it")
+
     fileprivate static let noSpace = StepFailure(
         .failed, "database quota exceeded (NOSPACE alarm): the cluster rejects new keys and leases",
         help: "the playbook written by \"etcd-playbook init space-recovery\" reclaims space and disarms the alarm")

@@ -14,6 +14,12 @@ extension RecordedState {
             && String(decoding: bytes.prefix(4096), as: UTF8.self).contains(/(?m)^\W{0,4}etcd-state"?\s*:/)
     }
 
+    /// The context that the beginning of a file names; nil if it names none.
+    package static func context(in start: [UInt8]) -> String? {
+        let line = String(decoding: start, as: UTF8.self).split(separator: "\n").first { $0.hasPrefix("context:") }
+        return line.flatMap { YAMLDocument.parse(String($0), name: "").root?["context"]?.scalar?.text }
+    }
+
     /// - Throws: `file`, with the place of the first mistake.
     package init(_ bytes: [UInt8], name: String) throws(StepFailure) {
         var options = YAMLOptions.strict

@@ -32,6 +32,7 @@ package final class JournalFile: Journal {
     /// The final path of the file.
     package let path: String
     private let redactor: Redactor
+    private let hidden = Mutex<[String]>([])
     private let state: Mutex<State>
     /// How many lines wait for the journal's thread.
     private let waiting = Atomic(0)
@@ -70,6 +71,9 @@ package final class JournalFile: Journal {
             throw FileProblem(path, "cannot be created", EBUSY)
         }
     }
+
+    /// Keeps these texts out of all later lines, like secrets.
+    package func hide(_ texts: [String]) { hidden.withLock { $0 = texts } }
 
     /// Opens the journal of a run to be resumed; no other process can open it until it is closed.
     package static func reopen(_ path: String, _ redactor: Redactor) async throws(FileProblem) -> JournalFile {
@@ -130,7 +134,7 @@ package final class JournalFile: Journal {
 
     /// The record as a line with its line break, without secrets; nil if it cannot be encoded as JSON.
     private func line(of record: JournalRecord) -> [UInt8]? {
-        (try? redactor.json(record).utf8Line).map { $0 + [UInt8(ascii: "\n")] }
+        (try? redactor.json(record, hiding: hidden.withLock { $0 }).utf8Line).map { $0 + [UInt8(ascii: "\n")] }
     }
 
     /// Writes a line on the calling thread; nil if it must wait for other lines or another thread.

@@ -5,18 +5,25 @@ import YAMLSyntax
 /// The URLs of webhooks that a run got as inputs. Whoever knows one can post to it, and journals are kept for long. So
 /// the journal has marks in their place, and the URLs are with the copy of the playbook until the run is done.
 extension GivenInputs {
-    /// The values of those inputs that are the URL of a webhook.
-    static func webhooks(of playbook: Playbook, _ scope: Scope) -> [String] {
-        let settings = [playbook.notify] + playbook.allSteps.filter { $0.action == "notify" }.map(\.arguments)
-        let words = Set(
-            settings.compactMap { $0?["url"]?.scalar?.text }.flatMap {
-                $0.split { !$0.isLetter && !$0.isNumber && $0 != "_" }
-            })
-        let urls = playbook.inputs.filter { words.contains($0.name[...]) }.compactMap { input -> String? in
-            guard case .value(.string(let text)) = scope.lookUp(["inputs", input.name]),
-                WebhookURL(text: text)?.host.isEmpty == false
-            else { return nil }
-            return text
+    /// The values of those inputs that are the URL of a webhook, a list of such URLs, or a part that nothing else uses.
+    ///
+    /// - Parameter sources: the texts of the playbook.
+    static func webhooks(of playbook: Playbook, _ scope: Scope, _ sources: [String]) -> [String] {
+        func words(_ text: String) -> [Substring] { text.split { !$0.isLetter && !$0.isNumber && $0 != "_" } }
+        let senders = playbook.allSteps.filter { $0.action == "notify" }
+        let inURLs = ([playbook.notify] + senders.map(\.arguments)).compactMap { $0?["url"]?.scalar?.text }
+        let inLoops = playbook.allSteps.filter { $0.withInner.contains { $0.action == "notify" } }
+            .compactMap { $0.loop?.node.scalar?.text }
+        let named = Set((inURLs + (inURLs.flatMap(words).contains("item") ? inLoops : [])).flatMap(words))
+        let urls = playbook.inputs.filter { named.contains($0.name[...]) }.flatMap { input -> [String] in
+            guard case .value(let value) = scope.lookUp(["inputs", input.name]) else { return [] }
+            func uses(in texts: [String]) -> Int {
+                texts.reduce(0) { $0 + $1.ranges(of: "inputs.\(input.name)").count }
+            }
+            // A mark whose text is lost becomes empty, which must not change any other step.
+            if case .string(let text) = value, text.count >= 8, uses(in: sources) == uses(in: inURLs) { return [text] }
+            let items = if case .list(let items) = value { items } else { [value] }
+            return items.compactMap(\.text).filter { WebhookURL(text: $0)?.host.isEmpty == false }
         }
         // One can be the beginning of another.
         return Set(urls).sorted { ($0.count, $0) > ($1.count, $1) }

@@ -46,6 +46,10 @@ package struct FoundPlaybooks: Sendable {
         }
         let hasVersion = root["version"]?.scalar?.text.wholeMatch(of: /\d/) != nil
         let (hasName, hasSteps) = (root["name"] != nil, root["steps"] != nil)
-        return isTop ? hasSteps || hasVersion && hasName : hasVersion && hasName && hasSteps
+        // With a list of actions, it is one in spite of a missing version or a misspelt "steps".
+        let hasActions =
+            root.entries?.contains { $0.value.items?.contains { $0["action"]?.scalar != nil } == true } == true
+        return isTop
+            ? hasSteps || hasVersion && hasName : hasName && [hasVersion, hasSteps, hasActions].count { $0 } >= 2
     }
 }

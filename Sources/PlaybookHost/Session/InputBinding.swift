@@ -36,7 +36,7 @@ struct InputBinding {
         resolution.apply(to: &scope, playbook.inputs)
         scope.readFile = Self.content
         scope.expandHome = HomeFolder(environment).expand
-        given.webhooks = GivenInputs.webhooks(of: playbook, scope)
+        given.webhooks = GivenInputs.webhooks(of: playbook, scope, checked.sources.map(\.text))
         return Bound(scope: scope, findings: resolution.findings, sources: sources, given: given)
     }
 

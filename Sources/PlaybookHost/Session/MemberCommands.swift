@@ -19,7 +19,7 @@ struct MemberCommands: MemberControl {
     func start(
         _ words: [String], for member: String, variables: [String: String]
     ) async throws(StepFailure) -> any StartedCommand {
-        let environment = secrets.commandEnvironment.variables.filter { !Self.isOfStore($0.key) }
+        let environment = secrets.commandEnvironment.variables.filter { !SecretStore.isOfStore($0.key) }
         do throws(FileProblem) {
             // Not a pipe: a program would die at its next line of output once this process has ended.
             let output = try UnnamedFile()
@@ -36,11 +36,6 @@ struct MemberCommands: MemberControl {
                     ? "no shell is used: write each argument as a word of its own"
                     : "check the name of the program and PATH; it runs on this host")
         }
-    }
-
-    private static func isOfStore(_ variable: String) -> Bool {
-        variable.hasPrefix("RCLONE_")
-            || ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"].contains(variable)
     }
 
     private struct Running: StartedCommand {

@@ -112,7 +112,7 @@ private struct SessionOpening {
         var notice: RunNotice?
         keepFixedTexts(checked)
         do throws(SessionFailure) {
-            if !request.isOffline { await secrets.acquaint(playbook.secrets) }
+            if !request.isOffline || request.showsValues { await secrets.acquaint(playbook.secrets) }
             let inputs = try await InputBinding(request, environment).bind(playbook, checked)
             if playbook.omitsCluster(in: inputs.scope) { playbook.cluster = nil }
             notice = try RunNotice(playbook, inputs.scope, checked.source, secrets)
@@ -136,6 +136,11 @@ private struct SessionOpening {
                 ? OtherClusters(secrets, redactor, isFixed: request.fixedCluster != nil) : NoOtherClusters()
             setting.control = control(secrets)
             setting.warnings = (client?.warnings ?? []) + (request.rehearsal?.warnings ?? []) + request.warnings
+            if let (path, state) = request.recorded, let own = state.context, let named = request.context?.name,
+                own != named
+            {
+                setting.warnings.append("\(path) was recorded from the context \(own), not from \(named)")
+            }
             if request.saved?.hasDigests == false { setting.warnings.append(planWithoutDigests) }
             // No other run uses the copy of a rehearsal, and its keys must be those of the snapshot.
             setting.isLocked = request.rehearsal == nil

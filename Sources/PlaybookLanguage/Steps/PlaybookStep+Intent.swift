@@ -24,16 +24,23 @@ private struct IntentWords {
         "learner", "alarm",
         "id", "lease", "ttl", "command", "if", "then", "else", "put", "get", "delete", "txn", "hex", "base64", "file",
         "endpoints", "only-if", "existing", "allow-downtime", "even-if-healthy", "path", "all-keys", "keys", "except",
-        "also", "min-reclaim", "release",
+        "also", "min-reclaim", "release", "version", "create-revision", "mod-revision", "eq", "ne", "gt", "lt",
+        "ignore-value", "limit",
     ]
 
     func fields(of node: Node) -> [String] {
         (node.entries ?? []).compactMap { entry in
-            if entry.key == "value", showsValues, let text = entry.value.scalar?.text, text.count <= 60 {
-                return "value: \(text)"
-            }
+            if entry.key == "value" { return showsValues ? Self.written(entry.value).map { "value: \($0)" } : nil }
             guard Self.names.contains(entry.key), let words = words(of: entry.value) else { return nil }
             return "\(entry.key): \(words)"
+        }
+    }
+
+    /// A value, or a comparison with one, without evaluating it.
+    private static func written(_ node: Node) -> String? {
+        if let text = node.scalar?.text { return text.count <= 60 ? text : "…" }
+        return node.entries.map {
+            "{" + $0.map { "\($0.key): \(written($0.value) ?? "…")" }.joined(separator: ", ") + "}"
         }
     }
 

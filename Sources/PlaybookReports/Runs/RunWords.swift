@@ -15,7 +15,8 @@ extension RunRecord {
 
     /// Why there is no cluster in the report.
     var absentCluster: String {
-        switch error?.kind {
+        if kind == .plan, steps.contains(where: { $0.status != .notReached }) { return "No cluster was contacted." }
+        return switch error?.kind {
         case "denied": "The cluster refused access."
         case nil: "No cluster was contacted."
         default: "The cluster was not reached."
@@ -113,8 +114,9 @@ enum PlanSummary {
 
     private static func source(_ record: RunRecord) -> String {
         guard let source = record.against else { return "" }
-        let age = max(0, (record.run.started.milliseconds - source.recorded.milliseconds) / 1000)
-        return " The state in \(source.path) is \(HumanValue.age(age))."
+        let age = (record.run.started.milliseconds - source.recorded.milliseconds) / 1000
+        return
+            " The state in \(source.path) is \(age < -60 ? "of a time in the future, \(source.recorded)" : HumanValue.age(max(0, age)))."
             + (record.cluster == nil ? " It does not show the members, so no guard was checked." : "")
     }
 

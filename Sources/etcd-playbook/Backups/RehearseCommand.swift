@@ -20,7 +20,7 @@ struct RehearseCommand: AsyncParsableCommand {
 
             The copy is made from a snapshot, with as many members, as etcd processes on this host. The live cluster only \
             sends its snapshot, and with --snapshot it is not contacted. Steps that write files or contact others are \
-            skipped: snapshot, export, restore, mirror, notify.
+            skipped: snapshot, export, record-state, restore, mirror, notify.
 
             The newest backup of a folder must not be overdue: older than the usual time between its backups and two \
             hours, and older than 26 hours. A playbook can compare run.backup_age itself instead. The backup must also \

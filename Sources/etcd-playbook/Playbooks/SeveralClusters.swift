@@ -188,7 +188,7 @@ extension SessionFailure {
     fileprivate static func onePath(_ path: String) -> SessionFailure {
         SessionFailure(
             .usage, "several clusters cannot write the same file \(path)",
-            help: "write {context} in the path, as in html=report-{context}.html")
+            help: "write {context} in the path, where the name of each context belongs")
     }
 
     fileprivate static func oneState(_ path: String) -> SessionFailure {

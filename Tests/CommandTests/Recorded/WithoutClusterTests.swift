@@ -59,6 +59,20 @@ struct WithoutClusterTests {
         #expect(steps > 20 && 10 * unknown <= steps, "\(unknown) of \(steps)")
     }
 
+    @Test(
+        "The documented policy accepts only what is known to stay below its prefix",
+        arguments: [
+            ("put, with: {key: /config/a, value: b}", 0), ("put, with: {key: /other, value: b}", 1),
+            ("delete, with: {prefix: /config/}", 1), ("role-add, with: {role: new}", 1),
+        ] as [(String, Int32)])
+    func policy(step: String, code: Int32) async throws {
+        let policy = try #require(
+            DocumentedPage("ci.md").blocks("sh").joined().split(separator: "\n").first { $0.hasPrefix("jq") })
+        let plan = try await plan("  - {action: \(step)}", "--against", "states/production.yaml", "-w", "json")
+        try folder.write(plan.output, to: "plan.json")
+        (try await folder.shell(String(policy))).expect(code)
+    }
+
     @Test("An offline plan shows what steps intend, and checks their files")
     func offline() async throws {
         let steps = """
@@ -103,6 +117,10 @@ struct WithoutClusterTests {
             (
                 "alarms: []", "alarms: [{alarm: NOSPACE, member: m1}]", "put, with: {key: /config/a, value: b}", 1,
                 "NOSPACE"
+            ),
+            (
+                "alarms: []", "alarms: [{alarm: CORRUPT, member: m1}]", "delete, with: {key: /config/mode}", 1,
+                "corrupt cluster"
             ),
             ("state: up", "state: dwn", "status", 65, "state must be one of up,"),
             ("state: up", "stat: up", "status", 65, "did you mean \"state\"?"),
