@@ -32,10 +32,6 @@ struct RecordedPlansOnClusters {
             effects = step.effects.map {
                 steady("\($0.id) \($0.kind) \($0.change) \($0.before ?? "") \($0.after ?? "") \($0.outcome)")
             }
-            // Of equal members, the one that has responded faster takes over, also in two live plans.
-            if step.action != "move-leader" {
-                effects = effects.map { $0.hasPrefix("move-leader:") ? "hand-over" : $0 }
-            }
             guards = withGuards ? step.guards.map { "\($0.name) \($0.ruling)" } : []
             // These have the response times of the members.
             outputs = step.outputs.filter { $0.name != "members" }
@@ -73,7 +69,7 @@ struct RecordedPlansOnClusters {
                     for number in 0..<30 {
                         let steps = try RandomPlaybook.steps(folder, withMembers: number < 5, &random)
                         var problems: [String] = []
-                        // On a busy host, a disk can be slow in one observation and not in the next.
+                        // On a busy host, a link can seem to be missing in one observation and not in the next.
                         for attempt in 0..<3 where attempt == 0 || !problems.isEmpty {
                             if attempt > 0 { sources = try await states(live, folder) }
                             problems = try await differences(steps, live, sources, &compared, &unknown)
@@ -108,9 +104,18 @@ struct RecordedPlansOnClusters {
         _ steps: String, _ live: PlaybookSession, _ states: [RecordedState], _ compared: inout Int, _ unknown: inout Int
     ) async throws -> [String] {
         let started = Timestamp.now()
-        let truth = try await live.plan(steps, started: started, isOnlyPlanned: true).record
+        let planned = try await live.plan(steps, started: started, isOnlyPlanned: true)
+        let truth = planned.record
         var problems: [String] = []
-        for state in states {
+        for var state in states {
+            // Which of two equal members takes over as leader depends on what was measured at that instant.
+            for (index, member) in (state.view?.members ?? []).enumerated() {
+                guard let now = planned.plan.view?.member(member.id), let status = now.status else { continue }
+                state.view?.members[index].disk = now.disk
+                state.view?.members[index].status?.latency = status.latency
+                state.view?.members[index].status?.raftIndex = status.raftIndex
+                state.view?.members[index].status?.raftAppliedIndex = status.raftAppliedIndex
+            }
             // Neither a cluster nor a secret is there.
             var session = live
             (session.recorded, session.secrets) = (state, [:])
