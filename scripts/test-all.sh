@@ -44,7 +44,7 @@ diagnosis() {
 
 part api 4 scripts/check-api.sh
 part releases 7 scripts/test-releases.sh
-part long 17 long_lane
+part long 19 long_lane
 # The system's etcd is 3.4 on Debian 12. Only this part has upgrades from 3.4 to 3.5, and mirrors between them.
 part system-etcd 12 servers_on "$(command -v etcd || echo /usr/bin/etcd)"
 part examples 5 examples

@@ -16,7 +16,7 @@ struct Sync: Action {
         unless allow-empty is true.
 
         The plan lists every change like a diff: + is added, ~ is changed, - is deleted. Values are shown only with \
-        show-values: true. If there are many changes, the plan also counts them by prefix, and more than 1,000 are \
+        show-values: true, or plan --show-values. If there are many changes, the plan also counts them by prefix, and more than 1,000 are \
         reported together.
 
         The keys are written in transactions that check that they have not changed since they were read. If a run is \

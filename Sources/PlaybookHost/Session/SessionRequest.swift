@@ -1,0 +1,90 @@
+package import PlaybookEngine
+package import PlaybookRecord
+
+/// What to plan or run, and how to reach the cluster.
+package struct SessionRequest: Sendable {
+    /// The playbook's path; `-` is standard input.
+    package var path: String
+    /// `--set name=value`, in order.
+    package var settings: [(name: String, text: String)] = []
+    /// `--only` and `--skip`: ids or tags of steps.
+    package var only: [String] = []
+    package var skip: [String] = []
+    /// `--inputs FILE`.
+    package var inputsPath: String?
+    /// The saved plan to run; nil to make a new one.
+    package var saved: SavedPlan?
+    /// The run to resume; nil for a new one.
+    package var history: RunHistory?
+    /// The playbook as it was when that run began; nil to read it from `path`.
+    package var original: PlaybookCopy?
+    /// The URLs of webhooks that the journal of that run omits.
+    var webhooks: [String] = []
+    /// The values of the connection flags.
+    package var flags = ConnectionSettings()
+    /// `--cluster FILE`.
+    package var clusterFile: String?
+    /// The context whose cluster is used if the playbook does not name one.
+    package var context: ContextChoice?
+    /// What the command has found out before the run, for its plan and its report.
+    package var warnings: [String] = []
+    package var allowsCommands = false
+    /// Whether the operator has typed the command of the only step.
+    package var hasTypedCommand = false
+    package var allowsLiteralSecrets = false
+    /// Whether the plan is only shown or saved, and not run.
+    package var isOnlyPlanned = false
+    /// Whether neither a cluster nor secrets may be used.
+    package var isOffline = false
+    /// What an offline plan reads instead of the cluster; nil for nothing.
+    package var recorded: (path: String, state: RecordedState)?
+    /// Whether the plan shows all values of keys, and not only those that are written in the playbook.
+    package var showsValues = false
+    /// The folder in which the runs on several clusters claim their stamps; nil for a single run.
+    package var stamps: String?
+    /// The copy of the cluster to run on; nil for the cluster itself.
+    package var rehearsal: Rehearsal?
+
+    package init(path: String) { self.path = path }
+
+    /// Uses the inputs and flags of the run to be resumed, unless they are given again.
+    package mutating func take(_ history: RunHistory) {
+        let origin = history.header.origin
+        path = history.header.playbook.path
+        only = origin.inputs.only
+        skip = origin.inputs.skip
+        allowsCommands = allowsCommands || origin.allowsCommands
+        hasTypedCommand = origin.hasTypedCommand == true
+        allowsLiteralSecrets = allowsLiteralSecrets || origin.allowsLiteralSecrets
+        let connection = origin.connection
+        if context == nil { clusterFile = clusterFile ?? connection.clusterFile }
+        if clusterFile == nil, context == nil, let name = connection.context {
+            context = ContextChoice(name, isFixed: connection.contextIsFixed ?? false)
+        }
+        var before = ConnectionSettings()
+        before.endpoints = connection.endpoints
+        before.discovery = connection.discoverySRV.map { .init(domain: $0, name: connection.discoverySRVName) }
+        before.trustedCAFile = connection.trustedCAFile
+        before.serverName = connection.serverName
+        before.insecureSkipTLSVerify = connection.insecureSkipTLSVerify
+        if connection.certFile != nil || connection.keyFile != nil {
+            before.certificate = .init(certFile: connection.certFile, keyFile: connection.keyFile)
+        }
+        flags = flags.over(before)
+        self.history = history
+    }
+
+    /// The flag or variable with which the operator fixed the cluster; nil if a playbook may name its own.
+    var fixedCluster: String? {
+        if let clusterFile { return "--cluster \(clusterFile)" }
+        return context.flatMap { $0.isFixed ? "--context \($0.name)" : nil }
+    }
+
+    /// Uses the inputs and flags of a saved plan.
+    package mutating func take(_ saved: SavedPlan) {
+        path = saved.plan.playbook.path
+        only = saved.inputs.only
+        skip = saved.inputs.skip
+        self.saved = saved
+    }
+}
