@@ -64,9 +64,8 @@ Section: admin
 Priority: optional
 Installed-Size: $(du -sk --exclude=DEBIAN "$root" | cut -f1)
 Depends: libc6 (>= $(getconf GNU_LIBC_VERSION | cut -d' ' -f2)), libyaml-0-2, libcurl4, libnghttp2-14, libssl3
-Suggests: rclone, age
 Recommends: ca-certificates, zlib1g, libzstd1
-Suggests: etcd-server
+Suggests: etcd-server, rclone, age
 Description: run etcd maintenance from YAML playbooks
  etcd-playbook checks a playbook, shows what it would change on the live
  cluster, makes the changes one at a time behind safety guards, and writes a
