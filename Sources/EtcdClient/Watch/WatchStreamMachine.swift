@@ -244,7 +244,12 @@ package struct WatchStreamMachine: SharedStreamMachine {
             }
             return [Delivery(number, .value(updates))]
         } catch {
-            numbers[message.watchID] = nil
+            // The server keeps a compacted watch until it is cancelled, and meanwhile reports no progress on its stream.
+            if message.isCancelled, message.compactRevision == 0 {
+                numbers[message.watchID] = nil
+            } else {
+                withdraw(number)
+            }
             watches[number] = nil
             return [Delivery(number, .end(error))]
         }

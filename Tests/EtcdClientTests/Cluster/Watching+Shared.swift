@@ -95,6 +95,28 @@ extension OnClusters.Watching {
         }
     }
 
+    @Test("A watch that was compacted does not keep the others from their progress", arguments: EtcdRelease.allCases)
+    func progressAfterCompaction(release: EtcdRelease) async throws {
+        guard !TestWireFormat.isGateway else { return }
+        try await withEtcdCluster(ClusterOptions(members: 1, etcd: release.binary)) { cluster in
+            try await withEtcdClient(cluster.clientConfiguration) { client in
+                for _ in 0..<3 { try await client.put("a", "1") }
+                try await client.compact(CompactRequest(revision: 4))
+                try await Self.withWatches(1, of: "b", client) { watches in
+                    let error = await #expect(throws: EtcdError.self) {
+                        try await client.watch(WatchRequest(.key("a"), startRevision: 2)) { try await $0.next() }
+                    }
+                    #expect(error?.code == .compacted)
+                    try await eventually("the server has only the other watch") {
+                        try await cluster.members[0].metric("etcd_debugging_mvcc_watcher_total") == 1
+                    }
+                    watches[0].requestProgress()
+                    #expect(try await watches[0].next().isProgress)
+                }
+            }
+        }
+    }
+
     @Test("WATCH44: Who stops watching leaves nothing on the server", arguments: EtcdRelease.allCases)
     func leavesNothing(release: EtcdRelease) async throws {
         try await Self.waitForNoWatch(release)

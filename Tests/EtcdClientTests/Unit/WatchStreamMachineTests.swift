@@ -243,6 +243,7 @@ struct WatchStreamMachineTests {
         let message = WatchStreamResponse(
             watchID: 0, header: ResponseHeader(revision: 20), isCancelled: true, compactRevision: 15)
         #expect(take(message) == [1: "end compacted"])
+        #expect(sent() == ["cancel 0"])
         #expect(take(event(1, 20)) == [2: "at 20"])
         let error = EtcdError(.noLeader, "none", outcome: .refused)
         add(3)
