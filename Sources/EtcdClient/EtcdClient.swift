@@ -54,10 +54,13 @@ public final class EtcdClient: Sendable {
         let settings = ClientSettings(configuration)
         let endpoints = try configuration.parsedEndpoints()
         var transport = try connect(settings)
+        let health = (transport as? GRPCTransport).flatMap {
+            configuration.checksHealth ? HealthWatches($0, settings) : nil
+        }
         if !configuration.interceptors.isEmpty {
             transport = InterceptedTransport(transport, configuration.interceptors)
         }
-        let core = ClientCore(endpoints, settings, transport, configuration.effectiveCredentials)
+        let core = ClientCore(endpoints, settings, transport, configuration.effectiveCredentials, health: health)
         self.init(core: core, pin: nil)
     }
 

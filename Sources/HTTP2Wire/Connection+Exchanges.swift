@@ -149,6 +149,9 @@ extension Connection {
     /// Stops accepting exchanges, after GOAWAY for example.
     func leave() {
         isLeaving = true
+        for exchange in active where exchange.request.isDispensable && !exchange.isOver {
+            give(up: exchange) { .lost(self.origin, .beforeAnswer, $0) }
+        }
         for exchange in waiting { move(exchange) }
         waiting = []
     }

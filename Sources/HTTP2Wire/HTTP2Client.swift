@@ -72,6 +72,8 @@ package struct HTTP2Request: Sendable {
     package var deadline: ContinuousClock.Instant?
     /// The largest message that is accepted as a response.
     package var maxMessageBytes: Int
+    /// Whether it is given up when its connection takes no more exchanges. A server that shuts down waits for its streams.
+    package var isDispensable = false
 
     package init(
         _ origin: HTTPOrigin, _ path: String, metadata: [(name: String, value: String)] = [],

@@ -39,6 +39,9 @@ public struct EtcdConfiguration: Sendable {
     public var endpointPolicy = EndpointPolicy.sticky
     /// When failing endpoints are skipped; nil for never.
     public var circuitBreaking: CircuitBreaking? = CircuitBreaking()
+    /// Whether calls avoid a member that says it is not serving, as etcd does during a defragmentation if it has
+    /// `StopGRPCServiceOnDefrag`. It needs gRPC and several endpoints, and one stream to each endpoint in use.
+    public var checksHealth = true
     /// The first pause before a retry. It doubles with each retry, up to a second; nil for 25 ms.
     public var backoffWaitBetween: Duration?
     /// The random variation of pauses, from 0 to 1; nil for 0.1.

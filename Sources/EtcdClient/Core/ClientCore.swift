@@ -9,6 +9,7 @@ final class ClientCore: Sendable {
     let waits = Waits()
     let watches = SharedStreams<WatchStreamMachine>()
     let keepAlives = SharedStreams<KeepAliveStreamMachine>()
+    private let health: HealthWatches?
     private let state: Mutex<State>
     /// Whether an endpoint has failures or is a learner; can be read without the lock.
     private let hasTrouble = Atomic(false)
@@ -22,8 +23,9 @@ final class ClientCore: Sendable {
 
     init(
         _ endpoints: [EtcdEndpoint], _ settings: ClientSettings, _ transport: any ClientTransport,
-        _ credentials: EtcdConfiguration.CredentialsProvider?
+        _ credentials: EtcdConfiguration.CredentialsProvider?, health: HealthWatches? = nil
     ) {
+        self.health = health
         self.settings = settings
         self.transport = transport
         tokens = TokenSource(credentials)
@@ -42,6 +44,7 @@ final class ClientCore: Sendable {
 
     func replaceEndpoints(_ endpoints: [EtcdEndpoint]) {
         state.withLock { $0.pool.replace(with: endpoints) }
+        health?.keep(endpoints)
         watches.forEach { $0.move(to: endpoints) }
         keepAlives.forEach { $0.move(to: endpoints) }
     }
@@ -64,6 +67,9 @@ final class ClientCore: Sendable {
         if choice.isLastResort && failsFast {
             throw EtcdError(
                 .noEndpointAvailable, allFailed, outcome: .notSent, method: label, endpoints: endpoints)
+        }
+        if pin == nil, hasAnswered.load(ordering: .relaxed), endpointCount > 1 {
+            health?.watch(choice.endpoint, for: self)
         }
         return choice.endpoint
     }
@@ -108,6 +114,11 @@ final class ClientCore: Sendable {
         state.withLock { $0.pool.note(endpoint, isLearner: isLearner, now: .now) }
     }
 
+    /// Records whether the member at an endpoint says that it serves.
+    func note(_ endpoint: EtcdEndpoint, isServing: Bool) {
+        state.withLock { $0.pool.note(endpoint, isServing: isServing) }
+    }
+
     /// Closes the client; does nothing if it is already closed.
     func close() {
         let wasClosed = state.withLock { state in
@@ -115,6 +126,7 @@ final class ClientCore: Sendable {
             return state.isClosed
         }
         guard !wasClosed else { return }
+        health?.keep([])
         transport.close()
         watches.forEach { $0.shut(closedError($0.call.traits.label)) }
         keepAlives.forEach { $0.shut(closedError($0.call.traits.label)) }

@@ -5,6 +5,8 @@ package struct EndpointPool: Sendable {
         var circuit = Circuit()
         /// Until when the member counts as a learner.
         var learnerUntil: ContinuousClock.Instant?
+        /// False while the member says that it does not serve.
+        var isServing = true
     }
 
     /// The requirements of a call.
@@ -46,7 +48,7 @@ package struct EndpointPool: Sendable {
     /// A fast path: the endpoint for a call if there are no failures; nil if `choose(_:now:)` must decide.
     package var plainChoice: EtcdEndpoint? {
         guard policy == .sticky, !entries.isEmpty, entries[position].circuit.isPristine,
-            entries[position].learnerUntil == nil
+            entries[position].learnerUntil == nil, entries[position].isServing
         else { return nil }
         return entries[position].endpoint
     }
@@ -68,7 +70,8 @@ package struct EndpointPool: Sendable {
         }
         guard let best else { return nil }
         // An open circuit moves all sticky calls; the requirements of a single call do not.
-        if policy == .roundRobin || entries[position].circuit.closedUntil(now: now) != nil { position = best.place }
+        let isUnusable = entries[position].circuit.closedUntil(now: now) != nil || !entries[position].isServing
+        if policy == .roundRobin || isUnusable { position = best.place }
         if let breaking, best.rank.closedUntil == nil { entries[best.place].circuit.begin(breaking, now: now) }
         return (entries[best.place].endpoint, best.rank.closedUntil != nil)
     }
@@ -77,6 +80,7 @@ package struct EndpointPool: Sendable {
     private struct Rank: Comparable {
         var isRefusing = false
         var closedUntil: ContinuousClock.Instant?
+        var isBusy = false
         var isAvoided = false
 
         static let good = Rank()
@@ -84,6 +88,7 @@ package struct EndpointPool: Sendable {
         static func < (left: Rank, right: Rank) -> Bool {
             if left.isRefusing != right.isRefusing { return right.isRefusing }
             if (left.closedUntil == nil) != (right.closedUntil == nil) { return left.closedUntil == nil }
+            if left.isBusy != right.isBusy { return right.isBusy }
             if left.isAvoided != right.isAvoided { return right.isAvoided }
             guard let one = left.closedUntil, let other = right.closedUntil else { return false }
             return one < other
@@ -93,7 +98,8 @@ package struct EndpointPool: Sendable {
     private func rank(_ entry: Entry, _ wish: Wish, _ now: ContinuousClock.Instant) -> Rank {
         Rank(
             isRefusing: !wish.mayBeLearner && entry.learnerUntil.map { $0 > now } ?? false,
-            closedUntil: entry.circuit.closedUntil(now: now), isAvoided: wish.avoids.contains(entry.endpoint))
+            closedUntil: entry.circuit.closedUntil(now: now), isBusy: !entry.isServing,
+            isAvoided: wish.avoids.contains(entry.endpoint))
     }
 
     /// Moves sticky calls away from `endpoint`, if they still use it.
@@ -114,6 +120,11 @@ package struct EndpointPool: Sendable {
     /// Sets whether the member at the endpoint counts as a learner for a while.
     package mutating func note(_ endpoint: EtcdEndpoint, isLearner: Bool, now: ContinuousClock.Instant) {
         update(endpoint) { $0.learnerUntil = isLearner ? now + Self.learnerHolds : nil }
+    }
+
+    /// Sets what the member at the endpoint says about itself.
+    package mutating func note(_ endpoint: EtcdEndpoint, isServing: Bool) {
+        update(endpoint) { $0.isServing = isServing }
     }
 
     /// How long a learner counts as one, because it can be promoted at any time.

@@ -67,13 +67,26 @@ package final class GRPCTransport: RPCTransport {
         }
     }
 
+    /// Tells whether a server serves, now and after each change, until the connection ends (`grpc.health.v1`).
+    func watchHealth(_ call: RPCCall, _ isServing: (Bool) -> Void) async throws {
+        // These two messages have the same bytes as those of the protocol. 2 is NOT_SERVING.
+        let frame = try GRPCFrame.encode(Google_Protobuf_Empty(), limit: call.maxSendBytes)
+        try await withStream("/grpc.health.v1.Health/Watch", call, sending: frame, isDispensable: true) { stream in
+            let states: RPCResponses<Google_Protobuf_Int32Value> = responses(of: stream, call)
+            while let state = try await states.next() { isServing(state.value != 2) }
+        }
+    }
+
     /// Opens a stream until `body` returns or its task is cancelled.
     private func withStream<Result: Sendable>(
-        _ path: String, _ call: RPCCall, sending frame: [UInt8]? = nil, _ body: (HTTP2Stream) async throws -> Result
+        _ path: String, _ call: RPCCall, sending frame: [UInt8]? = nil, isDispensable: Bool = false,
+        _ body: (HTTP2Stream) async throws -> Result
     ) async throws -> Result {
+        var request = HTTP2Request(path, call)
+        request.isDispensable = isDispensable
         let stream: HTTP2Stream
         do throws(HTTPError) {
-            stream = try client.open(HTTP2Request(path, call), body: frame)
+            stream = try client.open(request, body: frame)
         } catch {
             throw RPCError(error)
         }
@@ -90,6 +103,8 @@ package final class GRPCTransport: RPCTransport {
         return RPCResponses(next: { () throws(RPCError) in try await reader.next() }, ready: { reader.ready() })
     }
 }
+
+extension Google_Protobuf_Int32Value: RPCResponse {}
 
 /// Sends frames. If the server has ended the stream, throws its status.
 private func send(_ frames: [UInt8], into stream: HTTP2Stream) async throws(RPCError) {

@@ -22,6 +22,17 @@ struct EndpointPoolTests {
         #expect(next(&pool) == "a")
     }
 
+    @Test("A member that does not serve gets calls only if no other one can", arguments: EndpointPolicy.allCases)
+    func notServing(policy: EndpointPolicy) {
+        var pool = EndpointPool(Self.endpoints, policy, breaking: Self.breaking)
+        pool.note(Self.endpoints[0], isServing: false)
+        #expect(pool.plainChoice == nil)
+        let hosts = (0..<4).map { _ in next(&pool) }
+        #expect(!hosts.contains("a"))
+        for endpoint in Self.endpoints.dropFirst() { pool.fail(endpoint, jitter: 1, now: now) }
+        #expect(next(&pool) == "a")
+    }
+
     @Test("Calls take turns where that is the policy, from the first endpoint on")
     func takesTurns() {
         var pool = EndpointPool(Self.endpoints, .roundRobin)
