@@ -7,8 +7,10 @@ SECONDS ?= 60
 SEED ?=
 # Which tests to run, for example: make test TEST='--filter EtcdClientTests'
 TEST ?=
+# Arguments of Benchmarks/compare.py, for example: make bench BENCH='--only backup incident'
+BENCH ?=
 
-# How the command is built, so that a short run of it starts soon; docs/performance.md says what each is worth.
+# How the command is built, so that a short run of it starts soon. Each of these is worth one or two milliseconds.
 # Generic types are found by address and not by name, or made by the compiler beforehand.
 FRONTEND = -prespecialize-generic-metadata -disable-concrete-type-metadata-mangled-name-accessors
 # The 72,000 addresses that the loader adjusts take 14 KB in place of 1.7 MB, where the C library can read that (2.36 and
@@ -25,7 +27,7 @@ export SWIFT_BUILD = swift build -c release --static-swift-stdlib --disable-loca
 COMMIT := $(shell git describe --always --dirty --abbrev=12 --exclude '*' 2>/dev/null)
 COMMIT_OBJECT := $(addprefix .build/static/commit-,$(addsuffix .o,$(COMMIT)))
 
-.PHONY: help demo check test test-all soak build install package image test-packages lint docs examples fuzz planted-faults sanitize bench generate check-generated dependencies tools clean
+.PHONY: help demo check test test-all soak build install package image test-packages lint docs examples fuzz planted-faults sanitize bench bench-quick generate check-generated dependencies tools clean
 
 help:
 	@echo 'make demo      run a playbook on a temporary cluster of three etcd processes'
@@ -45,7 +47,8 @@ help:
 	@echo 'make fuzz      feed the readers of outside text with random input, ten minutes each'
 	@echo 'make planted-faults  plant faults into a copy of the sources; the tests must notice each'
 	@echo 'make sanitize  run tests with the sanitizers of addresses and of threads'
-	@echo 'make bench     compare with etcdctl on one cluster'
+	@echo 'make bench     compare with the tools of etcd; ETCD_FOLDER=PATH has other programs'
+	@echo 'make bench-quick  only backup, recovery and the client'
 	@echo 'make generate  write the generated files again'
 
 demo: build
@@ -103,8 +106,11 @@ planted-faults: dependencies tools
 sanitize: dependencies tools
 	@scripts/sanitize.sh
 
-bench: build
-	@scripts/bench.sh
+bench: build tools
+	@scripts/bench.sh $(BENCH)
+
+bench-quick: build tools
+	@scripts/bench.sh --only backup client streams
 
 generate:
 	@scripts/generate.sh

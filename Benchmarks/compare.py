@@ -10,14 +10,15 @@ import os
 import platform
 import re
 import shutil
-import statistics
 import subprocess
 import tempfile
 import time
 
 from growth import bench_growth, bench_sizes
 from harness import (
-    Server, Table, certificate, free_port, measure, milliseconds, playbook, put_steps, rounds, with_processor)
+    Server, Table, certificate, measure, milliseconds, playbook, put_steps, rounds, with_processor)
+from incidents import bench_changes, bench_incident
+from operators import bench_backup, bench_contexts, bench_defragmentation, bench_writes
 
 
 def client_figures(program, server, count, in_flight, ca):
@@ -82,21 +83,6 @@ def bench_playbook(table, options, folder):
     left, right = rounds(options.rounds // 2 + 1, ours, theirs)
     table.add("a thousand puts: a playbook, against a shell loop", "s", left, right)
 
-    def one(salt):
-        path = playbook(f"{folder}/one.yaml", put_steps(1, salt))
-        return milliseconds([options.command, "run", path, "--yes", "--progress", "none"], server.env)
-
-    def change():
-        salt[0] += 1
-        return one(salt[0])
-
-    for what, once in ("finds the value there", lambda: one("one")), ("changes it, under the lock", change):
-        left, right = rounds(
-            options.rounds * 4, once, lambda: milliseconds(["etcdctl", "put", "a", "b"], server.env))
-        table.add(f"a playbook of one put that {what}, against one etcdctl put", "ms", left, right)
-    left, right = rounds(options.rounds * 4, lambda: milliseconds([options.command, "--version"]),
-                         lambda: milliseconds(["etcdctl", "version"], server.env))
-    table.add("--version", "ms", left, right)
     many = playbook(f"{folder}/many.yaml", put_steps(1000, "many"))
     left, right = rounds(options.rounds * 2, lambda: milliseconds([options.command, "validate", many]), None)
     table.add("validate a playbook of 1,000 steps", "ms", left, right)
@@ -121,55 +107,6 @@ def bench_snapshot(table, options, folder):
         lambda: rate(["etcdctl", "snapshot", "save", path]))
     table.add(f"snapshot of {os.path.getsize(path) / 1e6:.0f} MB to disk", "MB/s", left, right, True)
     server.stop()
-
-
-def bench_bucket(table, options, folder):
-    """Saves a snapshot to MinIO, which scripts/install-stores.sh installs; the other side saves a file and uploads it."""
-    stores = os.path.join(os.path.dirname(__file__), "../.tools/stores/bin")
-    if not os.path.exists(f"{stores}/minio") or not os.path.exists(f"{stores}/rclone"):
-        return
-    port, path = free_port(), f"{folder}/bucket.db"
-    keys = {"MINIO_ROOT_USER": "testkey", "MINIO_ROOT_PASSWORD": "testsecret", "MINIO_UPDATE": "off"}
-    store = subprocess.Popen(
-        [f"{stores}/minio", "server", f"{folder}/store", "--address", f"127.0.0.1:{port}", "--console-address",
-         f"127.0.0.1:{free_port()}"], env=dict(os.environ, **keys), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-    server = Server(folder)
-    try:
-        measure([options.client, server.endpoint, "240", "4", str(1 << 20)])
-        address = f"http://127.0.0.1:{port}"
-        server.env.update({
-            "AWS_ACCESS_KEY_ID": "testkey", "AWS_SECRET_ACCESS_KEY": "testsecret", "AWS_REGION": "us-east-1",
-            "AWS_ENDPOINT_URL_S3": address, "RCLONE_CONFIG": f"{folder}/rclone.conf", "RCLONE_CONFIG_STORE_TYPE": "s3",
-            "RCLONE_CONFIG_STORE_PROVIDER": "Minio", "RCLONE_CONFIG_STORE_ENV_AUTH": "true",
-            "RCLONE_CONFIG_STORE_ENDPOINT": address, "RCLONE_CONFIG_STORE_REGION": "us-east-1"})
-        measure([f"{stores}/rclone", "mkdir", "store:backups"], server.env)
-        book = playbook(
-            f"{folder}/bucket.yaml",
-            "  - action: snapshot\n    with: {to: s3://backups/ours.db, overwrite: true}\n")
-
-        def ours():
-            return measure([options.command, "run", book, "--yes", "--progress", "none"], server.env)[:2]
-
-        halves = []
-
-        def theirs():
-            if os.path.exists(path):
-                os.remove(path)
-            save = measure(["etcdctl", "snapshot", "save", path], server.env)[:2]
-            upload = measure([f"{stores}/rclone", "copyto", path, "store:backups/theirs.db"], server.env)[:2]
-            halves.append((save[0], upload[0]))
-            return save[0] + upload[0], max(save[1], upload[1])
-
-        left, right = rounds(options.rounds, ours, theirs)
-        table.add(
-            f"snapshot of {os.path.getsize(path) / 1e6:.0f} MB to MinIO, against etcdctl snapshot save and rclone", "s",
-            left, right, theirs="etcdctl, rclone")
-        save, upload = (statistics.median(column) for column in zip(*halves))
-        print(f"Of the other side's time, saving took {save:.2f} s and uploading {upload:.2f} s.\n")
-    finally:
-        server.stop()
-        store.kill()
-        store.wait()
 
 
 def bench_keys(table, options, folder):
@@ -205,14 +142,6 @@ def bench_keys(table, options, folder):
             lambda: measure(["etcdctl", "get", "--prefix", "keys/", "-w", "json"], server.env)[:2])
         table.add(f"export of {count:,} keys, against etcdctl get", "s", left, right)
 
-        def change(command):
-            write(count, f"new at {time.time()}")
-            return with_processor(command, server.env)[:3]
-
-        left, right = rounds(
-            options.rounds // 2 + 1, lambda: change(ours + ["--confirm", "benchmark"]),
-            options.go and (lambda: change([options.go, server.endpoint, "load", source])))
-        table.add(f"import that changes {count:,} keys, against plain transactions", "s", left, right, theirs="clientv3")
         server.stop()
 
 
@@ -232,7 +161,6 @@ def bench_members(table, options, folder):
 
 def bench_files(table, options, folder):
     """Reads and restores a snapshot with large values, and one with millions of small keys."""
-    tool = os.path.join(os.path.dirname(__file__), "../.tools/etcd-3.5/etcdutl")
     path, target = f"{folder}/large.db", f"{folder}/restored"
 
     def once(program, arguments):
@@ -248,15 +176,16 @@ def bench_files(table, options, folder):
         # etcdutl has no verify; its status checks the structure, but not the digest.
         for ours, other in (status, status), (["verify", path], status), (restore, restore):
             left, right = rounds(
-                options.rounds, lambda: once(options.command, ours), os.path.exists(tool) and (lambda: once(tool, other)))
+                options.rounds, lambda: once(options.command, ours), lambda: once("etcdutl", other))
             what = f"snapshot {ours[0]}, {os.path.getsize(path) / 1e6:,.0f} MB with {content}"
             table.add(what, "s", left, right, theirs="etcdutl")
 
 
 PARTS = {
+    "backup": bench_backup, "incident": bench_incident, "changes": bench_changes,
+    "defragmentation": bench_defragmentation, "contexts": bench_contexts, "writes": bench_writes,
     "client": bench_client, "streams": bench_streams, "playbook": bench_playbook, "members": bench_members,
-    "snapshot": bench_snapshot, "bucket": bench_bucket, "keys": bench_keys, "files": bench_files,
-    "growth": bench_growth, "sizes": bench_sizes,
+    "snapshot": bench_snapshot, "keys": bench_keys, "files": bench_files, "growth": bench_growth, "sizes": bench_sizes,
 }
 
 
@@ -273,20 +202,23 @@ def main():
     parser.add_argument("--command", required=True, help="the built etcd-playbook")
     parser.add_argument("--client", required=True, help="the built EtcdBenchmark")
     parser.add_argument("--go", help="the built clientv3 benchmark; without it those figures stand alone")
-    parser.add_argument("--rounds", type=int, default=5)
-    parser.add_argument("--only", choices=PARTS)
+    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--pause-rounds", type=int, default=3, help="the rounds for the pauses of other clients")
+    parser.add_argument("--only", choices=PARTS, nargs="+", default=PARTS)
     options = parser.parse_args()
+    options.command = os.path.abspath(options.command)
     folder = tempfile.mkdtemp(prefix="etcd-playbook-bench-")
     # The journals of the runs that are measured are nobody's history.
     os.environ["XDG_STATE_HOME"] = f"{folder}/state"
     table = Table()
     try:
         for name, part in PARTS.items():
-            if options.only in (None, name):
-                part(table, options, folder)
+            if name in options.only:
+                with tempfile.TemporaryDirectory(dir=folder) as own:
+                    part(table, options, own)
     finally:
         shutil.rmtree(folder, ignore_errors=True)
-    print(f"Measured on: {machine()}. Medians of {options.rounds // 2 + 1} to {options.rounds * 4} rounds, the two sides taking turns.\n")
+    print(f"Measured on: {machine()}. Medians of {options.rounds} rounds, the two sides taking turns.\n")
     print(table.markdown())
 
 

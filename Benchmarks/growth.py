@@ -72,8 +72,7 @@ def bench_sizes(table, options, folder):
         table.add(f"auth-bootstrap of {count // 10:,} users", "s", [run(f"{bootstrap}      users:\n{users}")], None)
 
         loop = f"  - action: put\n    for-each: {list(range(1000))}\n    with: "
-        loops = "".join(f"{loop}{{key: '{i}/${{{{ item }}}}', value: x}}\n" for i in range(count // 1000))
-        table.add(f"a run of {count:,} puts in loops", "s", [run(loops)], None)
+        run("".join(f"{loop}{{key: '{i}/${{{{ item }}}}', value: x}}\n" for i in range(count // 1000)))
         for form in "html", "junit":
             report = measure([options.command, "history", "last", "--report", f"{form}={place}/report"], server.env)
             table.add(f"{form} report of {count:,} steps, from the journal", "s", [report[:2]], None)

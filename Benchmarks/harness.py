@@ -37,6 +37,11 @@ def measure(command, env=None):
     return seconds, usage.ru_maxrss / 1024, output.decode(errors="replace")
 
 
+def shell(script, env):
+    """The wall time of a script, and the peak memory of its largest process."""
+    return measure(["bash", "-eo", "pipefail", "-c", script], env)[:2]
+
+
 def rounds(count, ours, theirs):
     """Lets the two sides take turns; each is a function that gives (figure, memory)."""
     left, right = [], []
@@ -50,7 +55,7 @@ def rounds(count, ours, theirs):
 class Server:
     """An etcd cluster on loopback, in a new folder below `folder`."""
 
-    def __init__(self, folder, tls=None, members=1):
+    def __init__(self, folder, tls=None, members=1, flags=()):
         self.folder = tempfile.mkdtemp(dir=folder)
         ports = set()
         while len(ports) < 2 * members:
@@ -65,7 +70,7 @@ class Server:
                 "--listen-client-urls", client, "--advertise-client-urls", client,
                 "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
                 "--initial-cluster", ",".join(f"m{i}={url}" for i, url in enumerate(peers)),
-                "--quota-backend-bytes", str(4 << 30), "--log-outputs", "/dev/null", "--logger", "zap",
+                "--quota-backend-bytes", str(8 << 30), "--log-outputs", "/dev/null", "--logger", "zap", *flags,
             ]
             if tls:
                 command += ["--cert-file", tls["cert"], "--key-file", tls["key"]]
@@ -108,7 +113,12 @@ def put_steps(count, salt):
 
 class Table:
     def __init__(self):
-        self.rows = []
+        self.rows, self.notes = [], []
+
+    def note(self, line):
+        """Adds a line that follows the table."""
+        self.notes.append(line)
+        print("  " + line, file=sys.stderr, flush=True)
 
     def add(self, what, unit, left, right, more_is_better=False, theirs="etcdctl"):
         """Each round of a side is (figure, memory), or (figure, memory, time on a processor)."""
@@ -130,7 +140,7 @@ class Table:
     def markdown(self):
         head = ["what", "ours", "memory", "other", "memory", "against", "times as fast"]
         lines = [head, ["---"] * len(head)] + self.rows
-        return "\n".join("| " + " | ".join(line) + " |" for line in lines) + "\n"
+        return "\n".join("| " + " | ".join(line) + " |" for line in lines) + "\n\n" + "\n".join(self.notes)
 
 
 def figure(number):

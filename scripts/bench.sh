@@ -1,8 +1,13 @@
 #!/usr/bin/env bash
 # Builds both sides and compares them on one server; see Benchmarks/compare.py. Arguments are handed on to it.
+# ETCD_FOLDER has the etcd, etcdctl and etcdutl to use, of 3.5.14 or later; by default those of `make tools`.
 # SWIFT_BUILD is how the Makefile builds the command; built in another way, all of it would be compiled anew.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
+
+scripts/install-stores.sh
+scripts/install-dependencies.sh age zstd
+PATH=$(realpath "${ETCD_FOLDER:-.tools/etcd-3.5}"):$PATH
 
 # shellcheck disable=SC2086 # It is several words.
 ETCD_PLAYBOOK_BENCHMARKS=1 $SWIFT_BUILD --product EtcdBenchmark

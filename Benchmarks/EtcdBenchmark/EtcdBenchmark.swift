@@ -11,11 +11,16 @@ import Foundation
 ///     EtcdBenchmark ENDPOINT watch WATCHERS EVENTS
 ///     EtcdBenchmark ENDPOINT keep-alive LEASES
 ///     EtcdBenchmark ENDPOINT fill | mirror | get KEYS
+///     EtcdBenchmark ENDPOINTS steady checked | unchecked
 @main
 struct EtcdBenchmark {
     @concurrent
     static func main() async throws {
         let arguments = CommandLine.arguments
+        if arguments.count == 4, arguments[2] == "steady" {
+            let endpoints = arguments[1].split(separator: ",").map(String.init)
+            return try await SteadyWriter.run(endpoints, checksHealth: arguments[3] == "checked")
+        }
         if arguments.count > 3, let streams = Streams(arguments[2], arguments.dropFirst(3).compactMap { Int($0) }) {
             return try await streams.run(arguments[1])
         }

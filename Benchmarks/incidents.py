@@ -1,0 +1,131 @@
+"""The questions of an incident: how long the answers take, and what other clients feel meanwhile."""
+import glob
+import os
+import shutil
+import statistics
+import subprocess
+import sys
+import time
+
+import stores
+from harness import Server, measure, playbook, rounds
+from operators import PLAYBOOKS, Writer
+
+
+def expecting(text, command, env=None):
+    """Measures a command, which must find what it is asked for."""
+    seconds, memory, output = measure(command, env)
+    if text not in output:
+        sys.exit(f"{' '.join(command)} does not show {text}: {output}")
+    return seconds, memory
+
+
+def bench_changes(table, options, folder):
+    if not stores.is_installed():
+        return print("Left out: the changes in a store, because rclone is missing", file=sys.stderr)
+    with stores.distant(folder) as variables:
+        env = dict(os.environ, **variables)
+
+        def find(place, *flags):
+            return expecting("deleted", [options.command, "snapshot", "changes", f"s3://backups/{place}", "lost", *flags], env)
+
+        def copy():
+            shutil.rmtree(f"{folder}/copy", ignore_errors=True)
+            flags = ["--transfers", "32", "--checkers", "32", "--fast-list", "--use-server-modtime", "--ignore-checksum"]
+            return measure([f"{stores.PROGRAMS}/rclone", "copy", *flags, "store:backups/thousand", f"{folder}/copy"], env)[:2]
+
+        left, _ = rounds(options.rounds, lambda: find("week", "--since", "1h"), None)
+        table.add("finding a deletion of the last hour in a week of changes, 20 ms away", "s", left, None)
+        left, right = rounds(options.rounds, lambda: find("thousand"), copy)
+        table.add("reading 1,000 stored files, 20 ms away", "s", left, right, theirs="`rclone copy --transfers 32`")
+
+
+def until(command, env, is_done):
+    """Runs a command that does not end by itself."""
+    process = subprocess.Popen(command, env=env, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
+    while process.poll() is None and not is_done(process):
+        time.sleep(0.05)
+    process.terminate()
+    process.stdout.close()
+    process.wait()
+
+
+def bench_incident(table, options, folder):
+    """A key is deleted before many writes of 4 kB, on a cluster with many keys; at two sizes."""
+    for keys in 100_000, 1_000_000:
+        server, tool, backup = Server(folder), options.command, f"{folder}/{keys}.db"
+        follow = [tool, "follow", "--to", f"{folder}/followed-{keys}", "--interval", "1s"]
+        measure([options.client, server.endpoint, "fill", str(keys)])
+        measure(["etcdctl", "put", "lost", "value"], server.env)
+        measure(["etcdctl", "snapshot", "save", backup], server.env)
+        until(follow, server.env, lambda _: glob.glob(f"{follow[3]}/*/snapshots/*.db"))
+        measure(["etcdctl", "del", "lost"], server.env)
+        for what, command in (
+                ("`diff` of a snapshot and the cluster", ["diff", backup]),
+                ("`undelete --from`", ["undelete", "--from", backup])):
+            table.add(f"{what}, {keys:,} keys", "s", [expecting("lost", [tool, *command], server.env)], None)
+        deleted = revision(server)
+        measure([options.client, server.endpoint, str(keys // 10), "64", "4096"])
+        left, _ = rounds(options.rounds, lambda: expecting("lost", [tool, "undelete", "lost", "--dry-run"], server.env), None)
+        table.add(f"`undelete KEY --dry-run` after {keys // 10:,} writes of 4 kB", "s", left, None)
+        if keys == 1_000_000:
+            pauses(table, options, folder, server, backup, follow, deleted)
+        server.stop()
+
+
+def revision(server):
+    fields = measure(["etcdctl", "get", "lost", "-w", "fields"], server.env)[2]
+    return int(next(line for line in fields.splitlines() if '"Revision"' in line).split()[-1])
+
+
+def pauses(table, options, folder, server, backup, follow, deleted):
+    """The longest write of another client during each command that only reads, and during the same read with etcdctl."""
+    def ours(*words):
+        return lambda: measure([options.command, *words], server.env)
+
+    def etcdctl(*words):
+        return lambda: measure(["etcdctl", "--command-timeout", "5m", *words], server.env)
+
+    def watch(*words):
+        # Only until the first events: the first response pauses the longest.
+        return lambda: until(["etcdctl", "watch", "--rev", str(deleted), *words], server.env, lambda it: it.stdout.read(1))
+
+    def whole_watch():
+        """Reads all changes, as the follower does."""
+        measure(["etcdctl", "put", "end-of-the-history", "1"], server.env)
+        until(["etcdctl", "watch", "--rev", str(deleted), "--prefix", ""], server.env,
+              lambda it: any(line == b"end-of-the-history\n" for line in it.stdout))
+
+    def longest(work, count):
+        times = []
+        for _ in range(count):
+            os.sync()
+            with Writer(server, options) as writer:
+                work()
+            times.append(writer.result["longest"] * 1000)
+        return f"{statistics.median(times):,.0f} ms"
+
+    def catch_up():
+        newest = revision(server)
+        files = f"{follow[3]}/*/log/*.seg"
+        until(follow, server.env, lambda _: any(int(os.path.basename(name).split("-")[1]) >= newest for name in glob.glob(files)))
+
+    save = etcdctl("snapshot", "save", f"{folder}/pause.db")
+    export = playbook(
+        f"{folder}/export.yaml", f"  - action: export\n    with: {{prefix: many/, to: {folder}/keys.json, overwrite: true}}\n")
+    delete = playbook(f"{folder}/delete.yaml", "  - action: delete\n    with: {prefix: many/}\n")
+    table.note("| longest write of another client, during | ours | etcdctl | with |\n| --- | ---: | ---: | --- |")
+    for what, left, right, words in (
+            ("`undelete KEY`", ours("undelete", "lost", "--dry-run"), watch("lost"), "watch --rev"),
+            ("`undelete`", ours("undelete"), watch("--prefix", ""), "watch --rev"),
+            ("`diff`", ours("diff", backup), save, "snapshot save"),
+            ("`usage`", ours("usage"), save, "snapshot save"),
+            ("`export`", ours("run", export, "--yes"), etcdctl("get", "--prefix", "many/"), "get --prefix"),
+            ("`diagnose`", ours("diagnose"), etcdctl("endpoint", "status"), "endpoint status"),
+            ("`plan` of a deletion", ours("plan", delete), etcdctl("get", "--prefix", "many/", "--count-only", "-w", "fields"),
+             "get --count-only"),
+            ("`plan` of `health-check`", ours("plan", f"{PLAYBOOKS}/health-check.yaml", "--set", "voters=1"),
+             etcdctl("endpoint", "hashkv"), "endpoint hashkv"),
+            ("`follow` as it catches up", catch_up, whole_watch, "watch --rev")):
+        count = 1 if left is catch_up else options.pause_rounds
+        table.note(f"| {what} | {longest(left, count)} | {longest(right, count)} | `{words}` |")

@@ -1,0 +1,195 @@
+"""What operators wait for: backups, recoveries, and routine work, against the scripts that they would write."""
+import base64
+import json
+import os
+import random
+import shutil
+import statistics
+import subprocess
+import sys
+import time
+import urllib.request
+
+import stores
+from harness import Server, free_port, measure, playbook, rounds, shell, with_processor
+
+PLAYBOOKS = os.path.abspath(os.path.join(os.path.dirname(__file__), "../playbooks"))
+UNATTENDED = ["--yes", "--confirm", "benchmark", "--progress", "none"]
+OBJECTS = 36_000
+
+
+def fill(server, options, folder):
+    """Writes objects of 1 to 8 kB twice and compacts, so that half of the database is free.
+
+    Most are made of recurring lines, like those of Kubernetes. One in twenty is random, like an encrypted Secret.
+    """
+    chance = random.Random(55)
+    lines = [f"f:{chance.randbytes(4).hex()}:{{k:{chance.randbytes(6).hex()},image:registry/app}};" for _ in range(500)]
+    for _ in range(2):
+        with open(f"{folder}/objects.json", "w") as file:
+            for number in range(OBJECTS):
+                size = 1000 + number * 7919 % 7000
+                own = base64.b64encode(chance.randbytes(size if number % 20 == 0 else size // 40)).decode()
+                value = (own + "".join(chance.choices(lines, k=size // 45)))[:size]
+                file.write((",\n" if number else "[\n") + f'{{"key":"/objects/{number:06}","value":"{value}"}}')
+            file.write("\n]\n")
+        book = playbook(f"{folder}/fill.yaml", f"  - action: import\n    with: {{from: {folder}/objects.json}}\n")
+        measure([options.command, "run", book, *UNATTENDED], server.env)
+    revision = json.loads(measure(["etcdctl", "put", "end", "x", "-w", "json"], server.env)[2])["header"]["revision"]
+    measure(["etcdctl", "--command-timeout", "5m", "compact", "--physical", str(revision)], server.env)
+
+
+def serve(folder, peer):
+    """Starts etcd on a restored folder; the seconds until it has counted all objects."""
+    client, start = f"http://127.0.0.1:{free_port()}", time.perf_counter()
+    # Short timers keep the random time of the first election out of the result.
+    etcd = subprocess.Popen(
+        ["etcd", "--name", "m", "--data-dir", folder, "--listen-client-urls", client, "--advertise-client-urls", client,
+         "--listen-peer-urls", peer, "--heartbeat-interval", "10", "--election-timeout", "100"], stderr=subprocess.DEVNULL)
+    ends = [base64.b64encode(key).decode() for key in (b"/objects/", b"/objects0")]
+    request = json.dumps({"key": ends[0], "range_end": ends[1], "count_only": True}).encode()
+    try:
+        while etcd.poll() is None:
+            try:
+                count = json.load(urllib.request.urlopen(f"{client}/v3/kv/range", request)).get("count")
+            except OSError:
+                time.sleep(0.01)
+                continue
+            if count == str(OBJECTS):
+                return time.perf_counter() - start
+            break
+        sys.exit("the restored member does not have all keys")
+    finally:
+        etcd.kill()
+        etcd.wait()
+        shutil.rmtree(folder)
+
+
+def bench_backup(table, options, folder):
+    if not stores.is_installed() or not shutil.which("age") or not shutil.which("zstd"):
+        return print("Left out: backup and recovery, because MinIO, rclone, age or zstd is missing", file=sys.stderr)
+    server = Server(folder)
+    fill(server, options, folder)
+    tool, plain, key, data = options.command, f"{folder}/plain.db", f"{folder}/age.key", f"{folder}/restored"
+    measure(["age-keygen", "-o", key])
+    public = measure(["age-keygen", "-y", key])[2].strip()
+    shell(f"etcdctl snapshot save {folder}/a.db; etcdctl put end y; etcdctl snapshot save {folder}/b.db", server.env)
+    size = f"{os.path.getsize(f'{folder}/a.db') / 1e6:.0f} MB"
+    with stores.minio(folder) as variables:
+        env = dict(server.env, **variables)
+
+        def timed(script):
+            os.sync()
+            return shell(script, env)
+
+        left, right = rounds(
+            options.rounds,
+            lambda: timed(f"{tool} snapshot save s3://backups/ours compress=true overwrite=true encrypt-for={public} --yes"),
+            lambda: timed(
+                f"etcdctl snapshot save {plain}; zstd -c {plain} | age -r {public} | rclone rcat store:backups/theirs; rm {plain}"))
+        table.add(f"backup of {size} to MinIO, compressed and encrypted", "s", left, right, theirs="etcdctl, zstd, age, rclone")
+        server.stop()
+        peer = f"http://127.0.0.1:{free_port()}"
+        flags = f"--data-dir {data} --name m --initial-cluster m={peer} --initial-advertise-peer-urls {peer}"
+
+        def recover(script):
+            seconds, memory = timed(script)
+            return seconds + serve(data, peer), memory
+
+        left, right = rounds(
+            options.rounds, lambda: recover(f"{tool} snapshot restore s3://backups/ours --decrypt-with {key} {flags}"),
+            lambda: recover(
+                f"rclone cat store:backups/theirs | age -d -i {key} | zstd -d > {plain}; "
+                f"etcdutl snapshot restore {plain} {flags}; rm {plain}"))
+        table.add("recovery from it until etcd serves", "s", left, right, theirs="rclone, age, zstd, etcdutl")
+    left, _ = rounds(options.rounds, lambda: measure([tool, "diff", f"{folder}/a.db", f"{folder}/b.db"])[:2], None)
+    table.add(f"`diff` of two snapshots of {size}", "s", left, None)
+
+
+class Writer:
+    """A client that writes 50 keys a second. Afterwards, `result` has its `longest` write and the number of `slow` ones."""
+
+    def __init__(self, server, options, checks_health=False):
+        self.command = [options.client, server.env["ETCDCTL_ENDPOINTS"], "steady", "checked" if checks_health else "unchecked"]
+
+    def __enter__(self):
+        self.process = subprocess.Popen(self.command, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        self.process.stdout.readline()
+        time.sleep(0.2)
+        return self
+
+    def __exit__(self, *_):
+        self.result = json.loads(self.process.communicate()[0])
+
+
+def bench_defragmentation(table, options, folder):
+    is_35 = " 3.5." in measure(["etcd", "--version"])[2]
+    flag = "--experimental-stop-grpc-service-on-defrag" if is_35 else "--feature-gates=StopGRPCServiceOnDefrag=true"
+    server = Server(folder, members=3, flags=[flag])
+    fill(server, options, folder)
+    theirs = ["etcdctl", "--command-timeout", "5m", "defrag", "--cluster"]
+    measure(theirs, server.env)
+    size = os.path.getsize(f"{server.folder}/m0/member/snap/db")
+    ours = [options.command, "run", f"{PLAYBOOKS}/rolling-defragmentation.yaml", "--set", "min_reclaim=0B", "--yes"]
+    left, right = rounds(options.rounds, lambda: measure(ours, server.env)[:2], lambda: measure(theirs, server.env)[:2])
+    table.add(f"`rolling-defragmentation` of 3 members with {size / 1e6:.0f} MB", "s", left, right)
+    for checks_health in True, False:
+        results = []
+        for _ in range(options.rounds):
+            with Writer(server, options, checks_health) as writer:
+                measure(theirs, server.env)
+            results.append(writer.result)
+        table.note(
+            f"Writes in a defragmentation, {'with' if checks_health else 'without'} health checks: the longest took "
+            f"{statistics.median(result['longest'] for result in results):.2f} s, and "
+            f"{statistics.median(result['slow'] for result in results):.0f} took over a second.")
+    server.stop()
+
+
+def bench_contexts(table, options, folder):
+    """A hundred contexts, which all name one cluster of three members."""
+    server = Server(folder, members=3)
+    env = dict(server.env, XDG_CONFIG_HOME=folder)
+    endpoints = env.pop("ETCDCTL_ENDPOINTS")
+    os.makedirs(f"{folder}/etcd-playbook")
+    with open(f"{folder}/etcd-playbook/contexts.yaml", "w") as file:
+        file.write("contexts:\n" + "".join(f"  c{i}: {{endpoints: {json.dumps(endpoints.split(','))}}}\n" for i in range(100)))
+    for what, ours, checks in (
+            ("`health`", ["health"], ["health", "status"]),
+            ("`health-check`", ["run", f"{PLAYBOOKS}/health-check.yaml", "--parallel", "16"], ["health", "status", "hashkv"])):
+        each = " && ".join(f"etcdctl --endpoints {endpoints} endpoint {check}" for check in checks)
+        left, right = rounds(
+            options.rounds, lambda: measure([options.command, *ours, "--context", "c*"], env)[:2],
+            lambda: shell(f"seq 100 | xargs -P 16 -I X sh -c '{each}' 2>&1", env))
+        table.add(f"{what} of 100 contexts", "s", left, right, theirs=f"`xargs -P`, etcdctl {', '.join(checks)}")
+    server.stop()
+
+
+def bench_writes(table, options, folder):
+    server = Server(folder)
+    for count in 1_000, 10_000:
+        def ours():
+            loop = f"  - action: put\n    for-each: {list(range(1000))}\n    with: "
+            steps = "".join(f"{loop}{{key: '{i}/${{{{ item }}}}', value: '{time.time()}'}}\n" for i in range(count // 1000))
+            return measure([options.command, "run", playbook(f"{folder}/loops.yaml", steps), *UNATTENDED], server.env)[:2]
+
+        left, right = rounds(
+            options.rounds, ours, options.go and (lambda: measure([options.go, server.endpoint, str(count), "1", "18"])[:2]))
+        table.add(f"{count:,} puts in a loop", "s", left, right, theirs="clientv3")
+    source = f"{folder}/keys.json"
+    book = playbook(f"{folder}/import.yaml", f"  - action: import\n    with: {{from: {source}, parallel: true}}\n")
+
+    def change(command):
+        value = time.time()
+        with open(source, "w") as file:
+            for i in range(100_000):
+                file.write(("," if i else "[") + json.dumps({"key": f"keys/{i:07}", "value": f"{value} of {i}"}))
+            file.write("]")
+        return with_processor(command, server.env)[:2]
+
+    ours = [options.command, "run", book, *UNATTENDED]
+    change(ours)
+    left, right = rounds(
+        options.rounds, lambda: change(ours), options.go and (lambda: change([options.go, server.endpoint, "load", source])))
+    table.add("an import that changes 100,000 keys", "s", left, right, theirs="clientv3, plain transactions")
+    server.stop()
