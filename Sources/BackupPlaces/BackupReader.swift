@@ -60,6 +60,8 @@ package struct BackupReader: Sendable {
                 ? BackupProblem(.damaged, error.message, advice: ChangeSegment.adviceIfDamaged) : error
         }
         do throws(SnapshotError) {
+            // A thread would take longer than a small file.
+            guard bytes.count > 1 << 14 else { return try ChangeSegment(stored: bytes, name: "\(segment.address)") }
             return try await BlockingThread.run { [bytes] () throws(SnapshotError) in
                 try ChangeSegment(stored: bytes, name: "\(segment.address)")
             }
@@ -73,10 +75,12 @@ package struct BackupReader: Sendable {
     ) async throws(Failure) {
         var reading: [Task<Result<ChangeSegment, BackupProblem>, Never>] = []
         defer { for task in reading { task.cancel() } }
-        var rest = segments[...]
+        var (rest, bytes) = (segments[...], Int64(0))
+        let most = segments.first.map { places.of($0.address).readsAtOnce } ?? 1
         for segment in segments {
-            // Each takes a request if it is in a bucket.
-            while reading.count < 8, let next = rest.popFirst() {
+            // Files are compressed, and take several times their size in memory.
+            while reading.count < 2 || reading.count < most && bytes < 4 << 20, let next = rest.popFirst() {
+                bytes += min(next.bytes, 4 << 20)
                 reading.append(
                     Task {
                         do throws(BackupProblem) { return .success(try await read(next)) } catch {
@@ -84,6 +88,7 @@ package struct BackupReader: Sendable {
                         }
                     })
             }
+            bytes -= min(segment.bytes, 4 << 20)
             let stopped = BackupProblem(.cancelled, "reading the changes was cancelled")
             try await take(segment, Task.isCancelled ? .failure(stopped) : await reading.removeFirst().value)
         }

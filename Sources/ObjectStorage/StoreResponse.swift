@@ -55,13 +55,19 @@ struct XMLPart {
     var text: Substring
 
     func elements(_ name: String) -> [XMLPart] {
-        var parts: [XMLPart] = []
-        var rest = text
-        while let start = rest.firstRange(of: "<\(name)>"),
-            let end = rest[start.upperBound...].firstRange(of: "</\(name)>")
-        {
-            parts.append(XMLPart(text: rest[start.upperBound..<end.lowerBound]))
-            rest = rest[end.upperBound...]
+        let (opening, closing) = (Array("<\(name)>".utf8), Array("</\(name)>".utf8))
+        // A listing has megabytes, and a search by characters would take longer than its transfer.
+        let bytes = Array(text.utf8)
+        func find(_ tag: [UInt8], from start: Int) -> Int? {
+            guard bytes.count - start >= tag.count else { return nil }
+            return (start...bytes.count - tag.count).first { place in
+                bytes[place] == tag[0] && tag.indices.allSatisfy { bytes[place + $0] == tag[$0] }
+            }
+        }
+        var (parts, place) = ([XMLPart](), 0)
+        while let start = find(opening, from: place).map({ $0 + opening.count }), let end = find(closing, from: start) {
+            parts.append(XMLPart(text: String(decoding: bytes[start..<end], as: UTF8.self)[...]))
+            place = end + closing.count
         }
         return parts
     }

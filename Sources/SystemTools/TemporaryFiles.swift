@@ -25,6 +25,9 @@ package final class UnnamedFile: Sendable {
     /// A path that opens the file in this process.
     package var path: String { "/proc/self/fd/\(descriptor)" }
 
+    /// How many bytes it has.
+    package var size: Int { Int(lseek(descriptor, 0, SEEK_END)) }
+
     /// The number of bytes that its file system has free; nil if unknown.
     package static var room: Int64? { AtomicFile.room(for: folder + "/file") }
 
@@ -51,7 +54,7 @@ package final class UnnamedFile: Sendable {
 
     /// The last lines of the file that fit into so many bytes; blocks.
     package func lastLines(within limit: Int) throws(FileProblem) -> [UInt8] {
-        let start = max(Int(lseek(descriptor, 0, SEEK_END)) - limit, 0)
+        let start = max(size - limit, 0)
         let bytes = try read(from: start, count: limit)
         return start == 0 ? bytes : Array(bytes.drop { $0 != UInt8(ascii: "\n") })
     }

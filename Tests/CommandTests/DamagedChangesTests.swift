@@ -43,8 +43,19 @@ extension Command {
                 try await client.put("other", "1")
                 let newest = try await client.put(PutRequest(key: "other", value: "2")).header.revision
                 _ = try await client.compact(CompactRequest(revision: newest))
+                // By their names, the files so far are a year old.
+                (try await folder.shell(
+                    "year=$(date -u +%Y); for file in place/*/*/*; do "
+                        + "mv $file $(echo $file | sed \"s/-$year\\([^/]*Z[^/]*\\)$/-$((year - 1))\\1/\"); done"
+                )).expect(0)
                 try await follow(client, snapshots: 2, deleting: ["d/after"])
                 (try await changes()).expect(0, "its changes are left out", "d/before", "d/after")
+                // A search goes back only as far as it must.
+                let recent = try await folder.run(["undelete", "d/after", "--from", "place", "--dry-run"] + reach)
+                recent.expect(0, "d/after")
+                #expect(!recent.errors.contains("left out"), "\(recent.errors)")
+                (try await folder.run(["undelete", "d/before", "--from", "place", "--dry-run"] + reach))
+                    .expect(0, "its changes are left out", "d/before")
                 (try await folder.run(["undelete", "--prefix", "d/", "--from", "place", "--yes"] + reach))
                     .expect(0, "its changes are left out")
                 #expect(try await client.get(prefix: "d/").keyValues.map(\.keyText) == ["d/after"])

@@ -26,7 +26,10 @@ extension Command.Snapshots {
         try await eventually("the deletion is stored") {
             try await folder.run(changes).output.contains("--revision \(deleted - 1)")
         }
-        for command in [["snapshot", "list", "place"], changes] {
+        (try await folder.run(changes + ["--since", "1h"])).expect(0, "--revision \(deleted - 1)")
+        let later = try await folder.run(changes + ["--since", "2999-01-01T00:00:00Z"])
+        #expect(later.code == 0 && !later.output.contains("followed/a"), "\(later.output)")
+        for command in [["snapshot", "list", "place"], changes, changes + ["--since", "1h"]] {
             let json = try await folder.run(command + ["--format", "json"])
             #expect(try await JSONSchemaCheck.problems(in: [json.output], against: "report.schema.json") == [])
         }

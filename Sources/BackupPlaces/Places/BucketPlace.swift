@@ -79,6 +79,8 @@ final class BucketPlace: Place {
 
     func path(of name: String) -> String? { nil }
 
+    var readsAtOnce: Int { 64 }
+
     private func using<Value>(_ work: (Bucket) async throws(StoreError) -> Value) async throws(BackupProblem) -> Value {
         try await inStore { () async throws(StoreError) in
             if let bucket = state.withLock({ $0.opened + Self.keysLast > .now ? $0.bucket : nil }) {

@@ -26,6 +26,12 @@ package protocol Place: Sendable {
     func delete(_ name: String) async throws(BackupProblem)
     /// The path with which this host opens the file; nil if it must be fetched.
     func path(of name: String) -> String?
+    /// How many small files it is worth reading at a time.
+    var readsAtOnce: Int { get }
+}
+
+extension Place {
+    package var readsAtOnce: Int { 8 }
 }
 
 /// A file in a list.

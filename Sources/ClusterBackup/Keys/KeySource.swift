@@ -8,7 +8,7 @@ import PlaybookRecord
 package struct KeySource: Sendable {
     private enum Origin {
         case range(RangeReader, ClusterReader)
-        case extracted(ExtractedKeys, next: Int)
+        case extracted(ExtractedKeys.Reader)
         case file(KeyFileSource, prefix: [UInt8])
     }
 
@@ -22,7 +22,7 @@ package struct KeySource: Sendable {
     package init(_ pages: RangeReader, of cluster: ClusterReader) { origin = .range(pages, cluster) }
 
     /// The pairs of a backup.
-    package init(_ keys: ExtractedKeys) { origin = .extracted(keys, next: 0) }
+    package init(_ keys: ExtractedKeys) { origin = .extracted(keys.reader) }
 
     /// The pairs of files.
     ///
@@ -43,10 +43,9 @@ package struct KeySource: Sendable {
         case .range(var pages, let cluster):
             guard let pairs = try await pages.next(cluster) else { return false }
             (page, origin) = (pairs[...], .range(pages, cluster))
-        case .extracted(let keys, let next):
-            guard next < keys.count else { return false }
-            page = try await keys.part(from: next, size: 1 << 20)[...]
-            origin = .extracted(keys, next: next + page.count)
+        case .extracted(var reader):
+            guard let pairs = try await reader.next() else { return false }
+            (page, origin) = (pairs[...], .extracted(reader))
         case .file(var file, let prefix):
             guard let pairs = try await file.next() else { return false }
             if let other = pairs.indices.first(where: { !pairs.key(at: $0).starts(with: prefix) }) {

@@ -18,14 +18,18 @@ struct ChangeScan {
     /// A damaged file without which the newest moment cannot be restored.
     private(set) var neededDamage: BackupProblem?
 
+    /// Files that end before this time are not read.
+    private let since: Timestamp?
+
     /// - Parameter take: gets each event with the index of its lineage.
     init(
-        _ place: FollowedPlace, _ reader: BackupReader, of selection: KeySelection, _ display: any WorkDisplay,
-        _ take: (Int, Event) -> Void
+        _ place: FollowedPlace, _ reader: BackupReader, of selection: KeySelection, since: Timestamp?,
+        _ display: any WorkDisplay, _ take: (Int, Event) -> Void
     ) async throws(BackupProblem) {
+        self.since = since
         lineages = try await place.lineages(reader)
         let progress = SnapshotProgress()
-        progress.expect(place.histories.flatMap(\.segments).reduce(0) { $0 + Int($1.bytes) })
+        progress.expect(lineages.flatMap(segments).reduce(0) { $0 + Int($1.bytes) })
         var (problems, isAnyRead): ([BackupProblem], Bool) = ([], false)
         try await display.showing("Reading the changes in \(place.address)", progress) {
             () async throws(BackupProblem) in
@@ -53,6 +57,12 @@ struct ChangeScan {
         }
     }
 
+    private func segments(of lineage: Lineage) -> [FollowedPlace.Segment] {
+        let all = lineage.histories.flatMap(\.segments).sorted { ($0.first, $0.time) < ($1.first, $1.time) }
+        // Names have whole seconds.
+        return since.map { since in Array(all.drop { $0.time.adding(.seconds(1)) < since }) } ?? all
+    }
+
     /// - Returns: what is wrong with the files that cannot be read.
     private mutating func read(
         _ index: Int, _ reader: BackupReader, _ isWanted: (UnsafeRawBufferPointer) -> Bool,
@@ -60,8 +70,7 @@ struct ChangeScan {
         _ take: (Event) -> Void
     ) async throws(BackupProblem) -> [BackupProblem] {
         var (lineage, problems, reached): (Lineage, [BackupProblem], Int64?) = (lineages[index], [], nil)
-        let segments = lineage.histories.flatMap(\.segments).sorted { ($0.first, $0.time) < ($1.first, $1.time) }
-        try await reader.read(segments) { segment, result throws(BackupProblem) in
+        try await reader.read(segments(of: lineage)) { segment, result throws(BackupProblem) in
             progress.advance(Int(segment.bytes))
             let content: ChangeSegment
             do throws(BackupProblem) { content = try result.get() } catch {
@@ -93,18 +102,22 @@ struct ChangeScan {
 extension KeyChangesRecord {
     /// Finds out when keys of a followed cluster changed.
     ///
-    /// - Parameter limit: how many of the newest changes to keep.
+    /// - Parameters:
+    ///   - since: nil for all that is stored.
+    ///   - limit: how many of the newest changes to keep.
     package init(
-        _ place: FollowedPlace, _ reader: BackupReader, of selection: KeySelection, onlyDeletions: Bool, limit: Int,
-        _ display: any WorkDisplay
+        _ place: FollowedPlace, _ reader: BackupReader, of selection: KeySelection, onlyDeletions: Bool,
+        since: Timestamp? = nil,
+        limit: Int, _ display: any WorkDisplay
     ) async throws(BackupProblem) {
         var (changes, count): ([Change], Int) = ([], 0)
         // The first of the last changes that belong together.
         var (first, lineage): (Change?, Int?) = (nil, nil)
-        let scan = try await ChangeScan(place, reader, of: selection, display) { index, event in
+        let scan = try await ChangeScan(place, reader, of: selection, since: since, display) { index, event in
             guard case .change(let found, let revision, let time) = event, found.written == nil || !onlyDeletions else {
                 return
             }
+            guard since.map({ time >= $0 }) ?? true else { return }
             let change = Change(
                 time: time, revision: revision, key: KeyText(found.key), isDeletion: found.written == nil)
             let last = index == lineage ? changes.last : nil
@@ -118,7 +131,7 @@ extension KeyChangesRecord {
             if changes.count > 2 * limit { changes.removeFirst(changes.count - limit) }
         }
         self.init(place: "\(place.address)", changes: changes.suffix(limit), omitted: max(count - limit, 0))
-        revisionBefore = first?.before
+        (revisionBefore, self.since) = (first?.before, since)
         if let damage = scan.neededDamage {
             fail(FailureRecord(kind: "failed", message: damage.message, help: damage.advice))
         }

@@ -1,6 +1,6 @@
-package import EtcdClient
+import EtcdClient
 import KubernetesObjects
-package import PlaybookEngine
+import PlaybookEngine
 
 /// What keys have lost in a range of revisions: of each key, the last value that was deleted or replaced.
 package struct KeyHistory: Sendable {
@@ -85,7 +85,12 @@ package struct KeyHistory: Sendable {
         states[key] = state
     }
 
-    private static func isEnding(_ key: [UInt8], _ value: [UInt8]) -> Bool {
+    /// Whether a lost object of Kubernetes had its value before the first revision, so that it may have been marked already.
+    func mayHaveBeenEnding(_ loss: Loss) -> Bool {
+        loss.isDeletion && loss.revisions.lowerBound < first && KubernetesRoot(of: loss.key) != nil
+    }
+
+    static func isEnding(_ key: [UInt8], _ value: [UInt8]) -> Bool {
         KubernetesRoot(of: key) != nil && KubernetesObject(value)?.isBeingDeleted == true
     }
 
@@ -93,82 +98,10 @@ package struct KeyHistory: Sendable {
 }
 
 extension KeyHistory {
-    /// Reads the newest changes of a cluster, back to its last compaction.
-    ///
-    /// With all keys, each revision has an event, which shows when the newest one has arrived. But a member reads the rest
-    /// of its history again for each thousand revisions that it sends, and blocks writes meanwhile. So of a long history,
-    /// only the selected range is watched, if the members' word on the progress of a watch can be trusted.
-    ///
-    /// - Parameters:
-    ///   - stored: what a follower has stored, up to a revision. It is continued if the cluster has all later ones.
-    ///   - most: how many revisions to read.
-    package static func read(
-        _ client: EtcdClient, of selection: KeySelection, after stored: (history: KeyHistory, last: Int64)? = nil,
-        most: Int64 = 100_000
-    ) async throws(StepFailure) -> KeyHistory {
-        let (reader, isWanted) = (ClusterReader(outsideOfRuns: client), selection.data)
-        var request = GetRequest(.key([0]))
-        request.countOnly = true
-        let newest = try await reader.get(request).header.revision
-        var first = max(newest - most + 1, 2, (stored?.last ?? 0) + 1)
-        var start: KeyHistory { stored.flatMap { $0.last + 1 == first ? $0.history : nil } ?? KeyHistory(from: first) }
-        let range = newest - first > 2_000 && selection.range != .all ? await trustedRange(selection, reader) : .all
-        while first <= newest {
-            do {
-                var history = try await client.watch(WatchRequest(range, startRevision: first)) { watch in
-                    async let _ = range == .all ? () : keepAsking(watch)
-                    var history = start
-                    while true {
-                        let update = try await watch.next()
-                        for event in update.events where event.keyValue.key.withUnsafeBytes(isWanted) {
-                            history.add(
-                                event.keyValue.key, update.revision,
-                                value: event.kind == .delete ? nil : event.keyValue.value, isNew: event.isCreate,
-                                lease: event.keyValue.lease)
-                        }
-                        if update.revision >= newest { return history }
-                    }
-                }
-                try await history.removeEnding(since: first, reader)
-                return history
-            } catch let error as EtcdError {
-                guard error.code == .compacted, let compaction = error.underlying as? WatchCompaction else {
-                    throw StepFailure(reading: error)
-                }
-                // Releases differ in whether they keep a deletion at the compacted revision.
-                first = max(compaction.compactRevision, first) + 1
-            } catch let failure as StepFailure {
-                throw failure
-            } catch { throw StepFailure(.cancelled, "reading the history was cancelled") }
-        }
-        return start
-    }
-
-    /// The range of the selection; all keys if a member may report progress before its events.
-    private static func trustedRange(_ selection: KeySelection, _ cluster: ClusterReader) async -> KeyRange {
-        guard let members = try? await cluster.view().members.filter(\.isReachable), !members.isEmpty else {
-            return .all
-        }
-        let isTrusted = members.allSatisfy { $0.version.map { ServerVersion.has(["3.4.31", "3.5.13"], $0) } == true }
-        return isTrusted ? selection.range : .all
-    }
-
-    /// A member ignores the question while the watch is behind. Over the JSON gateway, each one starts the watch again,
-    /// so the pauses grow.
-    private static func keepAsking(_ watch: WatchStream) async {
-        var pause = Duration.milliseconds(100)
-        while (try? await Task.sleep(for: pause)) != nil {
-            watch.requestProgress()
-            pause = pause * 1.2
-        }
-    }
-
     /// Removes objects of Kubernetes that were marked for deletion before the first revision: their last value is that of an
     /// object that is being deleted.
-    private mutating func removeEnding(since own: Int64, _ cluster: ClusterReader) async throws(StepFailure) {
-        let doubtful = states.values.compactMap(\.loss).filter {
-            $0.isDeletion && $0.revisions.lowerBound < first && $0.revision >= own && KubernetesRoot(of: $0.key) != nil
-        }
+    mutating func removeEnding(since own: Int64, _ cluster: ClusterReader) async throws(StepFailure) {
+        let doubtful = states.values.compactMap(\.loss).filter { mayHaveBeenEnding($0) && $0.revision >= own }
         for loss in doubtful {
             var request = GetRequest(.key(loss.key))
             request.revision = loss.revisions.upperBound

@@ -3,6 +3,7 @@ import EtcdClient
 import EtcdSnapshot
 import PlaybookEngine
 import PlaybookRecord
+import Synchronization
 
 /// Something that can show that keys were lost.
 enum LossSource: Sendable {
@@ -84,7 +85,7 @@ extension LostKeysSearch {
             // For a key that is named, a backup alone is enough.
             return namesKeys ? snapshots : [.changes(try await ownHistory(continuing: nil))] + snapshots
         }
-        var (stretches, states) = try await stored(in: place, from.reader)
+        var (stretches, states) = try await recent(in: place, from.reader)
         let current = stretches.lastIndex(where: \.isOfCluster)
         var own: [LossSource] = []
         do throws(StepFailure) {
@@ -116,8 +117,8 @@ extension LostKeysSearch {
     private func ownHistory(continuing stored: LossSource.Stretch?) async throws(StepFailure) -> LossSource.Stretch {
         let history = try await display.showing("Reading the history of the cluster", SnapshotProgress()) {
             () async throws(StepFailure) in
-            try await KeyHistory.read(
-                client, of: selection, after: stored.map { ($0.history, $0.stored?.revision ?? 0) })
+            try await OwnHistory(client, of: selection).read(
+                after: stored.map { ($0.history, $0.stored?.revision ?? 0) })
         }
         var stretch = stored.flatMap { $0.history.first == history.first ? $0 : nil } ?? .init(history: history)
         (stretch.history, stretch.isOfCluster) = (history, true)
@@ -125,12 +126,55 @@ extension LostKeysSearch {
     }
 
     /// What followers have stored: the changes, and each state after which some are missing.
+    private typealias Stored = (
+        stretches: [LossSource.Stretch], states: [(state: LossSource.State, isOfCluster: Bool)]
+    )
+
+    /// Reads no more files than the search needs. It begins at a snapshot, so that it meets each file that a restore needs.
+    private func recent(in place: FollowedPlace, _ reader: BackupReader) async throws(StepFailure) -> Stored {
+        var starts = place.histories.flatMap(\.snapshots).map(\.time).sorted(by: >).dropLast()
+        if case .time(let time)? = since {
+            starts = starts.filter { $0 <= time }.prefix(1)
+        } else if !namesKeys {
+            starts = []
+        }
+        for (index, start) in starts.enumerated() where [0, 1, 7, 63].contains(index) {
+            let held = HeldWarnings(display)
+            // The clock of a follower dates both, but not in one instant.
+            let found = try await stored(in: place, since: start.adding(.seconds(-10)), reader, held)
+            guard try await isEnough(found.stretches) else { continue }
+            held.release()
+            return found
+        }
+        return try await stored(in: place, since: nil, reader, display)
+    }
+
+    /// Whether earlier changes cannot alter what comes back.
+    private func isEnough(_ stretches: [LossSource.Stretch]) async throws(StepFailure) -> Bool {
+        let entries = stretches.flatMap(\.entries)
+        guard entries.allSatisfy(\.isAvailable) else { return false }
+        if case .keys(let keys) = selection, namesKeys, !Set(entries.map(\.loss.key)).isSuperset(of: keys) {
+            return false
+        }
+        // Kubernetes may have begun to delete an object before these changes.
+        for stretch in stretches {
+            let doubtful = stretch.entries.filter { stretch.history.mayHaveBeenEnding($0.loss) }
+            guard let first = doubtful.min(by: { $0.loss.revision < $1.loss.revision }) else { continue }
+            let wanted = Set(doubtful.map(\.loss.key))
+            var state = KeySource(try await keys(before: first))
+            while let pair = try await state.next() {
+                if wanted.contains(pair.key), KeyHistory.isEnding(pair.key, pair.value) { return false }
+            }
+        }
+        return true
+    }
+
     private func stored(
-        in place: FollowedPlace, _ reader: BackupReader
-    ) async throws(StepFailure) -> ([LossSource.Stretch], [(state: LossSource.State, isOfCluster: Bool)]) {
+        in place: FollowedPlace, since: Timestamp?, _ reader: BackupReader, _ display: any WorkDisplay
+    ) async throws(StepFailure) -> Stored {
         var (stretches, owners): ([LossSource.Stretch], [Int]) = ([], [])
         let scan = try await StepFailure.wrapping { () async throws(BackupProblem) in
-            try await ChangeScan(place, reader, of: selection, display) { lineage, event in
+            try await ChangeScan(place, reader, of: selection, since: since, display) { lineage, event in
                 switch event {
                 case .begins(let first):
                     stretches.append(.init(history: KeyHistory(from: first)))
@@ -185,4 +229,20 @@ extension LostKeysSearch {
 extension KeySelection {
     /// A key that a user may read who may read these.
     fileprivate var readableKey: [UInt8] { if case .keys(let keys) = self { keys.first ?? [0] } else { range.key } }
+}
+
+/// Keeps the warnings of a reading that may be repeated, so that none is shown twice.
+private final class HeldWarnings: WorkDisplay {
+    private let display: any WorkDisplay
+    private let warnings = Mutex<[String]>([])
+
+    init(_ display: any WorkDisplay) { self.display = display }
+
+    func showing<Value, Failure>(
+        _ what: String, _ progress: SnapshotProgress, _ body: () async throws(Failure) -> Value
+    ) async throws(Failure) -> Value { try await display.showing(what, progress, body) }
+
+    func warn(_ message: String) { warnings.withLock { $0.append(message) } }
+    func tell(_ choice: OpenedBackup.Choice) { display.tell(choice) }
+    func release() { for warning in warnings.withLock({ $0 }) { display.warn(warning) } }
 }

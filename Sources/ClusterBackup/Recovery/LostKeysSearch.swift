@@ -135,11 +135,15 @@ package struct LostKeysSearch: Sendable {
         if first.origin.backup == nil {
             leases = try await pairs(of: keys, at: revision)
         } else {
-            let origin = LostKey.Origin(backup: first.origin.backup, isState: true, revision: revision)
-            let state = try await StepFailure.wrapping { () async throws(BackupProblem) in try await read(origin).keys }
-            leases = Dictionary(state.leases.map { ($0.key, $0.id) }) { $1 }
+            leases = Dictionary(try await self.keys(before: first).leases.map { ($0.key, $0.id) }) { $1 }
         }
         for index in unknown { entries[index].loss.lease = leases[entries[index].loss.key] ?? 0 }
+    }
+
+    /// The chosen keys as a follower has stored them, just before a loss.
+    func keys(before lost: LostKey) async throws(StepFailure) -> ExtractedKeys {
+        let origin = LostKey.Origin(backup: lost.origin.backup, isState: true, revision: lost.loss.revisions.upperBound)
+        return try await StepFailure.wrapping { () async throws(BackupProblem) in try await read(origin).keys }
     }
 
     /// Those of the keys that the cluster has at a revision, with their leases.
@@ -175,10 +179,8 @@ package struct LostKeysSearch: Sendable {
             guard !isOnly, [.damaged, .database(.damaged)].contains(error.kind) else { throw StepFailure(error) }
             return display.warn("\(error.message); it is left out")
         }
-        var (hasLoss, next) = (false, 0)
-        while next < keys.count {
-            let part = try await keys.part(from: next, size: 4 << 20)
-            next += part.count
+        var (hasLoss, reader) = (false, keys.reader)
+        while let part = try await reader.next() {
             for var entry in try await losses(of: part.filter { !found.known.contains($0.key) }, origin) {
                 entry.notBefore = state.time
                 if !namesKeys {

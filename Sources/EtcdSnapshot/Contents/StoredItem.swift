@@ -1,18 +1,18 @@
 import ProtobufFields
 
 /// An item of the bucket `key`: a change of one key. It is valid only during the call that it is passed to.
-struct StoredItem {
+package struct StoredItem {
     /// The revision, which all changes of a transaction share.
-    var revision: Int64
+    package var revision: Int64
     /// Which of the transaction's changes it is, counted from 0.
     var subRevision: Int64
     /// Whether the key was deleted.
-    var isDeletion: Bool
-    var key: UnsafeRawBufferPointer
-    var value = UnsafeRawBufferPointer(start: nil, count: 0)
-    var createRevision: Int64 = 0
-    var version: Int64 = 0
-    var lease: Int64 = 0
+    package var isDeletion: Bool
+    package var key: UnsafeRawBufferPointer
+    package var value = UnsafeRawBufferPointer(start: nil, count: 0)
+    package var createRevision: Int64 = 0
+    package var version: Int64 = 0
+    package var lease: Int64 = 0
     /// How many bytes the item takes in the database, with its revision.
     var size: Int
 

@@ -74,16 +74,23 @@ struct CheckHash: Action {
     private func hashes(
         of view: ClusterView, _ revision: Int64, _ cluster: ClusterReader
     ) async throws(StepFailure) -> [MemberHash] {
-        var hashes: [MemberHash] = []
-        for member in view.voters {
-            guard let endpoint = member.endpoint else {
-                throw StepFailure(.failed, "cannot read the hash of \(member.reference): \(member.healthProblem)")
+        let results = await concurrently(view.voters) { member -> Result<MemberHash, StepFailure> in
+            do throws(StepFailure) { return .success(try await hash(of: member, revision, cluster)) } catch {
+                return .failure(error)
             }
-            let response = try await hash(at: endpoint, revision, cluster)
-            let hashed = response.hashRevision > 0 ? response.hashRevision : revision
-            hashes.append(MemberHash(member, hashed == 0 ? response.header.revision : hashed, response))
         }
-        return hashes
+        return try results.map { result throws(StepFailure) in try result.get() }
+    }
+
+    private func hash(
+        of member: MemberView, _ revision: Int64, _ cluster: ClusterReader
+    ) async throws(StepFailure) -> MemberHash {
+        guard let endpoint = member.endpoint else {
+            throw StepFailure(.failed, "cannot read the hash of \(member.reference): \(member.healthProblem)")
+        }
+        let response = try await hash(at: endpoint, revision, cluster)
+        let hashed = response.hashRevision > 0 ? response.hashRevision : revision
+        return MemberHash(member, hashed == 0 ? response.header.revision : hashed, response)
     }
 
     // A follower may not have reached the revision of another member yet.

@@ -42,17 +42,19 @@ struct EarlierWrites {
         _ pairs: KeyPairs, _ calls: [Int: EarlierIntent], most: Int, _ cluster: ClusterReader
     ) async throws(StepFailure) -> Set<Int> {
         guard !calls.isEmpty else { return [] }
-        var (differing, written): ([Int], Set<Int>) = ([], [])
+        var (differing, written): ([(place: Int, exists: Bool)], Set<Int>) = ([], [])
         try await cluster.look(for: pairs, most: most) { places, found in
             for (place, found) in zip(places, found) where calls[place] != nil && found?.value != pairs[place].value {
-                differing.append(place)
+                differing.append((place, found != nil))
             }
         }
-        for place in differing {
-            guard let call = calls[place], let first = call.intent.keys?.first, !lost.contains(first) else { continue }
+        for (place, exists) in differing {
+            guard let call = calls[place], let first = call.intent.keys?.first else { continue }
+            // A call can have several transactions. Only the search for a key that does not exist takes long.
+            guard exists || !lost.contains(first) else { continue }
             if try await wasWritten(pairs[place], by: call, cluster) {
                 written.insert(place)
-            } else if !call.isMade {
+            } else if !call.isMade, !exists {
                 // A transaction writes all of its keys or none.
                 lost.insert(first)
             }

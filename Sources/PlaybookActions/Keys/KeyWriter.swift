@@ -76,16 +76,17 @@ struct KeyWriter {
         }
     }
 
-    /// Writes the first of many sorted keys into a range that had no keys. Each transaction
-    /// compares its part of the range, which costs the server less than a comparison for each key.
+    /// Writes the first of many keys, with one entry in the journal.
     ///
     /// - Parameters:
     ///   - effect: the effect that includes all writes.
+    ///   - isVacant: whether the keys are sorted, and their range had none. Each transaction then compares its part of
+    ///     the range, which costs the server less than a comparison for each key.
     ///   - inParallel: whether several transactions are sent at a time.
     /// - Returns: how many keys it wrote. They are counted for the step, even if another transaction fails.
     /// - Throws: `conflict` if the keys must be read again, and written in the usual way.
     func fill(
-        with changes: some RandomAccessCollection<KeyChange>, as effect: Effect, inParallel: Bool
+        with changes: some RandomAccessCollection<KeyChange>, as effect: Effect, isVacant: Bool, inParallel: Bool
     ) async throws(StepFailure) -> Int {
         var (groups, rest): ([[KeyChange]], _) = ([], changes[...])
         // Large transactions go one by one, so that they do not delay the heartbeats of the leader.
@@ -98,7 +99,7 @@ struct KeyWriter {
         }
         let keys = ends(from: groups.first?.first, to: groups.last?.last)
         return try await performer.perform([effect], keys: keys, made: { _ in [effect] }) { [groups] client in
-            let failures = await concurrently(groups) { await fill(with: $0, client) }
+            let failures = await concurrently(groups) { await fill(with: $0, isVacant: isVacant, client) }
             let count = zip(groups, failures).reduce(0) { $0 + ($1.1 == nil ? $1.0.count : 0) }
             _ = performer.count(Int64(count))
             let all = failures.compactMap(\.self)
@@ -109,11 +110,11 @@ struct KeyWriter {
     }
 
     /// Sends one transaction; returns its failure.
-    private func fill(with changes: [KeyChange], _ client: EtcdClient) async -> StepFailure? {
+    private func fill(with changes: [KeyChange], isVacant: Bool, _ client: EtcdClient) async -> StepFailure? {
         guard let first = changes.first?.seen.first?.key, let last = changes.last?.seen.last?.key else { return nil }
-        let isVacant = Compare(.range(first, last + [0]), .equal, .modRevision(0))
+        let hasNoKey = Compare(.range(first, last + [0]), .equal, .modRevision(0))
         do {
-            if try await send(changes, if: [isVacant], client) { return nil }
+            if isVacant, try await send(changes, if: [hasNoKey], client) { return nil }
             // Nothing was written. The key that another client has put into the range may not be one of these.
             try await send(changes, client)
             return nil

@@ -171,8 +171,9 @@ struct PairWriter: Sendable {
         var rest = writes[...]
         while !rest.isEmpty {
             // The first transaction goes alone, and finds out how much the server accepts.
-            if let effect, writes.fillVacantRange, rest.count < writes.count {
-                let count = try await writer.fill(with: rest.lazy.map(change), as: effect, inParallel: isParallel)
+            if let effect, writes.fillVacantRange || isParallel, rest.count < writes.count {
+                let count = try await writer.fill(
+                    with: rest.lazy.map(change), as: effect, isVacant: writes.fillVacantRange, inParallel: isParallel)
                 rest = rest.dropFirst(count)
                 written = writer.performer.count(0)
                 writer.performer.progress(.init(what: "keys", done: min(written, total), total: total, isBytes: false))

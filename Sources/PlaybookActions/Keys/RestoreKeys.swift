@@ -106,7 +106,7 @@ struct RestoreKeys: Action {
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
         var old = try await earlierKeys(cluster)
         guard old.keys.count > 0 else { throw .noSuchKey(source) }
-        old.keys.remove(Set(except.map(\.bytes)))
+        try old.keys.remove(Set(except.map(\.bytes)))
         var seen = try await compare(old.keys, cluster)
         var objects = RestoredObjects()
         if let writes = seen.pairs.writes {
@@ -117,7 +117,7 @@ struct RestoreKeys: Action {
         try await objects.check(cluster)
         if !objects.refused.isEmpty {
             guard seen.pairs.summary.count > 1 else { throw objects.refusal }
-            old.keys.remove(Set(objects.refused.map(\.key)))
+            try old.keys.remove(Set(objects.refused.map(\.key)))
             seen = try await compare(old.keys, cluster)
         }
         seen.notes = old.notes + objects.notes
@@ -247,7 +247,7 @@ struct RestoreKeys: Action {
         do throws(StepFailure) {
             var keys = try await ExtractedKeys(
                 ranges.map { KeySource(RangeReader($0, revision: revision), of: cluster) })
-            if let lock = cluster.lockKey { keys.remove([lock]) }
+            if let lock = cluster.lockKey { try keys.remove([lock]) }
             return keys
         } catch {
             throw error.code == .compacted ? .compacted(revision) : error

@@ -377,7 +377,22 @@ extension Defragment {
     static func notes(of seen: Observation) -> [String] {
         let largest = seen.targets.compactMap(\.status?.dbSizeInUse).max() ?? 0
         let disk = "each member needs free disk space for a second copy of its data, up to \(ByteSize(largest))"
-        return [disk] + historyNote(seen)
+        return [disk] + clientsNote(seen) + historyNote(seen)
+    }
+
+    /// How clients could avoid a member while it is blocked, if that takes long enough to be felt.
+    private static func clientsNote(_ seen: Observation) -> [String] {
+        let silent = seen.targets.filter { $0.announcesDefragmentation != true && seconds(for: $0) >= 1 }
+        guard seen.view.voters.count > 1, let member = silent.first, let version = member.version,
+            ServerVersion.has(["3.5.14"], version)
+        else { return [] }
+        let flag =
+            ServerVersion.isOlder(version, "3.6.0")
+            ? "--experimental-stop-grpc-service-on-defrag" : "--feature-gates=StopGRPCServiceOnDefrag=true"
+        guard member.announcesDefragmentation == false else {
+            return ["clients of a blocked member wait, unless etcd has \(flag) and they use gRPC health checks"]
+        }
+        return ["clients of a blocked member wait; start etcd with \(flag), and use gRPC health checks in clients"]
     }
 
     /// The note that a compaction should come first.

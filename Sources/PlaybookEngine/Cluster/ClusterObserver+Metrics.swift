@@ -41,6 +41,8 @@ extension ClusterObserver {
                 view.members[index].isLearner = true
                 view.members[index].isMislisted = true
             }
+            view.members[index].announcesDefragmentation = metrics[index]?.samples("etcd_server_feature_enabled")
+                .first { $0.labels["name"] == "StopGRPCServiceOnDefrag" }.map { $0.value == 1 }
             view.members[index].diskSinceStart = metrics[index].flatMap { Histogram($0, Histogram.logSyncs)?.speed }
             view.members[index].raftLog = metrics[index].flatMap { RaftLogCounts($0) }
         }

@@ -32,6 +32,8 @@ package struct MemberView: Sendable, Equatable {
     package var disk: DiskSpeed?
     /// The same since its process was started.
     var diskSinceStart: DiskSpeed?
+    /// Whether it tells clients that it does not serve during a defragmentation; nil if its metrics do not say.
+    package var announcesDefragmentation: Bool?
     /// Whether something responds at one of its peer URLs. Nil if this was not requested, or if this host reaches the peer
     /// URL of no member.
     package var respondsToPeers: Bool?

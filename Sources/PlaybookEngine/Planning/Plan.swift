@@ -65,6 +65,8 @@ package struct PlannedStep: Sendable {
     package var action: (any PlannedAction)?
     /// Whether neither unknown values nor earlier steps can affect the step, so that the run may use its plan.
     package var isCertain: Bool
+    /// The same for one iteration of a loop.
+    var isCertainIteration = false
     /// Whether the step can change the cluster in a way that is not known yet.
     package var mayChangeAnything = false
     /// Whether the step may make an irreversible change that is not known yet.

@@ -36,12 +36,13 @@ extension Planner {
         }
     }
 
-    func next(
+    mutating func next(
         in rest: inout LoopRest, of step: PlaybookStep, _ place: Placement, at path: StepPath
     ) async throws(StepOutcome) -> LoopIteration? {
         guard planned.count < StepLoop.mostSteps else { throw .failed(StepFailure.endless) }
         switch rest {
         case .items(var iterations):
+            await prepare(iterations, of: step, from: path.iterations.last ?? 1)
             let next = iterations.popFirst()
             rest = .items(iterations)
             return next

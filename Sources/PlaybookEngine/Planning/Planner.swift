@@ -31,7 +31,7 @@ package struct Planner: PlaybookWalk {
     var planned: [PlannedStep] = []
     /// The files that steps may write, if the plan cannot predict these steps.
     var filesOfSteps: Set<Subject> = []
-    private var ahead = LookAhead()
+    var ahead = LookAhead()
 
     package init(_ setting: RunSetting) {
         self.setting = setting
@@ -68,22 +68,6 @@ package struct Planner: PlaybookWalk {
 
     // MARK: Walking through the playbook
 
-    mutating func prepare(_ steps: ArraySlice<PlaybookStep>) async {
-        guard setting.client != nil, earlierRun == nil, let first = steps.first, first.group == nil, first.loop == nil
-        else {
-            return
-        }
-        var ahead = ahead
-        await ahead.look(at: steps) { step in
-            guard setting.catalog.action(named: step.action)?.comparesBeforeWriting == true, step.login == nil,
-                setting.leftOut[step.number] == nil,
-                let action = try? bind(step), let context = try? context(of: step)
-            else { return nil }
-            return (action, context)
-        }
-        self.ahead = ahead
-    }
-
     // Time limits, signals and lost locks matter only in a run.
     mutating func stopReason(before path: StepPath, _ place: Placement) -> StepFailure? { nil }
 
@@ -104,7 +88,7 @@ package struct Planner: PlaybookWalk {
     }
 
     mutating func visitAction(_ step: PlaybookStep, _ place: Placement) async -> StepFailure? {
-        let early = ahead.take(step)
+        let early = ahead.take(step, at: place)
         if recall(step, place) { return nil }
         let index = planned.count
         await planAction(step, place, early)
@@ -177,7 +161,9 @@ package struct Planner: PlaybookWalk {
                 let ready = try settled(outcome, uncertainties)
                 if let expected = step.expectedError { uncertainties.append("\(expected.words) is expected") }
                 planned.action = ready
-                planned.isCertain = uncertainties.isEmpty && !place.isRepeated && !step.arguments.readsTheRun
+                let isFixed = uncertainties.isEmpty && !step.arguments.readsTheRun
+                planned.isCertain = isFixed && !place.isRepeated
+                planned.isCertainIteration = isFixed && place.iteration != nil && place.hasFixedItems
                 let moves = [lock, touched].contains { $0.step(touching: [.revision]) != nil }
                 recordEffects(
                     of: ready, in: &planned, uncertainties, place, unknown: moves ? action.outputsOfTheMoment : [])
@@ -235,7 +221,7 @@ package struct Planner: PlaybookWalk {
         throw StepOutcome(StepFailure(findings))
     }
 
-    private func bind(_ step: PlaybookStep) throws(StepOutcome) -> any Action {
+    func bind(_ step: PlaybookStep) throws(StepOutcome) -> any Action {
         switch setting.catalog.bind(step.action, step.arguments, in: scope.current) {
         case .bound(let action)?: return action
         case .unknown(let names)?:

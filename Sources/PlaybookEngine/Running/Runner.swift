@@ -20,6 +20,8 @@ package struct Runner: PlaybookWalk {
     /// Why the run fails although it continues to its end: it has left out work because a response was lost.
     var leftBehind: StepFailure?
     private let planned: [Int: [PlannedStep]]
+    /// The plans of iterations that the run may use.
+    private let iterations: [StepPath: any PlannedAction]
     private let count: Int
     /// The steps whose values may be shown, by number.
     let showingValues: Set<Int>
@@ -47,6 +49,9 @@ package struct Runner: PlaybookWalk {
             setting.scope, run: setting.runID, started: setting.started, context: setting.contextOfRun)
         if let view = plan.view { scope.update(view) }
         planned = Dictionary(grouping: plan.steps, by: \.step.number)
+        iterations = Dictionary(
+            plan.steps.filter(\.isCertainIteration).compactMap { step in step.action.map { (step.path, $0) } }
+        ) { first, _ in first }
         count = setting.playbook.allSteps.count
         showingValues = Set(setting.playbook.allSteps.filter(\.showsValues).map(\.number))
         course =
@@ -256,8 +261,7 @@ package struct Runner: PlaybookWalk {
         } catch { return StepResult(failure: error) }
         context.before.readRevision = earlierReadRevision
         context.leases = place.leases + (keeper.map { [$0] } ?? [])
-        let planned = planned(step, place)
-        let plan = planIsOld || planned?.isCertain != true ? nil : planned?.action
+        let plan = planIsOld ? nil : certainPlan(step, place)
         if step.retry != nil || place.retryOfUnknown != nil { context.calls = StepCalls(context.before.calls) }
         if place.isCleanedUp, earlierReadRevision == nil, !context.before.calls.isEmpty {
             context.unlessComplete = .cleanedUp
@@ -272,6 +276,12 @@ package struct Runner: PlaybookWalk {
             result.failure = result.failure ?? keeper.loss
             return result
         }
+    }
+
+    private func certainPlan(_ step: PlaybookStep, _ place: Placement) -> (any PlannedAction)? {
+        if let planned = planned(step, place) { return planned.isCertain ? planned.action : nil }
+        let compares = setting.catalog.action(named: step.action)?.comparesBeforeWriting == true
+        return compares && !place.isAnotherAttempt ? iterations[place.path(of: step)] : nil
     }
 
     private func planned(_ step: PlaybookStep, _ place: Placement) -> PlannedStep? {

@@ -23,6 +23,8 @@ struct Placement: Sendable {
     var iterations: [Int] = []
     /// The labels of the current iterations, the outer one first.
     var items: [String] = []
+    /// Whether the items of all loops around the steps are known before the run.
+    var hasFixedItems = true
     /// Why a step here may not run, or may have other effects.
     var uncertainties: [String] = []
     /// What the failure of a step here does to the run.

@@ -101,6 +101,8 @@ extension PlaybookWalk {
         var iteration = 0
         do throws(LoopProblem) {
             rest = try await begin(loop, of: step, &place)
+            if case .members = rest { place.hasFixedItems = false }
+            if loop.node.readsTheRun { place.hasFixedItems = false }
             if rest.isEmpty { visitEmpty(step, place) }
             while !rest.isEmpty {
                 let path = StepPath(step.number, place.iterations + [iteration + 1])

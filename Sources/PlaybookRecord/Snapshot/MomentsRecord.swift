@@ -80,6 +80,8 @@ package struct KeyChangesRecord: Sendable, Codable {
     package var omitted: Int
     /// The revision before the last change, or before the last burst of deletions.
     package var revisionBefore: Int64?
+    /// Earlier changes were not looked at.
+    package var since: Timestamp?
     package private(set) var error: FailureRecord?
 
     /// Says that changes which matter are missing.

@@ -66,7 +66,7 @@ extension Page {
         add(.table(table))
         defer { failure(record.error) }
         guard let last = record.changes.last else {
-            if record.error == nil { prose("The keys did not change.") }
+            if record.error == nil { prose("The keys did not change\(record.since.map { " since \($0)" } ?? "").") }
             return
         }
         let before = record.revisionBefore ?? last.before

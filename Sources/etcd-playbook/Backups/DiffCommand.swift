@@ -59,12 +59,15 @@ struct DiffCommand: ReportingCommand {
 
     func record(_ output: CommandOutput) async throws(SessionFailure) -> DiffRecord {
         let source = try backups.source(from, output)
-        let first = try await keys(of: output.open(source))
+        let first = try await output.open(source)
         let other =
             if let to { try await output.open(BackupSource(to, source.reader)) } else {
                 try await connection.database(output)
             }
-        let comparison = KeyComparison(first, try await keys(of: other))
+        let sides = await concurrently([first, other]) { backup -> Result<KeySource, SessionFailure> in
+            do throws(SessionFailure) { return .success(try await keys(of: backup)) } catch { return .failure(error) }
+        }
+        let comparison = KeyComparison(try sides[0].get(), try sides[1].get())
         return try await SessionFailure.ofStep { () async throws(StepFailure) in
             try await DiffRecord(comparison, names: (from, to ?? "the cluster"), limit: limit, showsValues: values)
         }

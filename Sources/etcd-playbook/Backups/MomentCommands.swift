@@ -50,7 +50,7 @@ struct SnapshotChangesCommand: ReportingCommand {
               etcd-playbook snapshot changes /var/backups/etcd \\
                 /registry/secrets/shop/database
               etcd-playbook snapshot changes s3://backups/etcd/prod \\
-                --prefix /registry/pods/ --deletions
+                --prefix /registry/pods/ --deletions --since 1h
 
             Values are not shown. The times are those at which the changes arrived at the follower.
 
@@ -71,6 +71,12 @@ struct SnapshotChangesCommand: ReportingCommand {
 
     @Flag(help: "Only deletions.")
     var deletions = false
+
+    @Option(
+        help: ArgumentHelp(
+            "Only changes since a time, or of a duration such as 2h. It reads fewer files.", valueName: "when"),
+        transform: pastOption)
+    var since: Timestamp?
 
     @Option(help: ArgumentHelp("How many of the newest changes to show.", valueName: "number"))
     var limit = 100
@@ -96,7 +102,7 @@ struct SnapshotChangesCommand: ReportingCommand {
             }
             let selection = prefix.map { KeySelection(prefix: $0) } ?? KeySelection(keys: key)
             return try await KeyChangesRecord(
-                followed, reader, of: selection, onlyDeletions: deletions, limit: limit, output)
+                followed, reader, of: selection, onlyDeletions: deletions, since: since, limit: limit, output)
         }
     }
 

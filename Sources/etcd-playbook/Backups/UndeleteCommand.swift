@@ -124,7 +124,7 @@ struct UndeleteCommand: AsyncParsableCommand {
 /// Parses a revision, a time, or a duration up to now.
 private func sinceOption(_ text: String) throws -> Since {
     if let revision = Int64(text), revision > 0 { return .revision(revision) }
-    guard let time = (try? timeOption(text)) ?? (try? timeOption(text + " ago")) else {
+    guard let time = try? pastOption(text) else {
         throw ValidationError("write a revision, a duration such as 2h, or a time such as 2026-12-24T02:15:00Z")
     }
     return .time(time)

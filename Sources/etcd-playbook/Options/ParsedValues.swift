@@ -30,6 +30,12 @@ func timeOption(_ text: String) throws -> Timestamp {
     throw ValidationError("\"\(text)\" is not a time; \(Timestamp.form)")
 }
 
+/// Parses a time, or a duration up to now.
+func pastOption(_ text: String) throws -> Timestamp {
+    if let time = (try? timeOption(text)) ?? (try? timeOption(text + " ago")) { return time }
+    throw ValidationError("write a duration such as 2h, or a time such as 2026-12-24T02:15:00Z")
+}
+
 /// Parses a size option, with the same syntax as in playbooks; returns bytes.
 func sizeOption(_ text: String) throws -> Int {
     do {
