@@ -61,6 +61,8 @@ int zstd_shim_continue(void *stream, const void *input, size_t *input_size, void
 void *zstd_shim_new_compression(void) {
     pthread_once(&once, load);
     void *stream = create_compression ? create_compression() : NULL;
+    // 100 is ZSTD_c_compressionLevel. Level 1 keeps up with the stream of a member, and its files are only a little larger.
+    if (stream) set_parameter(stream, 100, 1);
     // 201 is ZSTD_c_checksumFlag: a damaged file is noticed.
     if (stream) set_parameter(stream, 201, 1);
     return stream;
