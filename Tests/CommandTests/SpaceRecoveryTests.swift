@@ -5,6 +5,32 @@ import TestSupport
 import Testing
 
 extension ShippedPlaybookRunTests {
+    @Test("space-recovery discards a short history that leaves the file too little room")
+    func spaceRecoveryOfLargeValues() async throws {
+        var options = ClusterOptions.three
+        options.quotaBackendBytes = 16 << 20
+        try await withEtcdCluster(options) { cluster in
+            try await withEtcdClient(cluster.clientConfiguration) { client in
+                // Two thirds of the quota, which is less than the 80% of the playbook. The file may be full before that.
+                for _ in 0..<22 {
+                    do throws(EtcdError) { try await client.put("large", String(repeating: "x", count: 500_000)) } catch
+                    {
+                        guard error.code == .noSpace else { throw error }
+                    }
+                }
+                try await cluster.members[0].raiseAlarm("NOSPACE")
+                try await eventually("the members have written their data") {
+                    try await client.status(of: client.endpoints[0]).dbSizeInUse > 10_300_000
+                }
+                let folder = try TemporaryFolder(prefix: "space-recovery")
+                let done = try await run(
+                    "space-recovery", ["--set", "backup=\(folder.path)", "--confirm", "space-recovery"], on: cluster)
+                #expect(done.status == .exited(0), "\(done.outputText)\(done.errorText)")
+                #expect(try await client.status(of: client.endpoints[0]).dbSize < 8 << 20, "\(done.outputText)")
+            }
+        }
+    }
+
     /// What a cluster out of space can have besides.
     enum Trouble: CaseIterable {
         case memberDown, oneMember, kubernetes

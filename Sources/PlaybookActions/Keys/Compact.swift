@@ -110,7 +110,7 @@ struct Compact: Action {
         than target: Int64?, _ newest: Int64, _ cluster: ClusterReader
     ) async throws(StepFailure) -> [Int64] {
         guard let below, var kept = keepRevisions,
-            let limit = try await cluster.view(quotas: true).excessLimit(below),
+            let limit = try await cluster.view(quotas: true).excessLimit(below, withRoom: true),
             await cluster.keyBytes(upTo: limit) ?? 0 < limit
         else { return [] }
         var revisions: [Int64] = []
@@ -158,7 +158,8 @@ struct Compact: Action {
         var outputs = prediction.outputs
         try await compact(to: target, effect, performer)
         for next in seen.further where next > target {
-            guard let below, try await performer.reader.view(quotas: true).excessLimit(below) != nil else { break }
+            guard let below, try await performer.reader.view(quotas: true).excessLimit(below, withRoom: true) != nil
+            else { break }
             target = next
             try await compact(to: next, Self.effect("compact:\(next)", next, seen.newest), performer)
         }

@@ -49,10 +49,12 @@ extension ClusterView {
 
     /// How many bytes the data may use so that every database can be below this share of its quota; nil if it already
     /// uses less, or if no quota is known.
-    func excessLimit(_ below: Percent) -> Int64? {
+    ///
+    /// - Parameter withRoom: whether the data must also leave room for the file, which grows ahead of it by up to 16 MiB.
+    func excessLimit(_ below: Percent, withRoom: Bool = false) -> Int64? {
         guard let dataBytes, let smallestQuota else { return nil }
         let limit = Int64(below.fraction * Double(smallestQuota))
-        return dataBytes < limit ? nil : limit
+        return dataBytes + (withRoom ? min(16 << 20, limit / 4) : 0) < limit ? nil : limit
     }
 }
 
