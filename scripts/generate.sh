@@ -1,6 +1,7 @@
 #!/bin/sh
 # Writes what is generated: Sources/EtcdProtos from schemas/etcd; schemas/playbook.schema.json and docs/actions.md
-# from the actions; docs/diagnostics.md from the codes of findings.
+# from the actions; docs/diagnostics.md from the codes of findings; docs/commands.md from the help; docs/causes.md; the playbooks
+# of init from playbooks/.
 # The messages are made with Debian's protoc and the generator of the swift-protobuf that the
 # package depends on.
 #
@@ -20,11 +21,17 @@ digest_all() {
 
 # What the command prints of itself.
 print_all() {
+    scripts/embed-playbooks.py >Sources/PlaybookActions/Starter+Shipped.swift
     swift build --product etcd-playbook
     command=$(swift build --show-bin-path)/etcd-playbook
     "$command" schema >schemas/playbook.schema.json
     "$command" actions --format markdown >docs/actions.md
     "$command" explain --format markdown >docs/diagnostics.md
+    scripts/command-reference.py "$command" >docs/commands.md
+    {
+        printf '# Causes\n\n%s\n\n' 'What [`diagnose`](diagnose.md) can find. `etcd-playbook explain CAUSE` shows one of them.'
+        "$command" explain causes --format markdown
+    } >docs/causes.md
 }
 
 if [ "${1-}" = --printed ]; then

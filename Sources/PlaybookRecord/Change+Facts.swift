@@ -193,7 +193,7 @@ extension Change {
     private static func occupied(_ member: MemberReference, _ estimate: Double?, _ reclaim: Int64?) -> String {
         "\(member) unavailable"
             + (estimate.map { " for \(HumanValue.downtime($0))" } ?? " during its defragmentation")
-            + (reclaim.map { ", reclaims about \(HumanValue.size($0))" } ?? "")
+            + (reclaim.map { ", reclaims about \(HumanValue.estimate($0))" } ?? "")
     }
 }
 

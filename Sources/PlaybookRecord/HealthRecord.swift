@@ -6,6 +6,10 @@ package struct HealthRecord: Sendable, Codable {
     package var exitCode: Int32
     /// Lower-case hexadecimal; nil if no member responded.
     @Exact package var cluster: String?
+    /// The name of the cluster in the contexts, if it was chosen by that.
+    package var context: String?
+    /// When the members were asked.
+    package var checked: Timestamp?
     package var healthy: Bool
     package var members: [MemberRecord]
     /// The raised alarms, such as `NOSPACE at m1 (8e9…)`.

@@ -20,12 +20,23 @@ package enum HumanValue {
         }
     }
 
-    /// `180ms to 3.2s`: how long a defragmentation probably takes.
+    /// `up to 4s`, `2s to 11s`: how long a defragmentation probably takes.
     ///
     /// - Parameter estimate: the time on a host whose disk is not busy. A slow one needs several times as long, and some
     ///   seconds even for a small database.
     package static func downtime(_ estimate: Double) -> String {
-        "\(duration(estimate)) to \(duration(2.5 + 4 * estimate))"
+        func round(_ seconds: Double, _ rule: FloatingPointRoundingRule) -> String {
+            let unit: Double = seconds < 20 ? 1 : seconds < 55 ? 5 : 60
+            return duration(max((seconds / unit).rounded(rule), 1) * unit).replacing("m00s", with: "m")
+        }
+        return (estimate < 1 ? "up" : round(estimate, .down)) + " to " + round(2.5 + 4 * estimate, .up)
+    }
+
+    /// `51MiB`, `2.8MiB`: a size that is not known exactly.
+    package static func estimate(_ bytes: Int64) -> String {
+        let text = size(bytes)
+        guard let point = text.firstIndex(of: "."), text[..<point].count > 1 else { return text }
+        return String(text[..<point] + text[point...].drop { !$0.isLetter })
     }
 
     /// `3m05s old`, `51 days old`.

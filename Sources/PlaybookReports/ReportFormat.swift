@@ -56,9 +56,9 @@ package enum ReportFormat: String, Sendable, Hashable, CaseIterable {
             redactor.redact(TextReport.render(clean, style: style, after: try plan.map { try redactor.redact($0) }))
         case .json: try JSONReport.render(clean)
         case .junit: JUnitReport.render(clean)
-        case .markdown: MarkdownReport.render(clean)
+        case .markdown: style.knowing(MemberNames(clean)).names.shortened(MarkdownReport.render(clean))
         case .github: GitHubReport.render(clean)
-        case .html: HTMLReport.render(clean)
+        case .html: style.knowing(MemberNames(clean)).names.shortened(HTMLReport.render(clean))
         case .prometheus: PrometheusReport.render(clean, previous: previous, folder: folder)
         case .sarif: throw MissingFormat(format: self)
         }

@@ -99,8 +99,8 @@ struct EtcdPlaybookCommand: AsyncParsableCommand {
     /// Prints a wrong command line as JSON, too, if it asks for that format.
     private static func showAsJSON(_ failure: any Error, _ arguments: [String]) {
         let own = arguments.prefix { $0 != "--" }
-        let asks = zip(own, own.dropFirst()).contains { ["--format", "-w"].contains($0) && $1 == "json" }
-        guard asks || own.contains("--format=json") || own.contains("-w=json") else { return }
+        let asks = zip(own, own.dropFirst()).contains { ["--format", "-w", "-o"].contains($0) && $1 == "json" }
+        guard asks || own.contains(where: ["--format=json", "-w=json", "-o=json"].contains) else { return }
         let verdict = exitCode(for: failure) == .validationFailure ? Verdict.usage : .failed
         let error = FailureRecord(
             kind: verdict.rawValue, message: message(for: failure), help: "see --help of the command")
@@ -160,7 +160,7 @@ struct EtcdPlaybookCommand: AsyncParsableCommand {
             return nil
         } catch {
             guard !(error is ExitCode), exitCode(for: error) == .validationFailure else { return error }
-            return longDash(in: arguments) ?? error
+            return longDash(in: arguments) ?? FamiliarFlags.advice(for: arguments) ?? error
         }
     }
 

@@ -8,7 +8,7 @@ import PlaybookReports
 protocol ReportingCommand: AsyncParsableCommand, Sendable {
     associatedtype Record: Codable & Sendable
 
-    var options: OutputOptions { get }
+    var options: ResultOptions { get }
     func record(_ output: CommandOutput) async throws(SessionFailure) -> Record
     func page(_ record: Record) -> Page
     /// Why a record that is shown is bad news; nil if it is not.
@@ -26,16 +26,11 @@ extension ReportingCommand {
     /// Makes the record, shows it, and throws the exit code unless it is 0.
     func report() async throws {
         let output = CommandOutput(options)
-        var code: Int32 = 0
+        let record: Record
         do throws(SessionFailure) {
-            let record = try await output.untilStopped { () async throws(SessionFailure) in
-                try await self.record(output)
-            }
-            try output.show(record, page: page)
-            if let failure = failure(in: record) { throw failure }
-            code = exitCode(of: record)
-        } catch { code = output.fail(error) }
-        if code != 0 { throw ExitCode(code) }
+            record = try await output.untilStopped { () async throws(SessionFailure) in try await self.record(output) }
+        } catch { throw ExitCode(await output.deliver(error)) }
+        try await output.finish(record, exitCode(of: record), failure: failure(in: record), page: page)
     }
 }
 
@@ -45,6 +40,33 @@ extension CommandOutput {
             options.color, format: options.format, isQuiet: quiet?.isQuiet ?? false, hasReader: hasReader,
             origin: origin,
             words: ProgramName.typed)
+        isVerbose = options.isVerbose
+    }
+
+    init(_ options: ResultOptions) {
+        self.init(options.output, quiet: options.quiet)
+        // Each word of the command line may name a file that the command reads, also after the `=` of another flag.
+        let words = EtcdPlaybookCommand.arguments.map { word in
+            word.hasPrefix("--") && !word.hasPrefix("--report=") ? String(word.drop { $0 != "=" }.dropFirst()) : word
+        }
+        reports = (options.reports, words)
+    }
+
+    /// Ends a command that only reads with its result.
+    ///
+    /// - Parameter failure: why the result is bad news, if it does not say that itself.
+    func finish<Record: Codable>(
+        _ record: Record, _ exitCode: Int32, failure: SessionFailure? = nil, page: (Record) -> Page
+    ) async throws {
+        var code = failure?.verdict.exitCode ?? exitCode
+        do throws(SessionFailure) {
+            try await deliver(record, exitCode: code, page: page)
+            if let failure { throw failure }
+        } catch {
+            let own = fail(error)
+            if code == 0 { code = own }
+        }
+        if code != 0 { throw ExitCode(code) }
     }
 
     init(_ colours: ColourChoice, format: ReportFormat = .text) {

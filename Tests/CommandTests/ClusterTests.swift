@@ -29,7 +29,7 @@ extension Command {
             (try await folder.run(["plan", "--detailed-exitcode", "put.yaml"] + flags)).expect(2)
             #expect(try await revision(endpoints) == before)
 
-            (try await folder.run(["run", "put.yaml"] + flags)).expect(0, "1 step changed the cluster")
+            (try await folder.run(["run", "put.yaml"] + flags)).expect(0, "Run: done; wrote 1 key")
             #expect(try await revision(endpoints) == before + 1 + lockWrites)
             (try await folder.run(["run", "put.yaml"] + flags)).expect(0, "the cluster is unchanged")
             (try await folder.run(["plan", "--detailed-exitcode", "put.yaml"] + flags)).expect(0)
@@ -154,11 +154,11 @@ extension Command {
             // The question is at the terminal even if messages are not.
             (try await atTerminal("n", "2> messages")).expect(3, "+ key \(key)", "Apply this plan? [y/N]")
             #expect(try await revision(endpoints) == before)
-            (try await atTerminal("y", "")).expect(0, "1 step changed the cluster")
+            (try await atTerminal("y", "")).expect(0, "Run: done; wrote 1 key")
             #expect(try await revision(endpoints) == before + 1 + lockWrites)
             try folder.playbook("piped", "  - action: put\n    with: {key: \(key), value: y}")
             let unasked = try await folder.shell("setsid --wait bash -c '\(run)'")
-            unasked.expect(0, "1 step changed the cluster")
+            unasked.expect(0, "Run: done; wrote 1 key")
             #expect(!unasked.errors.contains("Carry this out?"))
         }
 

@@ -74,7 +74,7 @@ struct DiagnoseTests {
     @Test("explain knows each cause, and the page has its table")
     func manual() async throws {
         let table = try await BuiltCommand.run(["explain", "causes", "--format", "markdown"]).outputText
-        let page = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../docs/diagnose.md")
+        let page = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../docs/causes.md")
         let text = try String(contentsOf: page, encoding: .utf8)
         #expect(table.contains("slow-disk") && text.contains(table))
         for name in table.matches(of: /\n\| `([a-z-]+)`/).map({ String($0.1) }) {

@@ -46,7 +46,8 @@ extension Command {
                 if first.hasPrefix("compact") {
                     #expect(plan.output.contains(/reclaims\s+about\s+\d[\d.]*MiB/), "\(plan)")
                 } else {
-                    run.expect(0, "2 steps changed the cluster")
+                    run.expect(0)
+                    #expect(run.output.ranges(of: "  changed, ").count == 2, "\(run)")
                 }
             }
         }

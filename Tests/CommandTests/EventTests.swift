@@ -94,7 +94,7 @@ extension Command {
             let ended = try await folder.shell(
                 "(ulimit -f 8; exec \"$ETCD_PLAYBOOK\" run fill.yaml --events e.jsonl --progress none \(address)) 2>&1 "
                     + "| cat; exit ${PIPESTATUS[0]}")
-            ended.expect(1, "File too large", "1 step changed the cluster")
+            ended.expect(1, "File too large", "wrote 1 key")
         }
     }
 }

@@ -40,7 +40,8 @@ extension Command {
         func runs(release: EtcdRelease) async throws {
             try playbook("all", release, Self.steps)
             let run = try await folder.run("run", "all.yaml", "--yes", "--confirm", "all")
-            run.expect(0, "9 of 9 steps succeeded")
+            run.expect(0)
+            #expect(run.output.ranges(of: "\n✓ ").count == 9, "\(run)")
             #expect(folder.names.contains("saved.db"))
         }
 
@@ -49,7 +50,7 @@ extension Command {
             let steps = "  - action: put\n    with: {key: /never, value: x}\n  - action: check-hash"
             try playbook("hash", release, steps)
             let run = try await folder.run("run", "hash.yaml", "--yes")
-            if release.version >= "3.5.10" { return run.expect(0, "2 of 2 steps succeeded") }
+            if release.version >= "3.5.10" { return run.expect(0, "✓ 2. check-hash") }
             run.expect(1, "does not support HashKV", "the cluster is unchanged")
         }
     }

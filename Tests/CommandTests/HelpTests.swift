@@ -50,6 +50,46 @@ extension Command {
         }
 
         @Test(
+            "Flags of other tools lead to ours",
+            arguments: [
+                ("run a.yaml --check", "use --dry-run"), ("plan a.yaml -var n=1", "use --set"),
+                ("validate a.yaml -e n=1", "use --set"), ("run a.yaml --tags x", "use --only"),
+                ("run a.yaml -auto-approve", "use --yes"), ("plan a.yaml -out p", "write --out"),
+                ("run -f a.yaml", "without a flag"), ("run a.yaml --dry-run=client", "takes no value"),
+                ("health --write-out=json", "use --format"), ("health --password=Hunter2", "ETCDCTL_PASSWORD"),
+                ("do get --prefix /a", "write prefix=VALUE"), ("do put /a Hunter2", "do put key=KEY value=VALUE"),
+                ("snapshot save a --encrypt-for k", "write encrypt-for=VALUE"), ("resume --yes", "use --confirm"),
+                ("apply -f a.yaml", "did you mean run?"), ("do defragment --cluster", "remove the flag"),
+                ("history --prune --older-than 12h", "as in 30d"),
+            ])
+        func flags(typed: String, advice: String) async throws {
+            let ended = try await folder.run(typed.split(separator: " ").map(String.init))
+            ended.expect(64, advice)
+            #expect(!ended.errors.contains("Hunter2"))
+        }
+
+        @Test(
+            "Other forms of a flag work",
+            arguments: [
+                "history -o json", "history -w table", "history --limit 3", "history --prune --older-than 30d",
+                "history --prune --older-than 30", "explain guards -w markdown",
+            ])
+        func forms(typed: String) async throws {
+            try await folder.run(typed.split(separator: " ").map(String.init)).expect(0)
+            try await folder.run("history", "--since", "5 minutes ago").expect(0)
+        }
+
+        @Test("The variables of Ansible and Terraform lead to inputs")
+        func variables() async throws {
+            for path in ["{{ folder }}/a.db", "${var.folder}/a.db"] {
+                try folder.playbook("path", "  - {action: snapshot, with: {to: \"\(path)\"}}")
+                try await folder.run("validate", "--strict", "path.yaml").expect(65, "write ${{ inputs.folder }}")
+            }
+            try folder.write("version: 2\nname: a\nvars: {n: 1}\nsteps: [{action: status}]\n", to: "a.yaml")
+            try await folder.run("validate", "a.yaml").expect(65, "did you mean \"inputs\"")
+        }
+
+        @Test(
             "A file of another tool has one finding, which names the tool",
             arguments: [
                 ("- hosts: all\n  tasks:\n    - ping:\n", "Ansible"), ("- ansible.builtin.ping:\n", "Ansible"),

@@ -8,7 +8,7 @@ extension Command {
     struct LanguagePage {
         @Test(
             "Every playbook, or part of one, is right, without a warning",
-            arguments: ["language.md", "getting-started.md", "notifications.md", "renaming-keys.md"])
+            arguments: ["language.md", "getting-started.md", "schedule.md", "keys.md"])
         func examples(_ page: String) async throws {
             let folder = try PlaybookFolder()
             let examples = try Self.examples(page)
@@ -31,7 +31,11 @@ extension Command {
         private static func examples(_ page: String) throws -> [Example] {
             let file = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../docs/\(page)")
             let text = try String(contentsOf: file, encoding: .utf8)
-            return text.matches(of: /(?s)```yaml\n(.*?)```/).enumerated().map { number, match in
+            // The others are a CronJob and a file with keys.
+            let blocks = text.matches(of: /(?s)```yaml\n(.*?)```/).filter {
+                $0.output.1.contains(/(action|include):\s/)
+            }
+            return blocks.enumerated().map { number, match in
                 let block = String(match.output.1)
                 let name = block.prefixMatch(of: /# (\S+\.yaml)\n/).map { String($0.output.1) }
                 let isPlaybook = block.contains(/(?m)^version: 2$/)

@@ -9,10 +9,11 @@ extension Command {
 
         init() throws { folder = try PlaybookFolder() }
 
-        private static let jobs = [
-            "defragmentation", "backup", "auth", "replace-member", "space-recovery", "recover-quorum",
-            "kubeadm-weekly", "put",
-        ]
+        private static let shipped =
+            ((try? FileManager.default.contentsOfDirectory(atPath: "\(DocumentedPage.root)/playbooks")) ?? [])
+            .filter { $0.hasSuffix(".yaml") }.map { String($0.dropLast(5)) }.sorted()
+        /// Names that only earlier releases list.
+        private static let earlier = ["defragmentation", "auth", "put"]
 
         @Test("docs/actions.md is what the actions declare")
         func fresh() async throws {
@@ -54,10 +55,10 @@ extension Command {
             (try await folder.run("actions", "defrag")).expect(64, "did you mean defragment?")
         }
 
-        @Test("A playbook to start from has comments and no finding", arguments: jobs)
+        @Test("A playbook of init has no finding", arguments: shipped + earlier)
         func starter(job: String) async throws {
             (try await folder.run("init", job)).expect(0, "Wrote \(job).yaml")
-            #expect(try folder.read("\(job).yaml").contains("\n  # "))
+            #expect(try folder.read("\(job).yaml").contains("$schema=playbook.schema.json"))
             (try await folder.run("validate", "--strict", "\(job).yaml")).expect(0, "valid \"\(job)\"")
             let printed = try await folder.run("init", job, "-")
             #expect(try folder.read("\(job).yaml") == printed.output)
@@ -72,7 +73,9 @@ extension Command {
             (try await folder.run("init", "backup", "none/a.yaml")).expect(73, "none/a.yaml")
             (try await folder.run("init", "bakcup")).expect(64, "bakcup")
             let listed = try await folder.run("init")
-            #expect(listed.output.split(separator: "\n").map { String($0.prefix { $0 != " " }) } == Self.jobs)
+            #expect(
+                listed.output.split(separator: "\n").map { String($0.prefix { $0 != " " }) }.filter { !$0.isEmpty }
+                    == Self.shipped)
         }
     }
 }

@@ -93,7 +93,7 @@ extension Command {
             let certificates = try await TestTLS.make()
             try await Self.secureSource(certificates) { source, root in
                 try playbook("secured", source, certificates)
-                (try await run("secured", release)).expect(0, "1 of 1 step succeeded")
+                (try await run("secured", release)).expect(0, "Run: done; wrote keys")
                 try await withEtcdClient(TestCluster.of(release).clientConfiguration) { target in
                     let copied = try await Self.pairs(target, "secured/")
                     #expect(try await copied == Self.pairs(root, "src/"))

@@ -26,8 +26,8 @@ extension Command {
             try folder.playbook(name, "  - {name: \(title), action: put, with: {key: narrow, value: x}}")
             let run = try await lines("run \(name).yaml --endpoints \(endpoint) --progress none")
             #expect(run.last?.hasPrefix("Run: done") == true, "\(run)")
-            for fact in [endpoint, "quorum margin"] { #expect(run.count { $0.contains(fact) } == 1, "\(run)") }
-            #expect(try await lines("history").contains { $0.contains(name) && $0.contains(/\d\d:\d\d/) })
+            #expect(run.count { $0.contains(endpoint) } == 1 && !run.contains { $0.contains("uorum") }, "\(run)")
+            #expect(try await lines("history").contains { $0.contains(name) && $0.contains(/^\d{8}T\d{6}Z-/) })
             let shown = try await lines("history last --report html=run.html")
             #expect(shown.contains { $0.contains("+ key narrow") })
             #expect(try folder.read("run.html").contains(name))

@@ -11,26 +11,28 @@ struct ReadmeTests {
 
     init() throws { readme = try ReadmePage() }
 
-    @Test("Its playbook gives the plan and the report that stand below it")
+    @Test("Its picture shows what a run of its playbook prints")
     func playbook() async throws {
-        try #require(readme.blocks("yaml").count == 1 && readme.blocks("").count >= 2)
+        try #require(readme.blocks("yaml").count == 1)
         let folder = try PlaybookFolder()
-        try folder.write(readme.blocks("yaml")[0], to: "p.yaml")
-        let (plan, report) = (readme.blocks("").dropLast().last ?? "", readme.blocks("").last ?? "")
+        try folder.write(readme.blocks("yaml")[0], to: "weekly.yaml")
+        // Warnings depend on the release.
+        let rows = try ReadmePage.file("docs/images/run.svg").split(separator: "\n").filter { $0.hasPrefix("<text") }
+            .dropFirst(3).map { $0.replacing(/<[^>]*>/, with: "") }.drop { !$0.hasPrefix("✓") }
+        try #require(rows.count > 6)
         try await withEtcdCluster(.three) { cluster in
             try await cluster.fill(keys: 1_500, valueBytes: 8_000)
             try await cluster.fragment()
             let flags = ["--endpoints", cluster.endpoints.joined(separator: ",")]
-            (try await folder.run("validate", "p.yaml")).expect(0)
+            (try await folder.run("validate", "weekly.yaml")).expect(0)
             let before = try await revision(cluster.endpoints)
-            let planned = try await folder.run(["plan", "p.yaml"] + flags)
+            let planned = try await folder.run(["plan", "weekly.yaml"] + flags)
             planned.expect(0)
-            expect(planned.output, shows: plan)
             let afterwards = try await revision(cluster.endpoints)
             #expect(afterwards == before)
-            let ran = try await folder.run(["run", "p.yaml", "--yes"] + flags)
+            let ran = try await folder.run(["run", "weekly.yaml", "--yes"] + flags)
             ran.expect(0)
-            expect(ran.output, shows: report)
+            expect(ran.output, shows: rows.joined(separator: "\n"))
         }
     }
 
@@ -38,13 +40,13 @@ struct ReadmeTests {
     func commands() async throws {
         let makefile = try ReadmePage.file("Makefile").split(separator: "\n").map(String.init)
         let targets = readme.text.matches(of: /\bmake ([a-z]+)\b/).map { String($0.output.1) }
-        #expect(Set(targets).isSuperset(of: ["demo", "test", "build", "install"]))
+        #expect(Set(targets).isSuperset(of: ["demo", "test", "package", "install"]))
         for target in Set(targets) { #expect(makefile.contains { $0.hasPrefix("\(target):") }, "make \(target)") }
 
         let help = try await BuiltCommand.run(["--help"]).outputText
-        let commands = readme.text.matches(of: /`(?:etcd-playbook )?([a-z]+)(?: FILE)?`/).map { String($0.output.1) }
-        #expect(Set(commands).isSuperset(of: ["validate", "plan", "run", "sandbox"]))
-        for command in Set(commands) where command != "sudo" && command != "etcdctl" {
+        let commands = readme.text.matches(of: /(?m)^etcd-playbook ([a-z]+)/).map { String($0.output.1) }
+        #expect(Set(commands).isSuperset(of: ["health", "plan", "run"]))
+        for command in Set(commands) {
             #expect(help.contains("  \(command) "), "etcd-playbook \(command)")
         }
     }
@@ -68,10 +70,12 @@ struct ReadmeTests {
     /// columns and where lines are broken.
     private func shape(_ text: String) -> [String] {
         text.split(whereSeparator: \.isWhitespace).map { word in
-            String(word).replacing(/\b[0-9]{8}T[0-9]{6}Z\b/, with: "STAMP").replacing(/\b[0-9a-f]{12,16}\b/, with: "ID")
-                .replacing(/\bm[1-3]\b/, with: "MEMBER")
-                .replacing(/\b[0-9.]+(B|KiB|MiB|GiB)\b/, with: "SIZE")
-                .replacing(/<?\b[0-9][0-9.]*(ms|s|m)([0-9]+s)?\b/, with: "TIME")
+            String(word).replacing("&lt;", with: "<").replacing(/[0-9]{8}T[0-9]{6}Z/, with: "STAMP").replacing(
+                /\b[0-9a-f]{12,16}\b/, with: "ID"
+            )
+            .replacing(/\bm[1-3]\b/, with: "MEMBER")
+            .replacing(/\b[0-9.]+(B|KiB|MiB|GiB)\b/, with: "SIZE")
+            .replacing(/<?\b[0-9][0-9.]*(ms|s|m)([0-9]+s)?\b/, with: "TIME")
         }
     }
 }

@@ -123,9 +123,9 @@ extension Command {
             let flags = ["--endpoints", "https://127.0.0.1:1", "--cert", files.certificate, "--key", files.key]
             let ended = try await folder.run(
                 ["rehearse", "change.yaml", "--snapshot", "s.db", "--members", "1"] + flags)
-            ended.expect(0, "runs without authentication", "Rehearsal: done; 1 step changed the cluster")
+            ended.expect(0, "runs without authentication", "Rehearsal: done; wrote 1 key")
             let without = try await folder.run("rehearse", "change.yaml", "--snapshot", "s.db", "--members", "1")
-            without.expect(0, "runs without authentication", "Rehearsal: done; 1 step changed the cluster")
+            without.expect(0, "runs without authentication", "Rehearsal: done; wrote 1 key")
             // Its files go with it.
             withExtendedLifetime(certificates) {}
         }

@@ -62,7 +62,7 @@ extension Command.Snapshots {
         try await save("a.db")
         for place in [["a.db"], flags] {
             let ended = try await folder.run(["usage"] + place)
-            ended.expect(0, "app/large/", "largest keys", "written", "A defragmentation reclaims about")
+            ended.expect(0, "app/large/", "largest keys", "written", "a defragmentation reclaims about")
         }
         let json = try await folder.run("usage", "a.db", "--prefix", "app/small/", "--format", "json")
         json.expect(0, "\"kind\": \"usage\"", "\"revisions\": 15", "\"keys\": 5")

@@ -27,7 +27,7 @@ struct SingleStepTests {
                 #expect(stored == text)
             }
             try await run("do", "get", "key=one/a", "show-values=true", "timeout=1m", on: cluster).expect(
-                0, "values: null")
+                0, "one/a null")
             #expect(try await !run("do", "get", "key=one/a", on: cluster).output.contains(".yaml"))
             let before = try await revision(cluster.endpoints)
             try await run("do", "delete", "prefix=one/", "--dry-run", on: cluster).expect(0, "1 key")

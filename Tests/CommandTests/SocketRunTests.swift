@@ -30,7 +30,7 @@ extension Command {
             let cluster = "cluster:\n  endpoints: [\"\(try socket(release))\"]\n"
             try folder.playbook("own", cluster: cluster, Self.steps)
             let run = try await folder.run("run", "own.yaml", "--yes", "--confirm", "own")
-            run.expect(0, "5 of 5 steps succeeded")
+            run.expect(0, "✓ 5. ", "Run: done; wrote 1 key, saved 1 file, compacted the history")
             #expect(folder.names.contains("saved.db"))
         }
 
@@ -39,7 +39,7 @@ extension Command {
             let socket = try socket(release)
             try folder.playbook("told", Self.steps)
             try await folder.run("run", "told.yaml", "--yes", "--confirm", "told", "--endpoints", socket)
-                .expect(0, "5 of 5 steps succeeded")
+                .expect(0, "✓ 5. ", "Run: done; saved 1 file, compacted the history")
             try await folder.run("health", environment: ["ETCDCTL_ENDPOINTS": socket]).expect(0, socket)
         }
 

@@ -36,7 +36,7 @@ extension Command {
                 #expect(try await client.get("/first")?.version == 1)
                 #expect(try await client.get("/last")?.valueText == "version 1")
             }
-            (try await stored.run("history", id)).expect(0, "3 of 3 steps succeeded")
+            (try await stored.run("history", id)).expect(0, "✓ 3. ", "Run: done; wrote 2 keys;")
         }
 
         @Test("A saved plan is run, and imports an export with its bytes", arguments: StoredCopy.all)

@@ -10,6 +10,7 @@ struct ArticleTests {
     private static let libraries = [
         "EtcdClient": [
             "EtcdClient", "Connecting", "ErrorsAndRetries", "Watching", "LeasesAndLocks", "TestingAgainstACluster",
+            "JSONGateway",
         ],
         "EtcdClientLifecycle": ["EtcdClientLifecycle"], "EtcdClientLogging": ["EtcdClientLogging"],
         "EtcdClientMetrics": ["EtcdClientMetrics"],

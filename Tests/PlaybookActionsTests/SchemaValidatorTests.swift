@@ -43,7 +43,9 @@ struct SchemaValidatorTests {
             "version: 1\nname: x\nsteps:\n"
                 + example.yaml.split(separator: "\n", omittingEmptySubsequences: false).map { "  \($0)\n" }.joined()
         }
-        let texts = Starter.allCases.map(\.text) + examples
+        let texts =
+            ["defragmentation", "auth", "put"].compactMap(Starter.named).map(\.text) + Starter.shipped.map(\.text)
+            + examples
         let found = try await verdicts(try texts.map(document))
         #expect(zip(texts, found).filter { !$0.1.isEmpty }.map { "\($1): \($0)" } == [])
     }

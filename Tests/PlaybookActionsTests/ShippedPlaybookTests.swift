@@ -21,10 +21,13 @@ struct ShippedPlaybookTests {
         #expect(files.sorted() == [".earlier"] + Self.names.map { "\($0).yaml" })
     }
 
-    @Test("init also writes the one for Kubernetes, without the line for editors")
-    func starter() throws {
-        let file = try String(contentsOf: Self.folder.appending(path: "kubeadm-weekly.yaml"), encoding: .utf8)
-        #expect(file.split(separator: "\n", maxSplits: 1).last.map(String.init) == Starter.kubeadmWeekly.text)
+    @Test("are those that init writes")
+    func starters() throws {
+        #expect(Starter.shipped.map(\.name) == Self.names)
+        for starter in Starter.shipped {
+            let file = try String(contentsOf: Self.folder.appending(path: "\(starter.name).yaml"), encoding: .utf8)
+            #expect(file.replacing("$schema=../schemas/", with: "$schema=") == starter.text, "run make generate")
+        }
     }
 
     @Test("are right, without a warning", arguments: names)

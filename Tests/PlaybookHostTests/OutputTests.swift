@@ -73,7 +73,7 @@ import YAMLSyntax
         state.take(.progress(step: 2, .init(what: "member", done: 1, total: 3, isBytes: false)), at: 1)
         state.take(.effectStarted(step: 2, effect), at: 1)
         #expect(
-            state.liveLine(at: 5, columns: 80) == "[2/3] Defragment: m2 (8e9) is defragmented, member 2 of 3, 5s")
+            state.liveLine(at: 5, columns: 80) == "[2/3] Defragment: defragmenting m2, member 2 of 3, 5s")
         state.take(.effectEnded(step: 2, effect, .done, seconds: 4), at: 5)
         state.take(.waiting(step: 2, "m2 catches up"), at: 5)
         #expect(state.liveLine(at: 6, columns: 80) == "[2/3] Defragment: waiting: m2 catches up, member 2 of 3, 6s")

@@ -4,11 +4,12 @@ import Testing
 
 @Suite struct ExitCodePageTests {
     @Test(
-        "docs/exit-codes.md has a row for each verdict, with its code and what it promises", arguments: Verdict.allCases
+        "docs/running.md has a row for each verdict, with its code and what it promises", arguments: Verdict.allCases
     )
     func rows(verdict: Verdict) throws {
-        let path = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../docs/exit-codes.md").path
-        let page = try String(contentsOfFile: path, encoding: .utf8)
+        let path = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../docs/running.md").path
+        let whole = try String(contentsOfFile: path, encoding: .utf8)
+        let page = try #require(whole.components(separatedBy: "\n## ").first { $0.hasPrefix("Exit codes") })
         let rows = page.split(separator: "\n").filter {
             $0.hasPrefix("| \(verdict.exitCode) | `\(verdict.rawValue)` |")
         }

@@ -13,6 +13,11 @@ import Testing
     func durations(seconds: Double, text: String) { #expect(HumanValue.duration(seconds) == text) }
 
     @Test(
+        "Estimates are round, and the range only grows by that",
+        arguments: [(0.18, "up to 4s"), (1.5, "1s to 9s"), (12, "12s to 55s"), (70, "1m to 5m")])
+    func downtime(seconds: Double, text: String) { #expect(HumanValue.downtime(seconds) == text) }
+
+    @Test(
         "Values read as people write them",
         arguments: [
             (RecordedValue.bool(true), "yes"), (.size(1_572_864), "1.5MiB"), (.percent(80), "80%"),

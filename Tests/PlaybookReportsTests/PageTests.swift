@@ -85,6 +85,34 @@ import Testing
         #expect(page.html.contains("<p class=\"verdict good\"><span class=\"pill\">good</span> 0 of 0 members"))
     }
 
+    @Test("A pause between backups that is much longer than usual is a gap")
+    func gaps() {
+        func page(_ days: [Int64]) -> Page {
+            let backups = days.map {
+                MomentsRecord.Snapshot(
+                    path: "b/\($0).db", taken: Timestamp(milliseconds: $0 * 86_400_000), revision: 1, bytes: 1)
+            }
+            return Page(MomentsRecord(place: "b", histories: [], backups: backups))
+        }
+        #expect(page([0, 1, 2, 3, 4]).text().hasSuffix("5 snapshots; the newest state is of 1970-01-05 00:00 UTC.\n"))
+        let missed = page([0, 1, 2, 4, 5])
+        #expect(missed.text().hasSuffix(" UTC; 1 gap.\n"))
+        #expect(missed.html.contains("class=\"gone\" title=\"1970-01-03 00:00\" style=\"left:40.00%;width:40.00%\""))
+    }
+
+    @Test("A database is drawn against its quota, and members of one name keep their IDs")
+    func health() {
+        var members = ["a1", "b2"].map {
+            MemberRecord(id: $0, name: $0 + "x", endpoint: nil, role: .voter, isHealthy: true, dbSize: 25)
+        }
+        members[0].dbQuota = 100
+        func page() -> Page { Page(HealthRecord(verdict: .done, cluster: "c", healthy: true, members: members)) }
+        #expect(page().html.contains("class=\"used\" style=\"width:25.00%\""))
+        #expect(!page().text().contains("  id"))
+        members[1].name = members[0].name
+        #expect(page().text().contains("  b2\n"), "\(page().text())")
+    }
+
     @Test("Several reports on one page have different anchors")
     func anchors() {
         let report = HostileRecords.everywhere("x")

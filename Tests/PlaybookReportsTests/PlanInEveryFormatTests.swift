@@ -35,8 +35,8 @@ import Testing
             parts += ["\"estimateSeconds\": 0.178", "\"reclaimBytes\": 4276224", "\"available\": 2", "\"may\""]
         } else {
             parts += [
-                "unavailable for 178ms to 3.2s", "reclaims about 4MiB", "1 member unavailable",
-                "m2 is unavailable for 178ms to 3.2s",
+                "unavailable for up to 4s", "reclaims about 4MiB", "1 member unavailable",
+                "m2 is unavailable for up to 4s",
                 "1 step known only at run time", "1 step skipped",
             ]
         }
@@ -48,11 +48,11 @@ import Testing
 
     @Test("Tables of the members show what each gives back, and for how long it is silent")
     func members() {
-        let row = "| m2 | voter | 4.1MiB | 24KiB | 24KiB | 4MiB | 178ms to 3.2s |\n"
+        let row = "| m2 | voter | 4.1MiB | 24KiB | 24KiB | 4MiB | up to 4s |\n"
         #expect(MarkdownReport.render(plan).contains(row), "\(MarkdownReport.render(plan))")
         #expect(MarkdownReport.render(plan).contains("| reclaims | unavailable for |"))
         let page = HTMLReport.render(plan)
-        #expect(page.contains("reclaims about 4MiB (99%), unavailable for 178ms to 3.2s"), "\(page)")
+        #expect(page.contains("reclaims about 4MiB (99%), unavailable for up to 4s"), "\(page)")
         #expect(page.contains("<b>4MiB</b><span>to be reclaimed</span>"))
         #expect(page.matches(of: /not in this plan/).count == 2)
     }

@@ -9,13 +9,7 @@ import Testing
         .appending(path: "../../docs/reports.md").standardizedFileURL.path
 
     private static func example(_ name: String) throws -> String? {
-        if name == "events" { return events }
-        guard let format = ReportFormat(rawValue: name) else { return nil }
-        let text = try format.render(ExampleRecord.record, Redactor(), previous: previous)
-        guard name == "json" else { return text }
-        // The rest is more of the same.
-        return text.split(separator: "\n", omittingEmptySubsequences: false).prefix(24).joined(separator: "\n")
-            + "\n  …\n"
+        try ReportFormat(rawValue: name)?.render(ExampleRecord.record, Redactor())
     }
 
     // The run before was a success.
@@ -26,24 +20,7 @@ import Testing
         return PrometheusReport.render(record, previous: nil)
     }
 
-    private static var events: String {
-        let record = ExampleRecord.record
-        let effect = Effect("defragment:\(ExampleRecord.m2.id)", .defragment(ExampleRecord.m2, estimate: 0.18))
-        let contents: [(EventLine.Content, Double)] = [
-            (.begun(.run, record.playbook, run: record.run.id), 0.02),
-            (.happened(.stepStarted(number: 2, count: 3, title: "Defragment every member", action: "defragment")), 1.4),
-            (.happened(.progress(step: 2, .init(what: "member", done: 0, total: 3, isBytes: false))), 1.42),
-            (.happened(.effectStarted(step: 2, effect)), 1.45),
-            (.happened(.effectEnded(step: 2, effect, .done, seconds: 0.169)), 1.62), (.ended(record), 5.4),
-        ]
-        return contents.enumerated().map { index, content in
-            let time = Timestamp(milliseconds: record.run.started.milliseconds + Int64(content.1 * 1000))
-            return EventLine.render(
-                content.0, .init(sequence: index + 1, time: time, seconds: content.1), Redactor())
-        }.joined()
-    }
-
-    @Test("Each example on the page is what its format writes, and every format has one")
+    @Test("Each example on the page is what its format writes, and every format is described")
     func examples() throws {
         let page = try String(contentsOfFile: Self.path, encoding: .utf8)
         var fresh = ""
@@ -63,8 +40,18 @@ import Testing
             try fresh.write(toFile: Self.path, atomically: true, encoding: .utf8)
         }
         #expect(page == fresh)
-        let wanted = Set(ReportFormat.ofRuns.map(\.rawValue)).subtracting(["html"]).union(["events"])
-        #expect(shown == wanted)
+        #expect(shown == ["text"])
+        let headings = page.split(separator: "\n").filter { $0.hasPrefix("## ") }
+        for format in ReportFormat.allCases { #expect(headings.contains { $0.contains(format.rawValue) }, "\(format)") }
+    }
+
+    @Test("The page names every metric of a run")
+    func metrics() throws {
+        let page = try String(contentsOfFile: Self.path, encoding: .utf8)
+        let written = PrometheusReport.render(ExampleRecord.record, previous: Self.previous)
+        let names = written.matches(of: /# TYPE etcd_playbook_([a-z_]+)/).map(\.output.1)
+        #expect(names.count > 5)
+        for name in names { #expect(page.contains("`\(name)`"), "\(name)") }
     }
 
     @Test("The alert on the page asks for metrics and labels that are written")

@@ -26,7 +26,7 @@ struct StoredReportTests {
     func report() throws {
         let record = try JSONDecoder().decode(RunRecord.self, from: Self.data("kept.json"))
         #expect(record.verdict == .failed)
-        let text = TextReport.render(record)
+        let text = TextReport.render(record, style: ReportStyle(isVerbose: true))
         #expect(text.contains("leader") && text.contains("healthy") && text.contains("kept/rescued"))
         for format in ReportFormat.ofRuns { #expect(!(try format.render(record, Redactor())).isEmpty) }
     }

@@ -24,24 +24,22 @@ import Testing
                 Plan of rolling  playbooks/rolling.yaml
                 Cluster cdf818194e3a8c32, etcd 3.4.23, 3 members
 
-                  member  id                role    db size  in use  state
-                  m1      8211f1d0f64f3269  leader   4.1MiB   24KiB  healthy
-                    endpoint http://127.0.0.1:2379
-                  m2      91bc3c398fb3c146  voter    4.1MiB   24KiB  healthy
-                    endpoint http://127.0.0.1:22379
-                  m3      fd422379fda50e48  voter         -       -  connection refused
-                  alarm: NOSPACE at m1 (8211f1d0f64f3269)
+                  member  role    endpoint                db size  in use  state
+                  m1      leader  http://127.0.0.1:2379    4.1MiB   24KiB  healthy
+                  m2      voter   http://127.0.0.1:22379   4.1MiB   24KiB  healthy
+                  m3      voter   -                             -       -  connection refused
+                  alarm: NOSPACE at m1
 
                    1. check-health  no change
                    2. Defragment every member  defragment  2 members unavailable in turn
-                      ! m2 (91bc3c398fb3c146) unavailable for 1s to 6.5s: 4.1MiB → 24KiB
-                      ! m1 (8211f1d0f64f3269) unavailable for 1s to 6.5s: 4.1MiB → 24KiB
+                      ! m2 unavailable for 1s to 7s: 4.1MiB → 24KiB
+                      ! m1 unavailable for 1s to 7s: 4.1MiB → 24KiB
                       guard others-have-quorum warns: 1 of 2 voters answer
                 -  3. Disarm  alarm-disarm  skipped
                       because: "false" is false
 
-                Lowest quorum margin: 0 (2 of 3 voters available) while m2 is defragmented.
-                Plan: m2 and m1 are unavailable in turn, for 1s to 6.5s each; 1 step skipped.
+                Quorum holds while m2 is defragmented: 2 of 3 voters available, none to spare.
+                Plan: m2 and m1 are unavailable in turn, for 1s to 7s each; 1 step skipped.
 
                 """)
     }
@@ -89,13 +87,11 @@ import Testing
                 ✓  1. Every member is healthy  check-health  unchanged, 12ms
                 ✓  2. Defragment every member  defragment  changed, 3m05s
                       members:
-                        name  id                before  after  reclaimed  blocked  leader
-                        m2    91bc3c398fb3c146  4.1MiB  24KiB       4MiB    120ms  no
-                        m1    8211f1d0f64f3269  4.1MiB  24KiB       4MiB    120ms  yes
-                      reclaimed: 8.1MiB
+                        name  before  after  reclaimed  blocked  leader
+                        m2    4.1MiB  24KiB       4MiB    120ms  no
+                        m1    4.1MiB  24KiB       4MiB    120ms  yes
 
-                Lowest quorum margin: 0 (2 of 3 voters available) while m2 is defragmented.
-                Run: done; 1 step changed the cluster; 2 of 2 steps succeeded; 3.4s.
+                Run: done; defragmented 2 members, reclaimed 8.1MiB; 3.4s.
 
                 """)
     }
@@ -116,7 +112,6 @@ import Testing
                         -- OUTCOME UNKNOWN: it may have been applied
                 -  2. After  status  not reached
 
-                Lowest quorum margin: 0 (2 of 3 voters available) while m2 is defragmented.
                 error: connection lost
                 help: look before you repeat it
                 Run: OUTCOME UNKNOWN, check the cluster before you run this again; the cluster may have been \
@@ -199,7 +194,7 @@ import Testing
                       because: steps.a.outputs.path: known only at run time
 
                 """))
-        #expect(text.hasSuffix("; 1 step may run or differ; 1 step known only at run time.\n"))
+        #expect(text.hasSuffix("; 1 step may turn out differently; 1 step known only at run time.\n"))
     }
 
     @Test("A run shows each fact once: not in the group around a step, in its guard, or in an output again")
@@ -253,7 +248,7 @@ import Testing
         #expect(summary([final]) == "Plan: 1 change that cannot be undone.")
         #expect(
             summary([SampleRecords.put(.planned), final, blocked])
-                == "Plan: 2 changes, 1 of which cannot be undone; m2 is unavailable for 1s to 6.5s.")
+                == "Plan: 2 changes, 1 of which cannot be undone; m2 is unavailable for 1s to 7s.")
     }
 
     @Test("Colours stand only where they are asked for, and change nothing but the colour")
@@ -276,16 +271,27 @@ import Testing
         #expect(text.contains("x\\u{1B}[2Jy\\u{D}\\u{202E}z"))
     }
 
-    @Test("Tables fit 80 columns, and a wider terminal if there is one; nothing that can be copied is cut")
+    @Test("At 80 columns a row is one line; --verbose shows all columns, and cuts nothing that can be copied")
     func tables() {
-        let record = SampleRecords.run([SampleRecords.defragmented])
+        var record = SampleRecords.run([SampleRecords.defragmented])
+        record.cluster?.members[0].endpoint = "https://etcd-0.etcd.production.example.org:2379"
         let lines = TextReport.render(record).split(separator: "\n")
         #expect(lines.allSatisfy { $0.count <= 80 })
-        #expect(lines.contains("    endpoint http://127.0.0.1:22379"))
-        let wide = TextReport.render(record, style: ReportStyle(tableWidth: 100))
-        #expect(wide.contains("  m1      8211f1d0f64f3269  leader  http://127.0.0.1:2379    4.1MiB"))
-        let narrow = TextReport.render(record, style: ReportStyle(width: 40, tableWidth: 40)).split(separator: "\n")
-        #expect(narrow.contains("    id 8211f1d0f64f3269"), "\(narrow.joined(separator: "\n"))")
+        #expect(lines[3...5].map { $0.prefix(4) } == ["  m1", "  m2", "  m3"], "\(lines)")
+        let wide = TextReport.render(record, style: ReportStyle(tableWidth: 120))
+        #expect(wide.contains("  m1      leader  https://etcd-0.etcd.production.example.org:2379"))
+        let all = TextReport.render(record, style: ReportStyle(width: 40, tableWidth: 40, isVerbose: true))
+        #expect(all.contains("id 8211f1d0f64f3269") && all.contains("endpoint http://127.0.0.1:22379"), "\(all)")
+    }
+
+    @Test("A healthy cluster has one line, and IDs appear if a run adds a member, which may take a name")
+    func quiet() {
+        var record = SampleRecords.run([SampleRecords.defragmented])
+        record.cluster?.members[2].isHealthy = true
+        #expect(!TextReport.render(record).contains("db size") && !TextReport.render(record).contains("8211f1d0"))
+        let add = Effect("add", .memberAdd(peerURLs: ["http://a:2380"], learner: true))
+        record.steps[0].effects.append(EffectRecord(add, kind: .write, outcome: .done))
+        #expect(TextReport.render(record).contains("NOSPACE at m1 (8211f1d0f64f3269)"))
     }
 
     @Test("No line of prose or of a table is wider than the style says")
@@ -311,7 +317,7 @@ import Testing
 
     /// The text after the cluster's table.
     private func tail(of text: String) -> String {
-        guard let range = text.firstRange(of: "3269)\n\n") else { return text }
+        guard let range = text.firstRange(of: "NOSPACE at m1\n\n") else { return text }
         return String(text[range.upperBound...])
     }
 }

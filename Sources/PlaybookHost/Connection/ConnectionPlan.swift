@@ -14,6 +14,8 @@ package struct ConnectionPlan: Sendable {
     package private(set) var announcement: String?
     /// The distribution of Kubernetes on this host that installs and upgrades the cluster; nil for other clusters.
     package private(set) var bundler: String?
+    /// The name of the context whose endpoints are used.
+    package private(set) var contextName: String?
 
     /// Why the operator's login is not used, and what to do; nil if it is used, or if there is none.
     private(set) var loginHelp: String?
@@ -25,6 +27,7 @@ package struct ConnectionPlan: Sendable {
     ) throws(SessionFailure) {
         var file = ConnectionSettings()
         if let context {
+            if !flags.hasPlace { contextName = context.name }
             if let node = try ContextFile.node(context.name, environment) {
                 file = ConnectionSettings(node.settings)
                 announcement = node.announcement

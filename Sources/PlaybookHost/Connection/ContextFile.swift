@@ -140,7 +140,7 @@ package struct ContextFile: Sendable {
     private func entries() throws(SessionFailure) -> [Node.Entry] {
         let bytes: [UInt8]
         do throws(UnreadableFile) { bytes = try YAMLFile.read(path) } catch {
-            let help = "describe your clusters there; docs/contexts.md has an example"
+            let help = "describe your clusters there; docs/connecting.md has an example"
             throw SessionFailure(.configuration, "\(path) cannot be read: \(error.reason)", help: help)
         }
         let document = YAMLDocument.parse(bytes, name: path)

@@ -130,7 +130,7 @@ package struct ProgressState: Sendable {
         switch event {
         case .planning(let what): startPlanning(what, now)
         case .stepStarted(let number, let count, let title, _): start(number, count, title, now)
-        case .effectStarted(_, let effect): detail = effect.change.facts.progress()
+        case .effectStarted(_, let effect): detail = Self.work(effect.change)
         case .effectEnded:
             detail = ""
             bytes = nil
@@ -139,6 +139,19 @@ package struct ProgressState: Sendable {
         case .asked(_, let text), .told(_, let text): requests.append(text)
         case .note(_, let text): detail = text
         case .stepEnded(let record): end(record)
+        }
+    }
+
+    /// What is happening now. Only the report needs to tell members of the same name apart.
+    private static func work(_ change: Change) -> String {
+        switch change {
+        case .defragment(let member, _, _): "defragmenting \(member.shortName)"
+        case .restart(let member, _, _): "restarting \(member.shortName)"
+        case .leader(let member): "moving the leadership to \(member.shortName)"
+        case .memberPromote(let member): "promoting \(member.shortName)"
+        case .memberRemove(let member): "removing \(member.shortName)"
+        case .file(let path, _): "writing \(path)"
+        default: change.facts.progress()
         }
     }
 

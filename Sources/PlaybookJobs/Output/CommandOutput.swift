@@ -21,6 +21,10 @@ package struct CommandOutput: Sendable {
     let origin: PlaybookOrigin?
     /// Whether work that takes long is shown on the terminal.
     package var showsProgress = true
+    /// Whether a text has all IDs, columns and outputs.
+    package var isVerbose = false
+    /// The files that get the result of a command that only reads, and the files that these must not replace.
+    package var reports: (targets: [ReportTarget], kept: [String]) = ([], [])
     private let result = Written()
 
     /// Whether standard output has something already.
@@ -53,7 +57,7 @@ package struct CommandOutput: Sendable {
         ReportStyle(
             usesColour: colours.usesColour(onTerminal: isTerminal, in: environment), isASCII: environment.isASCII,
             width: min(console.columns ?? 100, 100), tableWidth: min(console.columns ?? 80, 100),
-            wrapsResult: isTerminal)
+            wrapsResult: isTerminal, isVerbose: isVerbose)
     }
 
     /// Shows a warning, unless only failures are of interest.
@@ -73,8 +77,8 @@ package struct CommandOutput: Sendable {
     }
 
     // Redact before wrapping, because a wrapped secret is not recognised. The console redacts the text again.
-    private func show(_ failure: FailureRecord) {
-        console.show(MessageText.error((try? redactor.redact(failure)) ?? failure, style: messageStyle))
+    private func show(_ failure: FailureRecord, of record: RunRecord? = nil) {
+        console.show(MessageText.error((try? redactor.redact(failure)) ?? failure, of: record, style: messageStyle))
     }
 
     /// Shows a plan or a run.
@@ -83,7 +87,7 @@ package struct CommandOutput: Sendable {
     func show(_ record: RunRecord, after plan: RunRecord? = nil) throws(SessionFailure) {
         // If standard output is redirected, the reason for the failure is also shown on standard error.
         if let error = record.error, format != .text || !(environment.outputIsTerminal || console.hasOneDestination) {
-            show(error)
+            show(error, of: record)
         }
         let plan = environment.outputIsTerminal ? plan : nil
         let record = format == .text ? forText(record) : record
@@ -100,6 +104,26 @@ package struct CommandOutput: Sendable {
     /// Shows a record in the selected format.
     package func show<Record: Codable>(_ record: Record, page: (Record) -> Page) throws(SessionFailure) {
         try show(text: { () throws in try format.render(record, redactor, style: style, page: page) })
+    }
+
+    /// Shows the result of a command that only reads, unless it is quiet, and writes its reports.
+    package func deliver<Record: Codable>(
+        _ record: Record, exitCode: Int32, page: (Record) -> Page
+    ) async throws(SessionFailure) {
+        if shows(resultWith: exitCode) { try show(record, page: page) }
+        try await write(record, page: page)
+    }
+
+    /// Ends such a command without a result. Its reports get the error, so that no older result remains.
+    package func deliver(_ failure: SessionFailure) async -> Int32 {
+        try? await write(ErrorRecord(failure.verdict, failure.failure)) { Page($0) }
+        return fail(failure)
+    }
+
+    private func write<Record: Codable>(_ record: Record, page: (Record) -> Page) async throws(SessionFailure) {
+        let files = try await OpenReports.open(reports.targets, playbooks: reports.kept)
+        defer { files.discard() }
+        try await files.write { try $0.format.render(record, redactor, page: page) }
     }
 
     /// Shows findings as messages.

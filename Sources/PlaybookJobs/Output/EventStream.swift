@@ -69,6 +69,8 @@ private let progressSeconds = 0.5
 
 extension SessionFailure {
     static func replacesPlaybook(_ path: String) -> SessionFailure {
-        SessionFailure(.outputUnwritable, "\(path) would replace the playbook", help: "name another path")
+        SessionFailure(
+            .outputUnwritable, "\(path) would replace the playbook, or another file that the command reads",
+            help: "name another path")
     }
 }

@@ -145,7 +145,9 @@ extension Diagnostic {
                 .wrongKind, at: .fileStart, "this is a Kubernetes manifest", help: "use it with kubectl; \(start)")
         }
         guard has("- hosts:", "  hosts:", "- import_playbook:", "- ansible.", "  ansible.") else { return nil }
-        return Diagnostic(.wrongKind, at: .fileStart, "this is an Ansible file", help: "use it with Ansible; \(start)")
+        return Diagnostic(
+            .wrongKind, at: .fileStart, "this is an Ansible file",
+            help: "use it with Ansible; \(start), with steps: of action: and with:")
     }
 
     fileprivate static func unusedInput(_ input: InputDeclaration) -> Diagnostic {

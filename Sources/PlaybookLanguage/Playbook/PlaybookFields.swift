@@ -18,6 +18,9 @@ struct PlaybookFields: ArgumentSet {
         guard name.value.trimmingBlanks.isEmpty else { return [] }
         return [FieldProblem("name", "the playbook needs a name", code: .invalidText)]
     }
+
+    /// The names of these keys in other tools.
+    static let otherNames = ["vars": "inputs", "variables": "inputs", "params": "inputs", "parameters": "inputs"]
 }
 
 /// The keys that actions and groups have in common.

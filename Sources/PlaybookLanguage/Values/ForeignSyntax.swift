@@ -51,7 +51,8 @@ enum ShellSyntax {
     }
 
     private static func help(for syntax: Substring, _ place: Place) -> String {
-        let name = name(at: syntax.drop { $0 == "$" || $0 == "{" })
+        // Terraform writes ${var.NAME}.
+        let name = name(at: syntax.drop { $0 == "$" || $0 == "{" }.trimmingPrefix("var."))
         if name == "HOME", place != .key { return "write ~ for the home folder" }
         guard place != .input else { return "write the path itself" }
         if syntax.contains("date") { return "write ${{ run.stamp }} for the time of the run" }
@@ -85,24 +86,27 @@ enum ForeignSyntax {
 /// Finds text that looks like an expression of another tool, and would be used unchanged.
 enum LookalikeExpression {
     /// The findings about all text in a node.
-    static func findings(in node: Node) -> [Diagnostic] {
-        if let scalar = node.scalar { return finding(scalar, at: node.range).map { [$0] } ?? [] }
-        if let items = node.items { return items.flatMap(findings(in:)) }
-        return node.entries?.flatMap { findings(in: $0.value) } ?? []
+    ///
+    /// - Parameter isPlace: whether it says where something goes or comes from. A value can be a template on purpose.
+    static func findings(in node: Node, isPlace: Bool = false) -> [Diagnostic] {
+        if let scalar = node.scalar { return finding(scalar, at: node.range, isPlace).map { [$0] } ?? [] }
+        if let items = node.items { return items.flatMap { findings(in: $0) } }
+        return node.entries?.flatMap { findings(in: $0.value, isPlace: ["to", "from"].contains($0.key)) } ?? []
     }
 
-    private static func finding(_ scalar: Scalar, at range: SourceRange) -> Diagnostic? {
+    private static func finding(_ scalar: Scalar, at range: SourceRange, _ isPlace: Bool) -> Diagnostic? {
         guard scalar.text.contains("{"), !Template.isTemplate(scalar) else { return nil }
         for (open, close) in [("{{", "}}"), ("${", "}")] {
             guard let start = scalar.text.firstRange(of: open),
                 let end = scalar.text[start.upperBound...].firstRange(of: close)
             else { continue }
             let inner = scalar.text[start.upperBound..<end.lowerBound].trimmingBlanks
-            guard isName(inner) else { continue }
+            let isVariable = isPlace && open == "{{" && !inner.isEmpty && inner.allSatisfy { $0.isLetter || $0 == "_" }
+            guard isName(inner) || isVariable else { continue }
             return Diagnostic(
                 .lookalikeExpression, at: range.firstLine,
                 "\"\(scalar.text[start.lowerBound..<end.upperBound])\" is not an expression, but plain text",
-                help: "write ${{ \(inner) }}")
+                help: "write ${{ \(isName(inner) ? "" : "inputs.")\(inner) }}")
         }
         return nil
     }

@@ -14,13 +14,7 @@ package struct ActionManual {
 
     /// All actions with their summaries.
     package func table(style: ReportStyle = .plain) -> String {
-        var page = TextPage(style)
-        let width = actions.map(\.name.count).max() ?? 0
-        for action in actions {
-            let head = action.name + TextPage.spaces(width - action.name.count + 2)
-            page.prose(action.summary, head: head, tone: .strong)
-        }
-        return page.text
+        MessageText.list(actions.map { ($0.name, $0.summary) }, style: style)
     }
 
     /// The page of one action; nil if it does not exist.
@@ -80,8 +74,7 @@ package struct ActionManual {
             A step names one action and its arguments. `etcd-playbook explain NAME` shows one of these \
             entries.
 
-            Every argument takes `${{ }}` unless it says "literal". The keys that every step can have are in \
-            `etcd-playbook explain schema`.
+            Every argument takes `${{ }}` unless it says "literal". See [Steps](language.md#steps) for the keys of every step.
 
             | action | what it does |
             |---|---|
@@ -160,7 +153,7 @@ private struct FieldRow {
         if field.isRequired {
             words.append("required")
         } else if let text = field.byDefault?.text, !text.isEmpty {
-            words.append("otherwise \(text)")
+            words.append("default: \(text)")
         }
         return words.joined(separator: ", ")
     }

@@ -76,10 +76,12 @@ enum RecordTable {
             if case .record(let fields) = item { fields } else { nil }
         }
         guard !records.isEmpty, records.count == min(items.count, shownRows) else { return nil }
-        let columns = FieldOrder.sorted(Array(Set(records.flatMap(\.keys))))
+        // A leader hands over before it is defragmented, so that column seldom has news.
+        let noneLed = records.allSatisfy { $0["blocked"] != nil && $0["leader"] == .bool(false) }
+        let columns = FieldOrder.sorted(Array(Set(records.flatMap(\.keys)).subtracting(noneLed ? ["leader"] : [])))
         guard !columns.isEmpty else { return nil }
         let rows = byName(records).map { record in columns.map { cell(record[$0]) } }
-        return TextTable(titles: columns.map { HumanValue.title($0) }, rows: rows)
+        return TextTable(titles: columns.map { HumanValue.title($0) }, rows: rows, optional: optional)
     }
 
     /// Members in the order of their names, as in all other tables. Other records keep their order, and so do
@@ -101,6 +103,9 @@ enum RecordTable {
     }
 
     private static let shownRows = 50
+    private static let optional = [
+        "latency", "lag", "free share", "db size free", "db quota usage", "db quota", "compact revision", "endpoint",
+    ]
 }
 
 extension RecordedValue {

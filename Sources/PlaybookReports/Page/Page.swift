@@ -10,6 +10,7 @@ package struct Page {
     let title: String?
     /// The result; nil if the page only lists something.
     var result: Result?
+    var names = MemberNames()
     private(set) var parts: [Part] = []
 
     init(_ name: String, title: String? = nil) {

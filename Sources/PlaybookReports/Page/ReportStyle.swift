@@ -9,12 +9,15 @@ package struct ReportStyle: Sendable, Hashable {
     package var tableWidth: Int
     /// Whether to wrap titles and the last line, too. In a file each is one line, so that programs can search for its words.
     package var wrapsResult: Bool
+    /// Whether to show all IDs, columns and outputs.
+    package var isVerbose: Bool
+    var names = MemberNames()
 
     package init(
         usesColour: Bool = false, isASCII: Bool = false, width: Int = 100, tableWidth: Int = 80,
-        wrapsResult: Bool = false
+        wrapsResult: Bool = false, isVerbose: Bool = false
     ) {
-        self.wrapsResult = wrapsResult
+        (self.wrapsResult, self.isVerbose) = (wrapsResult, isVerbose)
         self.tableWidth = max(tableWidth, 40)
         self.usesColour = usesColour
         self.isASCII = isASCII
@@ -40,6 +43,13 @@ extension ReportStyle {
 
     func paint(_ text: String, _ tone: Tone) -> String {
         usesColour && !text.isEmpty ? "\u{1B}[\(tone.rawValue)m\(text)\u{1B}[0m" : text
+    }
+
+    /// The same style for a text about these members.
+    func knowing(_ names: MemberNames) -> ReportStyle {
+        var style = self
+        if !isVerbose { style.names = names }
+        return style
     }
 
     var arrow: String { isASCII ? "->" : "→" }

@@ -1,5 +1,5 @@
-/// Rows of cells in aligned columns, with numbers on the right. If the table is wider than the page, the widest texts
-/// are truncated first, and then whole columns move to a line below their row.
+/// Rows of cells in aligned columns, with numbers on the right. If the table is wider than the page, optional columns are
+/// left out and the widest texts are truncated. If that is not enough, whole columns move to a line below their row.
 struct TextTable {
     struct Cell {
         var text: String
@@ -18,6 +18,8 @@ struct TextTable {
     var rows: [[Cell]] = []
     /// Whether a program that reads the text gets each row whole, in one line.
     var isWholeInPipes = false
+    /// The columns that a narrow page does without, the least important first. `--verbose` shows them in any case.
+    var optional: [String] = []
     /// The columns with numbers, some of which may be missing.
     var numbers: Set<Int> {
         Set(
@@ -42,6 +44,12 @@ struct TextTable {
         let room = style.tableWidth - indent
         var table = self
         var moved: [Int] = []
+        if let column = titles.firstIndex(of: "id"), rows.allSatisfy({ style.names.isNeedless($0[column].text) }) {
+            table.remove("id")
+        }
+        for title in optional where !style.isVerbose && table.width(table.widths(.max / 2)) > room {
+            table.remove(title)
+        }
         while table.width(table.widths(room)) > room, let title = table.nextMovable {
             table.remove(title)
             moved += titles.indices.filter { titles[$0] == title }

@@ -4,9 +4,12 @@ extension Page {
     /// A cluster's health: one line for each member, and a verdict.
     package init(_ record: HealthRecord) {
         let version = Self.commonVersion(record.members).map { ", etcd \($0)" } ?? ""
-        self.init("Health", title: record.cluster.map { "Cluster \($0)\(version)" })
+        self.init("Health", title: record.cluster.map { "Cluster \(record.context ?? $0)\(version)" })
+        names = MemberNames(record.members)
         if record.cluster != nil {
+            add(.picture(Self.tiles(record)))
             gap()
+            add(.picture(Self.gauges(record)))
             let showsVersions = Self.commonVersion(record.members) == nil
             add(.table(.members(record.members, showsVersions, showsLoad: true, state: Self.state), indent: 2))
             let facts = Self.facts(record)
@@ -21,6 +24,34 @@ extension Page {
         for warning in record.warnings { prose(warning, label: "warning: ", tone: .doubtfulHead, indent: 2) }
         failure(record.error)
         result = Self.result(record)
+    }
+
+    private static func tiles(_ record: HealthRecord) -> Markup {
+        let voters = record.members.filter { !$0.isLearner }
+        let (working, quorum) = (voters.count(where: \.isHealthy), voters.count / 2 + 1)
+        let leader = record.members.first { $0.role == .leader }
+        return HTMLPage.tiles([
+            (
+                "voters healthy", "\(working) of \(voters.count)", "a quorum needs \(quorum)"
+            ),
+            ("leader", leader?.shownName ?? "none found", ""),
+            (
+                "checked", record.checked.map { String($0.minute.suffix(5)) + " UTC" },
+                String(record.checked?.minute.prefix(10) ?? "")
+            ),
+        ])
+    }
+
+    /// Each database against its quota.
+    private static func gauges(_ record: HealthRecord) -> Markup {
+        let bars = record.members.byName.compactMap { member -> BarPicture.Bar? in
+            guard let size = member.dbSize, let quota = member.dbQuota, quota > 0 else { return nil }
+            let used = min(member.dbSizeInUse ?? size, size)
+            return BarPicture.Bar(
+                name: member.shownName, amounts: [Double(used), Double(size) - Double(used)],
+                remark: "\(HumanValue.size(size)) of a quota of \(HumanValue.size(quota))", whole: Double(quota))
+        }
+        return BarPicture(legend: [("used", "in use"), ("free", "free space in the file")], bars: bars).markup
     }
 
     /// The fill levels of the databases, and when certificates expire.
@@ -97,27 +128,28 @@ extension TextTable {
     ///   - showsVersions: whether the releases are of interest.
     ///   - showsLoad: whether to add how fast each member is.
     static func members(
-        _ members: [MemberRecord], _ showsVersions: Bool, showsLoad: Bool = false, state: (MemberRecord) -> Cell
+        _ members: [MemberRecord], _ showsVersions: Bool, showsLoad: Bool = false,
+        state: @escaping (MemberRecord) -> Cell
     ) -> TextTable {
-        let titles = [
-            "member", "id", "role", "endpoint", showsVersions ? "version" : nil, "db size", "in use",
-            showsLoad ? "lag" : nil, showsLoad ? "latency" : nil, "state",
+        func size(_ bytes: Int64?) -> Cell { Cell(bytes.map(HumanValue.size) ?? "-", isNumber: true) }
+        let columns: [(title: String, isShown: Bool, cell: (MemberRecord) -> Cell)] = [
+            ("member", true, { .init($0.shownName) }),
+            ("state", showsLoad, state),
+            ("role", true, { .init($0.role.rawValue) }),
+            ("endpoint", true, { .init($0.endpoint ?? "-") }),
+            ("version", showsVersions, { .init($0.version ?? "-") }),
+            ("db size", true, { size($0.dbSize) }),
+            ("in use", true, { size($0.dbSizeInUse) }),
+            ("lag", showsLoad, { .init($0.raftLag.map { "\($0)" } ?? "-", isNumber: true) }),
+            ("latency", showsLoad, { .init($0.latency.map(HumanValue.duration) ?? "-", isNumber: true) }),
+            ("id", true, { .init($0.id) }),
+            // Here it can be a sentence.
+            ("state", !showsLoad, state),
         ]
-        let rows = members.byName.map { member -> [Cell] in
-            let identity: [Cell] = [
-                .init(member.shownName), .init(member.id), .init(member.role.rawValue), .init(member.endpoint ?? "-"),
-            ]
-            let sizes = [member.dbSize, member.dbSizeInUse].map { size in
-                Cell(size.map(HumanValue.size) ?? "-", isNumber: true)
-            }
-            let load: [Cell] = [
-                .init(member.raftLag.map { "\($0)" } ?? "-", isNumber: true),
-                .init(member.latency.map(HumanValue.duration) ?? "-", isNumber: true),
-            ]
-            return identity + (showsVersions ? [.init(member.version ?? "-")] : []) + sizes + (showsLoad ? load : [])
-                + [state(member)]
-        }
-        return TextTable(titles: titles.compactMap { $0 }, rows: rows)
+        let shown = columns.filter(\.isShown)
+        return TextTable(
+            titles: shown.map(\.title), rows: members.byName.map { member in shown.map { $0.cell(member) } },
+            optional: ["latency", "lag", "in use", "endpoint"])
     }
 }
 

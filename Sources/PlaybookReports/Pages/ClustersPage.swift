@@ -26,7 +26,7 @@ extension Page {
             subject: "Clusters",
             word: failed == 0 ? "\(rows.count - left) of \(rows.count) good" : "\(failed) of \(rows.count) FAILED",
             details: (left == 0 ? [] : ["\(left) not started"])
-                + [hasRuns ? "for details, use etcd-playbook show RUN" : "for details, name one context"],
+                + [hasRuns ? "for details, use etcd-playbook history RUN" : "for details, name one context"],
             tone: failed > 0 ? .badHead : left > 0 ? .doubtfulHead : .good)
     }
 

@@ -112,11 +112,17 @@ extension Page {
 extension Page {
     /// What fills a database.
     package init(_ record: UsageRecord) {
-        self.init("Usage", title: record.source)
+        // The member that has sent its database, or a file.
+        self.init("Usage", title: record.source.replacing(/\s\([0-9a-f]{12,16}\)$/, with: ""))
         let total = record.total
-        prose(
-            "\(HumanValue.size(record.size)) with \(HumanValue.count(total.keys, "key")) in "
-                + "\(HumanValue.count(total.revisions, "revision"))")
+        result = Result(
+            subject: "Usage",
+            word: HumanValue.size(record.size),
+            details: [
+                "\(HumanValue.count(total.keys, "key")) in \(HumanValue.count(total.revisions, "revision"))",
+                Self.advice(record),
+            ], tone: .strong)
+        add(.picture(Self.picture(record)))
         gap()
         add(.table(Self.prefixes(record), indent: 2))
         for (title, groups) in [("namespace", record.namespaces), ("kind", record.kinds)] {
@@ -133,17 +139,33 @@ extension Page {
             add(.table(Self.busiest(busiest), indent: 2))
         }
         gap()
-        prose(Self.advice(record))
+    }
+
+    /// The whole file, and each prefix on the same scale.
+    private static func picture(_ record: UsageRecord) -> Markup {
+        func bar(_ name: String, _ share: UsageRecord.Share, free: Int64 = 0) -> BarPicture.Bar {
+            BarPicture.Bar(
+                name: name, amounts: [share.live, share.history, free].map(Double.init),
+                remark: "\(HumanValue.size(share.live)) live, \(HumanValue.size(share.history)) history")
+        }
+        let whole = bar("together", record.total, free: max(record.size - record.sizeAfterDefragmentation, 0))
+        return BarPicture(
+            legend: [("used", "live"), ("older", "history"), ("free", "free")],
+            bars: [whole] + record.prefixes.map { bar(name(of: $0), $0) }
+        ).markup
+    }
+
+    private static func name(of share: UsageRecord.Share) -> String {
+        share.isRest ? "\(share.prefix) (others)" : share.prefix.bytes.isEmpty ? "(all)" : "\(share.prefix)"
     }
 
     private static func prefixes(_ record: UsageRecord) -> TextTable {
         var table = TextTable(titles: ["keys below", "share", "live", "history", "keys", "revisions"])
         let all = max(record.total.live + record.total.history, 1)
         for share in record.prefixes {
-            let name = share.prefix.bytes.isEmpty ? "(all)" : "\(share.prefix)"
             let percent = (share.live + share.history) * 100 / all
             table.rows.append([
-                .init(share.isRest ? "\(share.prefix) (others)" : name),
+                .init(name(of: share)),
                 .init("\(percent)%", isNumber: true),
                 .init(HumanValue.size(share.live), isNumber: true),
                 .init(HumanValue.size(share.history), isNumber: true),
@@ -189,9 +211,8 @@ extension Page {
     }
 
     private static func advice(_ record: UsageRecord) -> String {
-        let defragmented = HumanValue.size(max(record.size - record.sizeAfterDefragmentation, 0))
-        let compacted = HumanValue.size(max(record.size - record.sizeAfterCompaction, 0))
-        return "A defragmentation reclaims about \(defragmented). After a compaction of all history, it reclaims about "
-            + "\(compacted)."
+        let defragmented = HumanValue.estimate(max(record.size - record.sizeAfterDefragmentation, 0))
+        let compacted = HumanValue.estimate(max(record.size - record.sizeAfterCompaction, 0))
+        return "a defragmentation reclaims about \(defragmented), or \(compacted) after a compaction of all history"
     }
 }

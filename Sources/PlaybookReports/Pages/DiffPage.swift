@@ -1,35 +1,52 @@
 package import PlaybookRecord
 
 extension Page {
-    /// The keys that differ, and how many there are below each prefix.
+    /// How many keys differ below each prefix, and which.
     package init(_ record: DiffRecord) {
         self.init("Differences", title: "\(record.from) → \(record.to)")
         guard record.total.sum > 0 else {
-            prose("All keys have the same values.")
+            result = Result(
+                subject: "Differences", word: "none", details: ["all keys have the same values"], tone: .good)
             return
+        }
+        result = Result(
+            subject: "Differences", word: HumanValue.count(record.total.sum, "key"), details: [record.total.words],
+            tone: .strong)
+        let bars = record.prefixes.map { counts in
+            BarPicture.Bar(
+                name: counts.prefix.bytes.isEmpty ? "(all)" : "\(counts.prefix)",
+                amounts: [counts.added, counts.changed, counts.deleted].map(Double.init), remark: counts.words)
+        }
+        add(
+            .picture(
+                BarPicture(legend: [("added", "added"), ("older", "changed"), ("gone", "deleted")], bars: bars).markup))
+        gap()
+        if record.omitted > 0 {
+            var table = TextTable(titles: ["keys below", "added", "changed", "deleted"])
+            table.rows = record.prefixes.map { counts in
+                [.init("\(counts.prefix)")]
+                    + [counts.added, counts.changed, counts.deleted].map { .init("\($0)", isNumber: true) }
+            }
+            add(.table(table, indent: 2))
+            gap()
         }
         var table = TextTable(titles: ["", "key"])
         for key in record.keys {
-            let mark = key.change == .added ? "+" : key.change == .deleted ? "-" : "~"
-            table.rows.append([.init(mark), .init("\(key.key)")])
+            let mark: TextTable.Cell =
+                key.change == .added
+                ? .init("+", .good) : key.change == .deleted ? .init("-", .bad) : .init("~", .doubtful)
+            table.rows.append([mark, .init("\(key.key)")])
             if let before = key.before { table.rows.append([.init(""), .init("  before: \(before)")]) }
             if let after = key.after { table.rows.append([.init(""), .init("  after:  \(after)")]) }
         }
         add(.table(table))
         if record.omitted > 0 {
             prose("\(HumanValue.count(record.omitted, "more difference")); show them with --limit")
-            gap()
-            var table = TextTable(titles: ["keys below", "added", "changed", "deleted"])
-            for counts in record.prefixes {
-                table.rows.append([
-                    .init("\(counts.prefix)"), .init("\(counts.added)", isNumber: true),
-                    .init("\(counts.changed)", isNumber: true), .init("\(counts.deleted)", isNumber: true),
-                ])
-            }
-            add(.table(table, indent: 2))
         }
         gap()
-        let total = record.total
-        prose("\(total.added) added, \(total.changed) changed, \(total.deleted) deleted.")
     }
+}
+
+extension DiffRecord.Counts {
+    fileprivate var words: String { "\(added) added, \(changed) changed, \(deleted) deleted" }
 }

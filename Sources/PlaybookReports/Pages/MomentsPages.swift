@@ -4,14 +4,17 @@ extension Page {
     /// The moments that can be restored, the gaps between them, and the snapshots.
     package init(_ record: MomentsRecord) {
         self.init(record.histories.isEmpty ? "Backups" : "Moments", title: record.place)
+        result = Self.result(record)
+        if let timeline = BackupTimeline(record) { add(.picture(timeline.markup)) }
+        gap()
         for history in record.histories {
             add(.heading("History \(history.name)"))
             for span in history.spans {
                 if span.from == span.to, span.firstRevision == span.lastRevision {
-                    prose("\(span.from), revision \(span.firstRevision)", label: "one moment ", tone: .good)
+                    prose("\(span.from.second), revision \(span.firstRevision)", label: "one moment ", tone: .good)
                 } else {
                     prose(
-                        "from \(span.from) to \(span.to), revisions \(span.firstRevision) to \(span.lastRevision)",
+                        "from \(span.from.second) to \(span.to.second), revisions \(span.firstRevision) to \(span.lastRevision)",
                         label: "any moment ", tone: .good)
                 }
                 for gap in history.gaps where gap.firstRevision == span.lastRevision + 1 {
@@ -24,12 +27,12 @@ extension Page {
                 prose("its snapshot is missing, so nothing can be restored", label: "gap ", tone: .doubtfulHead)
             }
             gap()
-            add(.table(Self.snapshots(history.snapshots, withPaths: false)))
+            add(.table(Self.snapshots(history.snapshots, below: nil)))
             prose("\(HumanValue.count(history.segments, "file")) with changes, \(HumanValue.size(history.bytes))")
             gap()
         }
         if !record.backups.isEmpty {
-            add(.table(Self.snapshots(record.backups, withPaths: true)))
+            add(.table(Self.snapshots(record.backups, below: record.place)))
             gap()
         }
         guard !record.backups.isEmpty || record.histories.contains(where: { !$0.spans.isEmpty }) else { return }
@@ -40,13 +43,27 @@ extension Page {
                 ? "To restore the newest: \(command)" : "To restore one: \(command) --at TIME, or --revision NUMBER")
     }
 
-    private static func snapshots(_ snapshots: [MomentsRecord.Snapshot], withPaths: Bool) -> TextTable {
-        var table = TextTable(titles: ["snapshot taken", "revision", "size"] + (withPaths ? ["path"] : []))
+    private static func result(_ record: MomentsRecord) -> Result {
+        let snapshots = record.backups + record.histories.flatMap(\.snapshots)
+        let newest = (record.backups.map(\.taken) + record.histories.flatMap(\.spans).map(\.to)).max()
+        let gaps = record.histories.flatMap(\.gaps).count + record.overdue.count
+        return Result(
+            subject: "Backups", word: HumanValue.count(snapshots.count, "snapshot"),
+            details: [newest.map { "the newest state is of \($0.minute) UTC" } ?? "nothing can be restored"]
+                + (gaps > 0 ? [HumanValue.count(gaps, "gap")] : []),
+            tone: newest == nil ? .badHead : gaps > 0 ? .doubtfulHead : .strong)
+    }
+
+    /// - Parameter folder: where the paths begin; nil for a table without them.
+    private static func snapshots(_ snapshots: [MomentsRecord.Snapshot], below folder: String?) -> TextTable {
+        var table = TextTable(titles: ["snapshot taken", "revision", "size"] + (folder == nil ? [] : ["path"]))
+        table.optional = ["revision"]
+        let start = folder.map { $0.hasSuffix("/") ? $0 : $0 + "/" }
         for snapshot in snapshots {
             let revision = snapshot.revision == 0 ? "-" : "\(snapshot.revision)"
-            let cells =
-                ["\(snapshot.taken)", revision, HumanValue.size(snapshot.bytes)] + (withPaths ? [snapshot.path] : [])
-            table.rows.append(cells.map { .init($0) })
+            let path = start.map { [String(snapshot.path.trimmingPrefix($0))] } ?? []
+            table.rows.append(
+                ([snapshot.taken.second, revision, HumanValue.size(snapshot.bytes)] + path).map { .init($0) })
         }
         return table
     }
@@ -69,11 +86,16 @@ extension Page {
             if record.error == nil { prose("The keys did not change\(record.since.map { " since \($0)" } ?? "").") }
             return
         }
-        let before = record.revisionBefore ?? last.before
         gap()
+        let burst = record.revisionBefore.flatMap { $0 == last.before ? nil : $0 }
         prose(
-            "To see the state before the last \(before == last.before ? "one" : "deletions"): etcd-playbook diff \(record.place) "
-                + "--revision \(before); to restore it: etcd-playbook snapshot restore \(record.place) --revision \(before)"
-        )
+            "The state before the last one is --revision \(last.before)"
+                + (burst.map { ", and before the whole burst of deletions --revision \($0)" } ?? "")
+                + ". Add that to etcd-playbook diff \(record.place), or to snapshot restore.")
     }
+}
+
+extension Timestamp {
+    /// To the second: `2026-11-21T03:04:05Z`.
+    fileprivate var second: String { description.prefix(19) + "Z" }
 }

@@ -9,6 +9,8 @@ extension Page {
             return
         }
         var table = TextTable(titles: ["id", "started (UTC)", "playbook", "result", "time", "cluster"])
+        // The id begins with the time of the start.
+        table.optional = ["started (UTC)", "time", "cluster"]
         for run in runs {
             let time = run.ended.map { Double($0.milliseconds - run.started.milliseconds) / 1000 }
             table.rows.append([
@@ -56,6 +58,15 @@ extension Page {
             Fact("by", "\(holder.user)@\(holder.host), process \(holder.process)"), Fact("since", "\(holder.since)"),
         ]
         add(.facts(facts + step + [Fact("ends", end)], column: 8))
+    }
+}
+
+extension Page {
+    /// A command that has no result.
+    package init(_ record: ErrorRecord) {
+        self.init("Error")
+        failure(record.error)
+        result = Result(subject: "Result", word: "none", details: ["exit code \(record.exitCode)"], tone: .badHead)
     }
 }
 

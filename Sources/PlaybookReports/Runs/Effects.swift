@@ -39,6 +39,8 @@ struct EffectText {
 
     /// The state before and after it; nil if the subject says enough.
     var values: String? {
+        // The estimate is in the subject, and the measured sizes are in the table of the step.
+        if case .defragment(_, _, let reclaimed) = effect.change, reclaimed != nil { return nil }
         let known = [effect.before, effect.after].compactMap { $0.map(withoutSubject) }.filter { !$0.isEmpty }
         return known.isEmpty ? nil : known.joined(separator: " \(style.arrow) ")
     }

@@ -41,6 +41,12 @@ extension ClusterRecord {
     /// "production, etcd 3.5.16, 3 members, ID cdf818194e3a8c32"
     var words: String { name + details + (name == id ? "" : ", ID \(id)") }
 
+    /// "http://10.0.0.1:2379 and 2 more, etcd 3.5.16, 3 members"
+    var shortWords: String {
+        guard context == nil, let first = endpoints?.first, let count = endpoints?.count else { return name + details }
+        return first + (count > 1 ? " and \(count - 1) more" : "") + details
+    }
+
     private static let mostEndpoints = 3
 }
 
@@ -60,30 +66,32 @@ extension RehearsalRecord {
 struct QuorumText {
     private let moment: QuorumMargin
     private let kind: RunRecord.Kind
+    /// Whether the reader has to know it: the quorum is lost, or changes that count votes are still to come.
+    let matters: Bool
 
     /// Nil if no cluster was reached. Also nil for a margin that is not proven: the links between the members are measured
     /// only for changes of the voters or the leader.
     init?(_ record: RunRecord) {
-        guard let moment = record.quorum,
-            moment.margin <= 0
-                || record.steps.contains(where: { $0.effects.contains(where: \.change.facts.countsVotes) })
-        else { return nil }
+        let countsVotes = record.steps.contains { $0.effects.contains(where: \.change.facts.countsVotes) }
+        guard let moment = record.quorum, moment.margin <= 0 || countsVotes else { return nil }
+        matters = moment.margin < 0 || countsVotes && (record.kind == .plan || record.verdict != .done)
         self.moment = moment
         kind = record.kind
     }
 
-    var sentence: String { "\(title): \(detail)." }
+    var sentence: String { title + (moment.margin < 0 ? ": " : " ") + detail + "." }
 
     var title: String {
-        guard moment.margin < 0 else { return "Lowest quorum margin" }
+        guard moment.margin < 0 else { return "Quorum" }
         guard !isBeforeChange else { return "No quorum" }
         return kind == .plan ? "The quorum will be lost" : "The quorum was lost"
     }
 
     var detail: String {
-        let voters = "\(moment.available) of \(moment.voters) voters available"
-        return (moment.margin < 0 ? "\(voters), \(moment.quorum) required, " : "\(moment.margin) (\(voters)) ")
-            + (isBeforeChange ? moment.what : "while \(moment.what)")
+        let voters = "\(moment.available) of \(HumanValue.count(moment.voters, "voter")) available"
+        let time = isBeforeChange ? moment.what : "while \(moment.what)"
+        guard moment.margin >= 0 else { return "\(voters), \(moment.quorum) required, \(time)" }
+        return "holds \(time): \(voters), \(moment.margin == 0 ? "none" : "\(moment.margin)") to spare"
     }
 
     // `what` completes "while …", except for the time before a change.
@@ -167,7 +175,7 @@ enum PlanSummary {
 
     private static func steps(_ steps: [StepRecord]) -> [String] {
         let counts: [(StepRecord.Status, String)] = [
-            (.may, "may run or differ"), (.undetermined, "known only at run time"), (.skipped, "skipped"),
+            (.may, "may turn out differently"), (.undetermined, "known only at run time"), (.skipped, "skipped"),
             (.failed, "will fail"),
         ]
         return counts.compactMap { status, words in
@@ -183,7 +191,12 @@ enum RunSummary {
         let steps = StepTree(record).leaves.map(\.step)
         let succeeded = steps.count { $0.status == .succeeded }
         var parts = [unfinished(record) ?? Ending.words(record)]
-        if !record.verdict.promisesNoChange || record.hasChanges {
+        if record.verdict == .done, unfinished(record) == nil {
+            parts += Deeds(record).words
+            let skipped = steps.count { $0.status == .skipped }
+            if skipped > 0 { parts.append("\(HumanValue.count(skipped, "step")) skipped") }
+            if succeeded + skipped < steps.count { parts.append("\(succeeded) of \(steps.count) steps succeeded") }
+        } else if !record.verdict.promisesNoChange || record.hasChanges {
             parts.append(changed(steps, record.verdict.promisesNoChange ? " before" : ""))
             // A journal without an end does not contain the number of steps.
             let all = unfinished(record) == nil ? "\(succeeded) of " : ""

@@ -83,6 +83,16 @@ struct ShownStep {
 
     var notes: [String] { step.furtherNotes.filter { !isSaidInside($0) } }
 
+    /// The notes without the obvious: that a check may find something else later, and what finished work needed.
+    var mainNotes: [String] {
+        notes.filter { note in
+            !(Self.checks.contains(step.action) && note.hasPrefix("may differ: "))
+                && !(step.status == .succeeded && note.hasPrefix("each member needs free disk space"))
+        }
+    }
+
+    private static let checks = ["assert", "check-hash", "check-health"]
+
     private func isSaidInside(_ text: String) -> Bool { errorsInside.contains(where: text.hasSuffix) }
 
     /// Whether the step's error only explains why it did not run.
@@ -99,6 +109,25 @@ struct ShownStep {
         let said = ["changed"] + (hasCommand ? ["environment", "initial_cluster", "name"] : [])
         return step.outputs.filter { !said.contains($0.name) && !files.contains($0.value) }.map(ShownOutput.init)
     }
+
+    /// The outputs that say more than "it worked".
+    ///
+    /// - Parameter isAlone: whether it is the only step, so that it was run for its outputs.
+    func mainOutputs(isAlone: Bool) -> [ShownOutput] {
+        guard step.status == .succeeded else { return outputs }
+        if Self.checks.contains(step.action), !isAlone { return [] }
+        let said = Self.obvious[step.action] ?? []
+        // A step that only counts has empty lists.
+        let empty = step.action == "get" ? step.outputs.filter { $0.value == .list([]) }.map(\.name) : []
+        let main = outputs.filter { !(said + empty).contains($0.title) }
+        guard step.action == "get", let pairs = ShownOutput(pairsOf: step.outputs) else { return main }
+        return main.filter { !["keys", "values"].contains($0.title) } + [pairs]
+    }
+
+    /// The outputs that the changes or the last line repeat, or that only programs need.
+    private static let obvious = [
+        "snapshot": ["bytes", "revision at least", "sha256"], "defragment": ["reclaimed"], "put": ["version"],
+    ]
 }
 
 /// An output of a step.
@@ -115,6 +144,20 @@ struct ShownOutput {
 
     let title: String
     let content: Content
+
+    /// Each key beside its value; nil unless the values are shown, and are short enough for a table.
+    fileprivate init?(pairsOf outputs: [RecordedOutput]) {
+        guard case .list(let keys)? = outputs.first(where: { $0.name == "keys" })?.value,
+            case .list(let values)? = outputs.first(where: { $0.name == "values" })?.value, keys.count == values.count,
+            !keys.isEmpty
+        else { return nil }
+        let rows = zip(keys, values).prefix(50).map { [$0, $1].map { TextTable.Cell(HumanValue.text($0)) } }
+        let widths = [0, 1].map { column in rows.map { DisplayWidth.of($0[column].text) }.max() ?? 0 }
+        guard widths[0] + widths[1] <= 70 else { return nil }
+        title = "found"
+        content = .table(
+            TextTable(titles: ["key", "value"], rows: rows), rest: HumanValue.rest(keys.count - rows.count))
+    }
 
     init(_ output: RecordedOutput) {
         title = HumanValue.title(output.name)

@@ -21,7 +21,7 @@ struct DiffCommand: ReportingCommand {
 
             A state is a backup of any kind, or a file that export has written. Without the second \
             one, the live cluster is compared, which sends its database. --at and --revision are for the first. Values are \
-            shown only with --values.
+            shown only with --show-values.
 
             Exit codes: 0 shown, 1 a snapshot is damaged, 66 a file cannot be read, 69 no member answers, 73 no room for \
             temporary files, 77 login refused, 78 wrong configuration.
@@ -38,7 +38,7 @@ struct DiffCommand: ReportingCommand {
     @Option(help: ArgumentHelp("Only keys that begin like this; also \"secret shop\".", valueName: "text"))
     var prefix = ""
 
-    @Flag(help: "Show the values, too.")
+    @Flag(name: [.customLong("show-values"), .long], help: "Show the values, too.")
     var values = false
 
     @Option(help: ArgumentHelp("How many keys to show.", valueName: "number"))
@@ -51,7 +51,7 @@ struct DiffCommand: ReportingCommand {
     var connection: ConnectionOptions
 
     @OptionGroup(title: "Output")
-    var options: OutputOptions
+    var options: ResultOptions
 
     func validate() throws {
         guard (0...1_000_000).contains(limit) else { throw ValidationError("--limit takes 0 to 1000000") }

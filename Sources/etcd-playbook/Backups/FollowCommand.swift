@@ -15,7 +15,7 @@ import SystemTools
 struct FollowCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "follow",
-        abstract: "Store every change of a cluster within seconds, so that any moment can be restored.",
+        abstract: "Store every change within seconds, for point-in-time recovery.",
         discussion: """
             Examples:
               etcd-playbook follow --to /var/backups/etcd --endpoints http://127.0.0.1:2379
@@ -23,12 +23,12 @@ struct FollowCommand: AsyncParsableCommand {
                 --moments 7d --keep-daily 14
 
             It runs until it is stopped, and then continues where it was. It takes a snapshot at the start, each day, and \
-            whenever one is needed. If the place cannot be reached, changes wait in --state-dir. Nothing is deleted \
+            whenever one is needed. If the destination cannot be reached, changes wait in --state-dir. Nothing is deleted \
             without --moments.
 
-            To restore: etcd-playbook snapshot list PLACE, then snapshot restore PLACE --at TIME.
+            To restore: etcd-playbook snapshot list DESTINATION, then snapshot restore DESTINATION --at TIME.
 
-            Exit codes: 0 stopped, 3 another process follows to this place, 69 no member answers at the start, 73 \
+            Exit codes: 0 stopped, 3 another process follows to this destination, 69 no member answers at the start, 73 \
             --state-dir or the folder cannot be written, 77 login refused, 78 wrong configuration.
             """
     )
@@ -36,7 +36,7 @@ struct FollowCommand: AsyncParsableCommand {
     @Option(
         help: ArgumentHelp(
             "Where the changes and snapshots are stored: a folder, s3://BUCKET/NAME or rclone:REMOTE:PATH. Each cluster needs its own.",
-            valueName: "place"),
+            valueName: "destination"),
         completion: .directory, transform: backupOption)
     var to: String
 
@@ -57,13 +57,13 @@ struct FollowCommand: AsyncParsableCommand {
         transform: durationOption)
     var moments: PlaybookDuration?
 
-    @Option(help: ArgumentHelp("Of how many days the last older snapshot remains.", valueName: "number"))
+    @Option(help: ArgumentHelp("Keep one snapshot a day for this many days.", valueName: "number"))
     var keepDaily: Int?
 
-    @Option(help: ArgumentHelp("Of how many weeks the last older snapshot remains.", valueName: "number"))
+    @Option(help: ArgumentHelp("Keep one snapshot a week for this many weeks.", valueName: "number"))
     var keepWeekly: Int?
 
-    @Option(help: ArgumentHelp("Of how many months the last older snapshot remains.", valueName: "number"))
+    @Option(help: ArgumentHelp("Keep one snapshot a month for this many months.", valueName: "number"))
     var keepMonthly: Int?
 
     @Option(

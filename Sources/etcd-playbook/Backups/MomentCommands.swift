@@ -11,7 +11,7 @@ import SystemTools
 struct SnapshotListCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "list",
-        abstract: "Show the backups of a place, the moments that can be restored, and gaps.",
+        abstract: "Show the backups in a folder or bucket, the times that can be restored, and gaps.",
         discussion: """
             Examples:
               etcd-playbook snapshot list /var/backups/etcd
@@ -28,7 +28,7 @@ struct SnapshotListCommand: ReportingCommand {
     var place: String
 
     @OptionGroup(title: "Output")
-    var options: OutputOptions
+    var options: ResultOptions
 
     func record(_ output: CommandOutput) async throws(SessionFailure) -> MomentsRecord {
         let source = BackupSource(place, BackupReader(Places(output)))
@@ -85,7 +85,7 @@ struct SnapshotChangesCommand: ReportingCommand {
     var backups: DecryptionOptions
 
     @OptionGroup(title: "Output")
-    var options: OutputOptions
+    var options: ResultOptions
 
     func validate() throws {
         guard key.isEmpty != (prefix == nil) else { throw ValidationError("name a key, or --prefix TEXT") }

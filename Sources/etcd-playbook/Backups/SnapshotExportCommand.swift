@@ -47,7 +47,7 @@ struct SnapshotExportCommand: ReportingCommand {
     var backups: BackupOptions
 
     @OptionGroup(title: "Output")
-    var options: OutputOptions
+    var options: ResultOptions
 
     func validate() throws {
         guard prefix == nil || key.isEmpty else { throw ValidationError("--prefix and --key cannot be combined") }

@@ -33,7 +33,7 @@ struct SnapshotStatusCommand: ReportingCommand {
     var backups: BackupOptions
 
     @OptionGroup(title: "Output")
-    var options: OutputOptions
+    var options: ResultOptions
 
     func record(_ output: CommandOutput) async throws(SessionFailure) -> SnapshotStatus {
         let backup = try await output.open(backups.source(file, output))

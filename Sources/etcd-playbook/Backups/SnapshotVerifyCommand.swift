@@ -33,7 +33,7 @@ struct SnapshotVerifyCommand: AsyncParsableCommand {
     var backups: BackupOptions
 
     @OptionGroup(title: "Output")
-    var options: OutputOptions
+    var options: ResultOptions
 
     @concurrent func run() async throws {
         let output = CommandOutput(options)
@@ -42,11 +42,9 @@ struct SnapshotVerifyCommand: AsyncParsableCommand {
             let reader = try backups.decryption.reader(output)
             checks = try await SnapshotChecks(files.map { BackupSource($0, at: backups.moment, reader) }, output)
         } catch {
-            throw ExitCode(output.fail(error))
+            throw ExitCode(await output.deliver(error))
         }
-        try output.finish(checks.exitCode) { () throws(SessionFailure) in
-            try output.show(checks) { Page($0) }
-        }
+        try await output.finish(checks, checks.exitCode) { Page($0) }
     }
 }
 
@@ -54,7 +52,7 @@ struct SnapshotVerifyCommand: AsyncParsableCommand {
 struct SnapshotCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "snapshot",
-        abstract: "Inspect, verify and restore snapshot files, and moments of a followed cluster.",
+        abstract: "Save, list, verify and restore backups.",
         subcommands: [
             SnapshotSaveCommand.self, SnapshotStatusCommand.self, SnapshotVerifyCommand.self,
             SnapshotRestoreCommand.self,

@@ -40,7 +40,7 @@ struct CheckUpgradeCommand: AsyncParsableCommand {
     var connection: ConnectionOptions
 
     @OptionGroup(title: "Output")
-    var options: OutputOptions
+    var options: ResultOptions
 
     func validate() throws {
         guard (to == nil) != (kubernetes == nil) else {
@@ -69,9 +69,7 @@ struct CheckUpgradeCommand: AsyncParsableCommand {
         } catch {
             record = UpgradeRecord(target: to ?? "", verdict: error.verdict, error: error.failure)
         }
-        try output.finish(record.exitCode) { () throws(SessionFailure) in
-            try output.show(record) { Page($0) }
-        }
+        try await output.finish(record, record.exitCode) { Page($0) }
     }
 
     private func check(_ plan: ConnectionPlan, _ output: CommandOutput) async throws(SessionFailure) -> UpgradeRecord {

@@ -47,7 +47,7 @@ struct DiagnoseCommand: ReportingCommand {
     var connection: ConnectionOptions
 
     @OptionGroup(title: "Output")
-    var options: OutputOptions
+    var options: ResultOptions
 
     private var metricsEndpoints: [EtcdEndpoint] {
         get throws {

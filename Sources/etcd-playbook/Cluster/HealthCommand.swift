@@ -27,21 +27,16 @@ struct HealthCommand: AsyncParsableCommand {
     var connection: ConnectionOptions
 
     @OptionGroup(title: "Output")
-    var options: OutputOptions
-
-    @OptionGroup var quiet: QuietOption
+    var options: ResultOptions
 
     @concurrent func run() async throws {
-        let output = CommandOutput(options, quiet: quiet)
+        let output = CommandOutput(options)
         try await SeveralChecks.endCommand(connection, output) { plan, output, cluster throws(SessionFailure) in
             let record = try await observe(plan, SecretStore(output.environment, output.redactor))
             (cluster.health, cluster.exitCode) = (record, record.exitCode)
         }
         let record = await record(output)
-        guard !output.isQuiet || record.exitCode != 0 else { return }
-        try output.finish(record.exitCode) { () throws(SessionFailure) in
-            try output.show(record) { Page($0) }
-        }
+        try await output.finish(record, record.exitCode) { Page($0) }
     }
 
     private func record(_ output: CommandOutput) async -> HealthRecord {
@@ -68,6 +63,7 @@ struct HealthCommand: AsyncParsableCommand {
             await ClusterObserver(client).addCertificates(to: &view)
             if configuration.rejectOldCluster { try view.expectNoOldServer() }
             var record = HealthRecord(view)
+            (record.context, record.checked) = (plan.contextName, .now())
             record.warnings = plan.warnings + configuration.warnings + record.warnings
             record.warnings += await ClusterObserver(client).kubernetesWarnings(about: view)
             return record

@@ -27,10 +27,8 @@ enum SeveralChecks {
             record = try await output.untilStopped { () async throws(SessionFailure) in
                 await output.showing("Checking \(contexts.count) clusters") { await all(contexts, flags, check) }
             }
-        } catch { throw ExitCode(output.fail(error)) }
-        try output.finish(record.exitCode) { () throws(SessionFailure) in
-            if output.shows(resultWith: record.exitCode) { try output.show(record) { Page($0) } }
-        }
+        } catch { throw ExitCode(await output.deliver(error)) }
+        try await output.finish(record, record.exitCode) { Page($0) }
         throw ExitCode.success
     }
 

@@ -35,7 +35,9 @@ struct UsageCommand: ReportingCommand {
             "Only keys that begin like this; also \"secret shop\" or \"namespace shop\".", valueName: "text"))
     var prefix = ""
 
-    @Option(help: ArgumentHelp("How many of the largest keys to show.", valueName: "number"))
+    @Option(
+        name: [.customLong("limit"), .long],
+        help: ArgumentHelp("How many of the largest keys to show.", valueName: "number"))
     var largest = 10
 
     @OptionGroup
@@ -45,10 +47,10 @@ struct UsageCommand: ReportingCommand {
     var connection: ConnectionOptions
 
     @OptionGroup(title: "Output")
-    var options: OutputOptions
+    var options: ResultOptions
 
     func validate() throws {
-        guard (0...1000).contains(largest) else { throw ValidationError("--largest takes 0 to 1000") }
+        guard (0...1000).contains(largest) else { throw ValidationError("--limit or --largest takes 0 to 1000") }
     }
 
     func record(_ output: CommandOutput) async throws(SessionFailure) -> UsageRecord {

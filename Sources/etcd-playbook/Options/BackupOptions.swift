@@ -14,11 +14,11 @@ struct BackupOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Of a followed cluster, the state at this time, as 2026-12-24T02:15:00Z or \"10m ago\"; otherwise the newest.",
+            "Use the state at this time, as 2026-12-24T02:15:00Z or \"10m ago\"; needs a continuous backup.",
             valueName: "time"), transform: timeOption)
     var at: Timestamp?
 
-    @Option(help: ArgumentHelp("Of a followed cluster, the state after this revision.", valueName: "number"))
+    @Option(help: ArgumentHelp("Use the state after this revision; needs a continuous backup.", valueName: "number"))
     var revision: Int64?
 
     func validate() throws {
@@ -91,4 +91,4 @@ func backupOption(_ text: String) throws -> String {
 
 /// What each command says about the address of a backup.
 let backupHelp: ArgumentHelp =
-    "A snapshot, the data folder of a stopped member, a folder of snapshots, or the place of a followed cluster."
+    "A snapshot, the data folder of a stopped member, a folder of snapshots, or a continuous backup."

@@ -6,13 +6,38 @@ import PlaybookReports
 /// The flags for the output format.
 struct OutputOptions: ParsableArguments {
     @Option(
-        name: [.customLong("format"), .customShort("w")],
+        name: .format,
         help: "The format of the result on standard output. \(ReportFormat.ofRecords.help)",
         completion: .list(ReportFormat.ofRecords.map(\.rawValue)), transform: ReportFormat.ofRecords.parse)
     var format = ReportFormat.text
 
+    @Flag(name: [.customLong("verbose"), .customShort("v")], help: "Show all IDs, columns and outputs.")
+    var isVerbose = false
+
     @Option(help: .rare("Whether to use colours."))
     var color = ColourChoice.auto
+}
+
+extension NameSpecification {
+    /// `--format`, with the short names of etcdctl and kubectl.
+    static var format: NameSpecification { [.customLong("format"), .customShort("w"), .customShort("o")] }
+}
+
+/// The output flags of commands that only read.
+struct ResultOptions: ParsableArguments {
+    @OptionGroup var output: OutputOptions
+    @OptionGroup var quiet: QuietOption
+
+    @Option(
+        name: .customLong("report"),
+        help: ArgumentHelp(
+            "Write the result to a file as well; may be repeated. The formats are \(ReportFormat.ofRecords.names).",
+            valueName: "format=path"), transform: ReportTarget.ofResult)
+    var reports: [ReportTarget] = []
+
+    func validate() throws {
+        guard Set(reports.map(\.path)).count == reports.count else { throw ValidationError(samePath("two reports")) }
+    }
 }
 
 /// The flag for commands that run without a person.
@@ -85,6 +110,13 @@ extension ReportTarget {
         try parse(argument, ReportFormat.ofRuns, missing: [.sarif: "only validate writes sarif"])
     }
 
+    /// For `--report` of the commands that only read.
+    static func ofResult(_ argument: String) throws -> ReportTarget {
+        try parse(
+            argument, ReportFormat.ofRecords,
+            missing: [.prometheus: "only runs write prometheus", .junit: "only runs and validate write junit"])
+    }
+
     /// For `--report` of `validate`.
     static func ofFindings(_ argument: String) throws -> ReportTarget {
         try parse(
@@ -116,6 +148,8 @@ extension [ReportFormat] {
 
     /// The format of `--format`.
     func parse(_ name: String) throws -> ReportFormat {
+        // The names of etcdctl.
+        if ["table", "simple"].contains(name) { return .text }
         guard let format = first(where: { $0.rawValue == name }) else {
             throw ValidationError("unknown format \(name); the formats are \(names)")
         }

@@ -25,7 +25,10 @@ func durationOption(_ text: String) throws -> PlaybookDuration {
 func timeOption(_ text: String) throws -> Timestamp {
     if let time = Timestamp(reading: text) { return time }
     if text.hasSuffix(" ago") {
-        return Timestamp.now().adding(.zero - (try durationOption(String(text.dropLast(4))).duration))
+        let spelled = text.dropLast(4).replacing(/^([0-9]+) ?(second|minute|hour|day)s?$/) {
+            "\($0.1)\($0.2.prefix(1))"
+        }
+        return Timestamp.now().adding(.zero - (try durationOption(String(spelled)).duration))
     }
     throw ValidationError("\"\(text)\" is not a time; \(Timestamp.form)")
 }
@@ -34,6 +37,14 @@ func timeOption(_ text: String) throws -> Timestamp {
 func pastOption(_ text: String) throws -> Timestamp {
     if let time = (try? timeOption(text)) ?? (try? timeOption(text + " ago")) { return time }
     throw ValidationError("write a duration such as 2h, or a time such as 2026-12-24T02:15:00Z")
+}
+
+/// Parses whole days: `30d`, or the number alone.
+func daysOption(_ text: String) throws -> Int {
+    guard let days = Int(text.hasSuffix("d") ? text.dropLast() : text[...]) else {
+        throw ValidationError("write whole days, as in 30d")
+    }
+    return days
 }
 
 /// Parses a size option, with the same syntax as in playbooks; returns bytes.

@@ -59,7 +59,7 @@ struct DoCommand: AsyncParsableCommand {
             let isCommand = last.count <= arguments.count && last.first?.contains("=") == false
             let settings = try arguments.dropLast(isCommand ? last.count : 0).map { word in
                 do { return try InputSetting(word) } catch {
-                    let hint = action == "restart" ? "; a command comes after --" : ""
+                    let hint = action == "restart" ? "; a command comes after --" : SingleStep.example(of: action)
                     throw ValidationError("\"\(word)\" is no argument: write the name, = and its value\(hint)")
                 }
             }

@@ -16,8 +16,8 @@ struct HistoryCommand: AsyncParsableCommand {
               etcd-playbook history last
               etcd-playbook history --since 12h --failed --context 'prod-*'
               etcd-playbook history 20261121T030405Z-8f3a --report html=run.html
-              etcd-playbook history --last 5 --format json
-              etcd-playbook history --prune --keep 50 --older-than 30
+              etcd-playbook history --limit 5 --format json
+              etcd-playbook history --prune --keep 50 --older-than 30d
 
             Every run deletes journals of finished runs if there are more than 500. A run that was interrupted keeps \
             its journal, so that it can be resumed. --prune deletes it if the same playbook has finished on the same \
@@ -30,12 +30,12 @@ struct HistoryCommand: AsyncParsableCommand {
 
     @OptionGroup var shown: ShownRun
 
-    @Option(help: "How many runs to list; 20 by default, and all with --since.")
+    @Option(name: [.customLong("limit"), .long], help: "How many runs to list; 20 by default, and all with --since.")
     var last: Int?
 
     @Option(
         help: ArgumentHelp("Only runs since this time, or within this duration, such as 12h.", valueName: "time"),
-        transform: { try (try? timeOption($0 + " ago")) ?? timeOption($0) })
+        transform: pastOption)
     var since: Timestamp?
 
     @Flag(help: "Only runs that did not succeed.")
@@ -52,8 +52,8 @@ struct HistoryCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "With --prune: the greatest age of a journal in days; \(JournalLimits().days) by default.",
-            valueName: "days"))
+            "With --prune: the greatest age of a journal; \(JournalLimits().days)d by default.",
+            valueName: "days"), transform: daysOption)
     var olderThan: Int?
 
     @OptionGroup(title: "Journal")

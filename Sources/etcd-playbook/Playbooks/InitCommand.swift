@@ -1,36 +1,37 @@
-import ArgumentParser
-import PlaybookActions
+package import ArgumentParser
+package import PlaybookActions
 import PlaybookEngine
 import PlaybookHost
 import PlaybookJobs
 import PlaybookRecord
+import PlaybookReports
 import SystemTools
 
 /// `init`: writes a starter playbook.
 struct InitCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "init",
-        abstract: "Write a commented starter playbook.",
+        abstract: "Write one of the shipped playbooks, to run or to edit.",
         discussion: """
             Examples:
               etcd-playbook init
               etcd-playbook init backup
-              etcd-playbook init auth playbooks/auth.yaml
+              etcd-playbook init auth-bootstrap playbooks/users.yaml
 
             An existing file is never replaced.
             """
     )
 
-    @ArgumentParser.Argument(help: "The job. Without it, all jobs are listed.")
+    @ArgumentParser.Argument(help: "The playbook. Without it, all are listed.")
     var job: Starter?
 
-    @ArgumentParser.Argument(help: "The file to write; JOB.yaml by default, - for standard output.")
+    @ArgumentParser.Argument(help: "The file to write; its name and .yaml by default, - for standard output.")
     var file: String?
 
     @concurrent func run() async throws {
         let output = CommandOutput(.auto)
-        guard let job else { return try output.finish(showing: Self.list) }
-        let path = file ?? "\(job.rawValue).yaml"
+        guard let job else { return try output.finish(showing: Self.list(output.style)) }
+        let path = file ?? "\(job.name).yaml"
         guard path != "-" else { return try output.finish(showing: job.text) }
         do throws(FileProblem) {
             let file = try await AtomicFile.create(path, replacing: false, .everyone)
@@ -41,15 +42,20 @@ struct InitCommand: AsyncParsableCommand {
             output.show(failure)
             throw ExitCode(failure.verdict.exitCode)
         }
-        output.console.say("Wrote \(path). Edit it, then run: etcd-playbook validate \(path)")
+        output.console.say("Wrote \(path). To see what it would do: etcd-playbook plan \(path)")
     }
 
-    private static var list: String {
-        let width = Starter.allCases.map(\.rawValue.count).max() ?? 0
-        return Starter.allCases.map { job in
-            job.rawValue + String(repeating: " ", count: width - job.rawValue.count + 2) + job.summary + "\n"
-        }.joined()
+    private static func list(_ style: ReportStyle) -> String {
+        MessageText.list(Starter.shipped.map { ($0.name, $0.summary) }, style: style)
     }
 }
 
-extension Starter: ExpressibleByArgument {}
+extension Starter: ExpressibleByArgument {
+    package init?(argument: String) {
+        guard let starter = Self.named(argument) else { return nil }
+        self = starter
+    }
+
+    package static var allValueStrings: [String] { shipped.map(\.name) }
+    package static var defaultCompletionKind: CompletionKind { .list(allValueStrings) }
+}

@@ -14,7 +14,7 @@ struct PlanCommand: AsyncParsableCommand {
         abstract: "Show what a playbook would change. Changes nothing.",
         discussion: """
             Examples:
-              etcd-playbook plan defragmentation.yaml --endpoints http://127.0.0.1:2379
+              etcd-playbook plan backup.yaml --endpoints http://127.0.0.1:2379
               etcd-playbook plan --offline backup.yaml
               etcd-playbook plan --against states/production.yaml weekly.yaml
               etcd-playbook plan --detailed-exitcode --report json=plan.json backup.yaml

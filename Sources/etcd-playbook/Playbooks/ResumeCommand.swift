@@ -30,7 +30,7 @@ struct ResumeCommand: AsyncParsableCommand {
     )
 
     @ArgumentParser.Argument(
-        help: "The id of the run, or its first characters; the latest interrupted run by default.", completion: .runID)
+        help: "The id of the run, or its first characters; the newest unfinished run by default.", completion: .runID)
     var id: String?
 
     @Option(help: "How to treat a change whose outcome is unknown: done or undone.")

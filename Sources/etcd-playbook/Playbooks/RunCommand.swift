@@ -13,7 +13,7 @@ struct RunCommand: AsyncParsableCommand {
         abstract: "Run a playbook on a cluster.",
         discussion: """
             Examples:
-              etcd-playbook run defragmentation.yaml --endpoints http://127.0.0.1:2379
+              etcd-playbook run backup.yaml --endpoints http://127.0.0.1:2379
               etcd-playbook run --dry-run backup.yaml
               etcd-playbook run reviewed.plan
               etcd-playbook run backup.yaml --set keep=4

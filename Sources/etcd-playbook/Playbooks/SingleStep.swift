@@ -63,6 +63,19 @@ struct SingleStep {
         lines.append("      command: \(JSONValue.array(words).line)")
     }
 
+    /// The start of a command line for an action, to follow a message.
+    static func example(of name: String) -> String {
+        guard let action = Catalog.all.declarations.first(where: { $0.name == name || $0.otherNames.contains(name) })
+        else { return "" }
+        let required = action.arguments.filter(\.isRequired)
+        let words =
+            (action.name == "put"
+                ? ["key", "value"] : (required.isEmpty ? Array(action.arguments.prefix(1)) : required).map(\.name))
+        return ", as in: etcd-playbook do \(action.name) "
+            + words.map { "\($0)=\($0.uppercased())" }.joined(separator: " ")
+            + "; etcd-playbook explain \(action.name) has all arguments, with examples"
+    }
+
     var playbook: String {
         let head = ["version: 1", "name: \(action)", "steps:", "  - action: \(action)"]
         return (head + settings + (lines.isEmpty ? [] : ["    with:"]) + lines).joined(separator: "\n") + "\n"

@@ -38,7 +38,7 @@ struct ValidateCommand: AsyncParsableCommand {
     var playbook: PlaybookOptions
 
     @Option(
-        name: [.customLong("format"), .customShort("w")],
+        name: .format,
         help: "The format of the findings on standard output. \(ReportFormat.ofFindings.help)",
         completion: .list(ReportFormat.ofFindings.map(\.rawValue)), transform: ReportFormat.ofFindings.parse)
     var format = ReportFormat.text

@@ -150,7 +150,7 @@ enum ManualTopic {
 
 /// The flags for the form of the manual.
 struct ManualOptions: ParsableArguments {
-    @Option(help: "The output format: text, or markdown for all actions, guards or codes in one page.")
+    @Option(name: .format, help: "The output format: text, or markdown for all actions, guards or codes in one page.")
     var format = ManualFormat.text
 
     @Option(help: .rare("Whether to use colours."))

@@ -31,13 +31,7 @@ enum ShortHelp {
 
     /// The line that leads to the omitted flags; empty if the command has none.
     static var footer: String {
-        var command: any ParsableCommand.Type = EtcdPlaybookCommand.self
-        var words = ["etcd-playbook"]
-        for word in EtcdPlaybookCommand.typedArguments {
-            guard let next = command.configuration.subcommand(named: word) else { continue }
-            command = next
-            words.append(word)
-        }
+        let (command, words) = EtcdPlaybookCommand.subcommand(in: EtcdPlaybookCommand.typedArguments)
         guard command.helpMessage(includeHidden: true) != command.helpMessage(includeHidden: false) else { return "" }
         return "\nMore flags: \(words.joined(separator: " ")) --help-hidden"
     }
@@ -91,10 +85,25 @@ enum UnknownCommand {
         "lint": "validate", "verify": "validate", "syntax-check": "validate", "dry-run": "plan", "refresh": "plan",
         "restore": "snapshot restore", "continue": "resume", "log": "history", "list": "history", "runs": "history",
         "output": "history last", "status": "health", "state": "health", "ping": "health", "endpoint": "health",
-        "endpoint-health": "health", "endpoint-status": "health", "member-list": "health", "alarm-list": "health",
+        "endpoint-health": "health", "endpoint-status": "health", "member-list": "health --verbose",
+        "alarm-list": "health",
         "new": "init", "create": "init", "version": "--version", "del": "do delete", "doc": "explain actions",
         "workspace": "context", "inventory": "context list", "force-unlock": "lock break", "unlock": "lock break",
     ]
+}
+
+extension EtcdPlaybookCommand {
+    /// The command that a command line names, and the words of its name.
+    static func subcommand(in arguments: [String]) -> (command: any ParsableCommand.Type, words: [String]) {
+        var command: any ParsableCommand.Type = EtcdPlaybookCommand.self
+        var words = ["etcd-playbook"]
+        for word in arguments {
+            guard let next = command.configuration.subcommand(named: word) else { continue }
+            command = next
+            words.append(word)
+        }
+        return (command, words)
+    }
 }
 
 extension CommandConfiguration {

@@ -5,42 +5,89 @@ import TestSupport
 import Testing
 
 extension Command {
-    /// The commands on pages of `docs/`, from their `sh` blocks. `shell` blocks change the host, and are not run.
-    @Suite("Documented commands", .cluster(.three))
+    /// The commands on pages of `docs/`, from their `sh` blocks. `shell` blocks need other hosts or root, and are not run.
+    @Suite("Documented commands", .startsProcesses)
     struct Documented {
-        /// Writes the playbooks whose first line is a comment with the name of their file.
-        private static func writePlaybooks(_ page: DocumentedPage, to folder: PlaybookFolder) throws {
-            for block in page.blocks("yaml") {
-                guard let match = try /# (\S+\.yaml)\n/.prefixMatch(in: block) else { continue }
-                try folder.write(block, to: String(match.output.1))
-            }
-        }
+        private static let pages = DocumentedPage.all.filter { (try? DocumentedPage($0).blocks("sh").isEmpty) == false }
 
-        @Test(
-            "Every command of a page does what the page says",
-            arguments: [
-                "getting-started.md", "ci.md", "recorded-state.md", "schedule.md", "reports.md", "keys-in-git.md",
-            ])
+        @Test("Every command of a page succeeds, in its order", .serialized, arguments: pages)
         func page(_ name: String) async throws {
             let page = try DocumentedPage(name)
             let folder = try PlaybookFolder()
             try FileManager.default.copyItem(
                 atPath: "\(DocumentedPage.root)/playbooks", toPath: folder.file("playbooks"))
-            try Self.writePlaybooks(page, to: folder)
-            // Continued lines are joined, and the copy of the playbooks stands in for those of the package.
-            let script = page.blocks("sh").joined().replacing("\\\n", with: "")
-            let commands = script.replacing("/usr/share/etcd-playbook/", with: "").split(separator: "\n")
-            #expect(!commands.isEmpty)
-            let endpoints = try TestCluster.current.endpoints.joined(separator: ",")
-            // The rehearsal of a backup without keys fails.
-            try await withEtcdClient(EtcdConfiguration(endpoints: endpoints.split(separator: ",").map(String.init))) {
-                _ = try await $0.put("documented", "x")
+            // The first line of such a file is a comment with its name.
+            for block in page.blocks("yaml") {
+                guard let match = try /# (\S+\.yaml)\n/.prefixMatch(in: block) else { continue }
+                try folder.write(block, to: String(match.output.1))
             }
-            for command in commands {
-                let ended = try await folder.shell(
-                    "export ETCDCTL_ENDPOINTS=\(endpoints) PATH=\"${ETCD_PLAYBOOK%/*}:$PATH\"; \(command)")
-                ended.expect(0)
+            let script = page.blocks("sh").joined().replacing("/var/backups/etcd", with: "followed")
+            try #require(!script.contains("://"), "a command that a test runs names no server")
+            try await withEtcdCluster(.three) { cluster in
+                let setting =
+                    "export ETCDCTL_ENDPOINTS=\(cluster.endpoints.joined(separator: ",")) XDG_STATE_HOME=$PWD/state "
+                    + "PATH=\"${ETCD_PLAYBOOK%/*}:\((try EtcdBinary.system.resolve() as NSString).deletingLastPathComponent):$PATH\"\n"
+                let revision = try await prepare(for: script, cluster, folder, setting)
+                let script = script.replacing("48212", with: "\(revision)")
+                (try await folder.shell("set -ex\n" + setting + script)).expect(0)
             }
+        }
+
+        /// Pages about recovery begin with a backup, and a key that was deleted after it.
+        ///
+        /// - Returns: the revision before the deletion.
+        private func prepare(for script: String, _ cluster: EtcdCluster, _ folder: PlaybookFolder, _ setting: String)
+            async throws -> Int64
+        {
+            try await withEtcdClient(cluster.clientConfiguration) { client in
+                for key in ["/config/mode", "/orders/1"] { try await client.put(key, "x") }
+                guard script.contains("undelete") else { return 0 }
+                (try await folder.shell(setting + "etcd-playbook snapshot save backup.db")).expect(0)
+                let follower = try await BuiltCommand.start(
+                    [
+                        "follow", "--to", "followed", "--interval", "1s", "--state-dir", "own", "--endpoints",
+                        cluster.endpoints[0],
+                    ],
+                    folder: folder.path)
+                try await eventually("the first snapshot is stored") {
+                    try await folder.run("snapshot", "list", "followed").output.contains(" moment ")
+                }
+                let deleted = try await client.delete(DeleteRequest(key: "/config/mode")).header.revision
+                try await eventually("the deletion is stored") {
+                    try await folder.run("snapshot", "changes", "followed", "/config/mode").output.contains("deleted")
+                }
+                follower.signal(SIGTERM)
+                _ = await follower.wait()
+                return deleted - 1
+            }
+        }
+
+        @Test("Every link leads to a file and a heading", arguments: DocumentedPage.all + ["../CONTRIBUTING.md"])
+        func links(_ name: String) throws {
+            let page = URL(filePath: "\(DocumentedPage.root)/docs/\(name)").standardized
+            let text = try DocumentedPage(name).text.replacing(/(?s)```.*?```/, with: "")
+            for link in text.matches(of: /\]\(([^):#]*)(?:#([^)]*))?\)/) {
+                let target =
+                    link.1.isEmpty ? page : page.deletingLastPathComponent().appending(path: link.1).standardized
+                try #require(FileManager.default.fileExists(atPath: target.path), "\(link.0)")
+                guard let anchor = link.2 else { continue }
+                let headings = try String(contentsOf: target, encoding: .utf8).split(separator: "\n").filter {
+                    $0.hasPrefix("#")
+                }
+                let anchors = headings.map { line in
+                    line.drop { "# ".contains($0) }.lowercased().replacing(" ", with: "-").filter {
+                        $0.isLetter || $0.isNumber || $0 == "-"
+                    }
+                }
+                #expect(anchors.contains(String(anchor)), "\(link.0)")
+            }
+        }
+
+        @Test("docs/commands.md is what the help says")
+        func reference() async throws {
+            let script = "\(DocumentedPage.root)/scripts/command-reference.py"
+            let ended = try await PlaybookFolder().shell("python3 '\(script)' \"$ETCD_PLAYBOOK\"")
+            #expect(try DocumentedPage("commands.md").text == ended.output, "run make generate; \(ended.errors)")
         }
     }
 }

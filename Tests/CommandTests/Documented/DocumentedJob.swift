@@ -79,7 +79,7 @@ struct JobMachine {
         for (name, value) in secrets {
             text = text.replacing("${{ secrets.\(name) }}", with: value).replacing("$\(name)", with: value)
         }
-        return text.replacing("/usr/local/bin/etcd-playbook", with: BuiltCommand.path)
+        return text.replacing("/usr/bin/etcd-playbook", with: BuiltCommand.path)
     }
 
     /// Runs a job as its shell does: the first command that fails ends it.

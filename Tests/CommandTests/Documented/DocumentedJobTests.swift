@@ -89,17 +89,29 @@ extension Command {
         @Test("The service of systemd, and the units are right by systemd's own check, where it is there")
         func systemd() async throws {
             let machine = try await machine()
-            let units = try DocumentedPage("schedule.md").blocks("ini").map(SystemdUnit.init)
-            try #require(units.count == 2)
+            let units = try ["service", "timer"].map { kind in
+                let text = try read("\(DocumentedPage.root)/packaging/systemd/etcd-playbook@.\(kind)")
+                return SystemdUnit(text: text.replacing("%i", with: "backup"))
+            }
+            // The page shows how to add metrics.
+            let edited = try #require(
+                DocumentedPage("schedule.md").blocks("systemd").last?.firstMatch(of: /ExecStart=(\/.*\n.*)/))
+            var job = try DocumentedJob.service(units[0])
+            job.command = edited.1.replacing("%i", with: "backup").description
+            job.environment["ETCDCTL_ENDPOINTS"] = ""
             for name in ["backup", "rolling-defragmentation"] {
                 try machine.folder.write(
                     try machine.folder.read("playbooks/\(name).yaml"), to: "etc/etcd-playbook/\(name).yaml")
             }
             try machine.folder.write("", to: "var/lib/node-exporter/keep")
             let ended = try await machine.run(
-                try .service(units[0]), besides: ["ETCDCTL_PASSWORD": "backup-secret"])
+                job,
+                besides: [
+                    "ETCDCTL_USER": "backup", "ETCDCTL_PASSWORD": "backup-secret",
+                    "ETCDCTL_CACERT": machine.folder.file("etc/etcd/ca.pem"),
+                ])
             ended.expect(0)
-            let metrics = try machine.folder.read("var/lib/node-exporter/etcd-backup.prom")
+            let metrics = try machine.folder.read("var/lib/node-exporter/backup.prom")
             #expect(metrics.contains("etcd_playbook_last_exit_code{playbook=\"backup\""))
             // Nothing else is repeated: no other exit code, no signal, no time-out.
             #expect(units[0]["Restart"] == [])

@@ -15,6 +15,11 @@ struct DocumentedPage {
         text = try String(contentsOfFile: "\(Self.root)/docs/\(name)", encoding: .utf8)
     }
 
+    /// All pages, and the README.
+    static let all =
+        ((try? FileManager.default.contentsOfDirectory(atPath: "\(root)/docs")) ?? []).filter { $0.hasSuffix(".md") }
+        .sorted() + ["../README.md"]
+
     /// The content of the blocks in one language.
     func blocks(_ language: String) -> [String] {
         text.matches(of: /(?s)```([a-z]+)\n(.*?)```/).filter { $0.output.1 == language }.map { String($0.output.2) }

@@ -107,7 +107,7 @@ struct DistributionTests {
     func restoreAtLength() async throws {
         let page = try DocumentedPage("kubernetes-restore.md").text
         let write = try #require(page.firstMatch(of: /etcd-playbook snapshot restore \S+ (--data-dir \S+)/)).1
-        let replace = String(try #require(page.firstMatch(of: /(?s)3\. Replace the data.*?```\n(.*?)```/)).1)
+        let replace = String(try #require(page.firstMatch(of: /(?s)3\. Replace the data.*?```shell\n(.*?)```/)).1)
         let backups = try PlaybookFolder()
         let backup = backups.file("old.db")
         func restore(_ source: String, _ flags: String, on nodes: [ControlPlaneNode], _ plane: ControlPlane)

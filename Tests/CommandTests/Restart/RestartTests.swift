@@ -14,14 +14,14 @@ struct RestartTests {
             let (hosts, leader) = (try MemberHosts(cluster), try await cluster.leader().name)
             let plan = try await hosts.restart("--dry-run")
             #expect(plan.code == 0 && plan.text.contains("host.sh \(leader)") && hosts.calls == [], "\(plan.text)")
-            #expect(plan.text.contains("Lowest quorum margin: 0"), "\(plan.text)")
+            #expect(plan.text.contains("2 of 3 voters available, none to spare"), "\(plan.text)")
             try await hosts.serving(hosts.restartProcess) {
                 let run = try await hosts.tool(
                     ["do", "restart", "--report", "html=run.html", "--report", "json=run.json", "--"] + hosts.command,
                     adding: ["AWS_SECRET_ACCESS_KEY": "of-the-store", "KUBECONFIG": "kept"])
                 #expect(run.code == 0, "\(run.text)")
                 let heir = try await cluster.leader().name
-                #expect(run.text.matches(of: /leader: m. \S+ \S+ (m.)/).last?.1 == heir[...], "\(run.text)")
+                #expect(run.text.matches(of: /leader: m. \S+ (m.)/).last?.1 == heir[...], "\(run.text)")
             }
             #expect(hosts.calls.sorted() == ["m1", "m2", "m3"] && hosts.calls.last == leader)
             #expect(hosts.fewestRunning >= 2)

@@ -4,7 +4,7 @@ import Foundation
 import TestSupport
 import Testing
 
-/// The examples in `docs/json-gateway.md` for lua-resty-etcd, unchanged.
+/// The examples in `JSONGateway.md` for lua-resty-etcd, unchanged.
 @Suite("What a client of the gateway does", .cluster(.three, on: EtcdRelease.allCases))
 struct GatewayExamplesOnClusters {
     private func configuration(_ release: EtcdRelease) throws -> EtcdConfiguration {

@@ -134,6 +134,7 @@ extension Page {
             return "<details class=\"folded\"><summary>\(title)</summary>\n\(Markup.joined(blocks))</details>\n"
         }
         let content = Markup.joined(parts.map(html))
+        guard !(content.source.isEmpty && folded.isEmpty) else { return "" }
         guard folded.isEmpty else { return "<section>\n\(content)</section>\n\(Markup.joined(folded))" }
         guard parts.count == 1, case .heading? = parts.first else { return "<section>\n\(content)</section>\n" }
         return content

@@ -89,7 +89,8 @@ extension HTMLReport {
         let size = HumanValue.size(reclaimed)
         let words =
             isPlan
-            ? "reclaims about \(size)\(share)" + (time.map { ", unavailable for \($0)" } ?? "")
+            ? "reclaims about \(HumanValue.estimate(reclaimed))\(share)"
+                + (time.map { ", unavailable for \($0)" } ?? "")
             : "reclaimed \(size)\(share)" + (time.map { ", unavailable for \($0)" } ?? "")
         return "<p class=\"good\">\(words)</p>"
     }

@@ -34,7 +34,7 @@ extension HTMLReport {
         let downtime = figures.longestDowntime
         return [
             ("steps", "\(tree.leaves.count)", ""),
-            ("to be reclaimed", figures.reclaimed.map(HumanValue.size), "estimate, all members"),
+            ("to be reclaimed", figures.reclaimed.map(HumanValue.estimate), "estimate, all members"),
             (
                 "longest downtime of a member", downtime.map { HumanValue.downtime($0.seconds) },
                 downtime.map { "estimate, \($0.member)" } ?? ""
@@ -44,9 +44,11 @@ extension HTMLReport {
     }
 
     private var quorumTile: Tile {
-        guard let quorum = record.quorum, QuorumText(record) != nil else { return ("lowest quorum margin", nil, "") }
+        guard let quorum = record.quorum, QuorumText(record)?.matters == true else {
+            return ("quorum", nil, "")
+        }
         let voters = "\(quorum.available) of \(quorum.voters) voters available"
-        return ("lowest quorum margin", quorum.margin < 0 ? "no quorum" : "\(quorum.margin)", voters)
+        return ("quorum at the tightest point", quorum.margin < 0 ? "lost" : "\(quorum.margin) to spare", voters)
     }
 }
 

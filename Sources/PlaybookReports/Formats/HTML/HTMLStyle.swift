@@ -38,7 +38,7 @@ enum HTMLStyle {
           font-weight: 600; background: var(--bad-fill);
         }
         .good > .pill { background: #20794a; } .bad > .pill { background: #b3261e; }
-        .doubtful > .pill { background: #8a5300; } .planned > .pill { background: #2c5fb8; }
+        .doubtful > .pill { background: #8a5300; } .verdict:not(.good, .bad, .doubtful) > .pill { background: #2c5fb8; }
         main > section {
           margin: 0 0 1.1rem; padding: 1.1rem clamp(0.9rem, 3vw, 1.4rem); background: var(--card);
           border: 1px solid var(--line); border-radius: 0.7rem;
@@ -125,6 +125,16 @@ enum HTMLStyle {
         }
         .bars p { grid-column: 1 / -1; }
         .bars .track { display: flex; height: 0.95rem; overflow: hidden; border-radius: 0.3rem; background: var(--track); }
+        .shares { margin: 0 0 0.8rem; padding: 0; list-style: none; font-size: 0.88rem; }
+        .shares li { display: grid; grid-template-columns: minmax(6rem, 14rem) 1fr 13rem; gap: 0.1rem 0.8rem; align-items: center; padding: 0.2rem 0; }
+        .shares .track { display: flex; position: relative; height: 0.95rem; overflow: hidden; border-radius: 0.3rem; background: var(--track); }
+        .shares .track div { min-width: 2px; }
+        .times li { grid-template-columns: 1fr; } .times .track { height: 1.4rem; border-right: 4px solid transparent; overflow: visible; }
+        .times .track div { position: absolute; top: 0.35rem; bottom: 0.35rem; min-width: 4px; } .times .track .used { top: 0; bottom: 0; }
+        .ends { display: flex; justify-content: space-between; margin-top: -0.8rem; font-size: 0.78rem; color: var(--faint); }
+        .added { background: var(--good-fill); } .older { background: var(--doubtful-fill); } .gone { background: var(--bad-fill); }
+        .legend:has(+ .shares) { margin: 0.2rem 0 0.5rem; }
+        section .tiles { margin-bottom: 0; } section .tiles li { padding: 0; border: 0; }
         .size { font-variant-numeric: tabular-nums; }
         .changes, .findings { margin: 0; padding: 0; list-style: none; }
         .changes li {
@@ -173,6 +183,8 @@ enum HTMLStyle {
         @media (max-width: 40rem) {
           .timeline li { grid-template-columns: 1fr auto; row-gap: 0.2rem; padding: 0.4rem 0; }
           .timeline .track { grid-row: 2; grid-column: 1 / -1; height: 0.75rem; }
+          .shares:not(.times) li { grid-template-columns: auto auto; justify-content: space-between; }
+          .shares:not(.times) .track { grid-row: 2; grid-column: 1 / -1; }
           .axis { grid-template-columns: 1fr; } .axis div { grid-column: 1; }
           .axis span:last-child { transform: translateX(-100%); }
           .bars { grid-template-columns: 4.2rem 1fr; row-gap: 0.1rem; }

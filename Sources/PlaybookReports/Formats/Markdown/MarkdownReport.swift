@@ -48,7 +48,9 @@ package struct MarkdownReport {
         }
         facts.append((record.kind == .plan ? "Planned" : "Started", "\(record.run.started.minute) UTC"))
         facts.append(("Run", MarkdownText.code(record.run.id)))
-        if let quorum = QuorumText(record) { facts.append((quorum.title, MarkdownText.of(quorum.detail))) }
+        if let quorum = QuorumText(record), quorum.matters {
+            facts.append((quorum.title, MarkdownText.of(quorum.detail)))
+        }
         for alarm in record.cluster?.alarms ?? [] { facts.append(("Alarm", MarkdownText.of(alarm))) }
         return facts
     }

@@ -17,6 +17,7 @@ struct TextPage {
 
     /// Prose after a label such as `error: `. Wrapped lines are aligned with the first word.
     mutating func prose(_ words: String, head: String = "", tone: ReportStyle.Tone? = nil, indent: Int = 0) {
+        let words = style.names.shortened(words)
         let margin = indent + DisplayWidth.of(head)
         let room = max(style.width - margin, 20)
         var first = true
@@ -38,7 +39,9 @@ struct TextPage {
         let width = style.wrapsResult ? style.width : .max
         var end = column
         for (number, phrase) in phrases.enumerated() where !phrase.text.isEmpty {
-            for (index, row) in Self.rows(VisibleText.line(phrase.text)[...], width - indent).enumerated() {
+            for (index, row) in Self.rows(VisibleText.line(style.names.shortened(phrase.text))[...], width - indent)
+                .enumerated()
+            {
                 let gap = number == 0 ? 0 : 2
                 let breaks = index > 0 || end > indent && end + gap + DisplayWidth.of(row) > width
                 text += breaks ? "\n" + Self.spaces(indent) : Self.spaces(gap)
@@ -83,7 +86,7 @@ struct TextPage {
 
 extension Page {
     package func text(_ style: ReportStyle = .plain) -> String {
-        var page = TextPage(style)
+        var page = TextPage(style.knowing(names))
         if let title { page.line(style.paint(VisibleText.line(title), .strong)) }
         for part in parts { page.add(part) }
         if let result { page.result(result.sentence, result.tone) }
@@ -117,9 +120,20 @@ extension TextPage {
 
 /// Single messages, in the same form as in reports.
 package enum MessageText {
-    package static func error(_ failure: FailureRecord, style: ReportStyle) -> String {
-        var page = TextPage(style)
+    /// - Parameter record: the run that the message is about.
+    package static func error(_ failure: FailureRecord, of record: RunRecord? = nil, style: ReportStyle) -> String {
+        var page = TextPage(record.map { style.knowing(MemberNames($0)) } ?? style)
         page.add(failure)
+        return page.text
+    }
+
+    /// Names in one column, and what they mean in another.
+    package static func list(_ entries: [(name: String, words: String)], style: ReportStyle) -> String {
+        var page = TextPage(style)
+        let width = entries.map(\.name.count).max() ?? 0
+        for (name, words) in entries {
+            page.prose(words, head: name + TextPage.spaces(width - name.count + 2), tone: .strong)
+        }
         return page.text
     }
 

@@ -12,6 +12,7 @@ package struct TextReport {
 
     package static func render(_ record: RunRecord, style: ReportStyle = .plain, after plan: RunRecord? = nil) -> String
     {
+        let style = style.knowing(MemberNames(record))
         var report = TextReport(record: record, style: style, page: TextPage(style), plan: plan)
         for step in plan?.steps ?? [] { report.plannedNotes[step.number, default: []].formUnion(step.notes) }
         report.addHead()
@@ -36,17 +37,18 @@ package struct TextReport {
             page.line()
             return
         }
-        // The table shows the endpoints of the members.
-        var named = cluster
-        if Set(cluster.endpoints ?? []).isSubset(of: cluster.members.compactMap(\.endpoint)) { named.endpoints = nil }
-        page.prose(VisibleText.line(named.words), head: "Cluster ")
-        page.line()
         // During an upgrade, the members have different releases.
-        let versions = Set(cluster.members.compactMap(\.version))
-        let table = TextTable.members(cluster.members, versions.count > 1) { member in
-            member.isHealthy ? .init("healthy", .good) : .init(member.problem ?? "not healthy", .bad)
+        let hasVersions = Set(cluster.members.compactMap(\.version)).count > 1
+        let isPlain = !style.isVerbose && !hasVersions && cluster.members.allSatisfy { $0.isHealthy && !$0.isLearner }
+        let words = record.rehearsal == nil ? cluster.shortWords : "on this host" + cluster.details
+        page.prose(VisibleText.line(style.isVerbose ? cluster.words : words), head: "Cluster ")
+        if !isPlain {
+            page.line()
+            let table = TextTable.members(cluster.members, hasVersions) { member in
+                member.isHealthy ? .init("healthy", .good) : .init(member.problem ?? "not healthy", .bad)
+            }
+            for line in table.lines(style, indent: 2) { page.line(line) }
         }
-        for line in table.lines(style, indent: 2) { page.line(line) }
         for alarm in cluster.alarms { page.prose(alarm, head: "alarm: ", tone: .badHead, indent: 2) }
         page.line()
     }
@@ -67,7 +69,9 @@ package struct TextReport {
 
     private mutating func addEnd() {
         page.line()
-        if let quorum = QuorumText(record), record.quorum != plan?.quorum { page.prose(quorum.sentence) }
+        if let quorum = QuorumText(record), quorum.matters || style.isVerbose, record.quorum != plan?.quorum {
+            page.prose(quorum.sentence)
+        }
         if let error = record.error { page.add(error) }
         page.result(record.summary, record.verdict.tone)
     }
@@ -91,10 +95,14 @@ extension TextReport {
         // Only objections of guards are shown; the JSON report has all verdicts.
         for check in CheckedGuard.all(of: step)
         where check.verdict.ruling != .holds && step.error?.message.hasSuffix(check.verdict.detail) != true {
+            guard !step.notes.contains(where: { $0.contains("(\(check.verdict.detail))") }) else { continue }
             page.prose(check.verdict.detail, head: "\(check.words): ", tone: check.tone, indent: Self.indent)
         }
-        for output in shown.outputs { add(output) }
-        for note in shown.notes where plannedNotes[step.number]?.contains(note) != true {
+        for output in style.isVerbose ? shown.outputs : shown.mainOutputs(isAlone: record.steps.count == 1) {
+            add(output)
+        }
+        for note in style.isVerbose ? shown.notes : shown.mainNotes
+        where plannedNotes[step.number]?.contains(note) != true {
             page.prose(note, head: "note: ", tone: .faint, indent: Self.indent)
         }
         addError(shown)

@@ -1,0 +1,67 @@
+import PlaybookRecord
+
+/// What a run has done, for its last line.
+struct Deeds {
+    /// A verb, and the noun to count; a deed without one is not counted.
+    private struct Deed: Hashable {
+        var words: String
+        var noun: String?
+
+        init(_ words: String, _ noun: String? = nil) { (self.words, self.noun) = (words, noun) }
+    }
+
+    private let record: RunRecord
+
+    init(_ record: RunRecord) { self.record = record }
+
+    /// "saved 1 file, defragmented 3 members, reclaimed 154MiB"
+    var words: [String] {
+        var (deeds, counts): ([Deed], [Deed: Int]) = ([], [:])
+        let effects = record.steps.flatMap(\.effects).filter { $0.outcome == .done }
+        // A leader hands over before its turn, which is a part of that work.
+        let isRolling = effects.contains { $0.kind == .blocking }
+        for effect in effects {
+            if isRolling, case .leader = effect.change { continue }
+            let deed = Self.deed(effect)
+            if counts[deed] == nil { deeds.append(deed) }
+            counts[deed, default: 0] += 1
+        }
+        var done = deeds.map { deed in
+            deed.words + (deed.noun.map { " " + HumanValue.count(counts[deed, default: 0], $0) } ?? "")
+        }
+        if let bytes = RunFigures(record: record).reclaimed, bytes > 0 {
+            done.append("reclaimed \(HumanValue.size(bytes))")
+        }
+        let place = record.rehearsal == nil ? "the cluster" : "the copy"
+        let isTold = effects.contains { $0.kind != .file }
+        let rest =
+            isTold ? [] : [record.steps.contains(where: \.changed) ? "changed \(place)" : "\(place) is unchanged"]
+        return (done.isEmpty ? [] : [done.joined(separator: ", ")]) + rest
+    }
+
+    private static func deed(_ effect: EffectRecord) -> Deed {
+        let isRemoval = effect.before != nil && effect.after == nil
+        return switch effect.change {
+        case .key: Deed(isRemoval ? "deleted" : effect.after == nil ? "changed" : "wrote", "key")
+        case .keys: Deed(effect.after == nil ? "deleted keys" : "changed keys")
+        case .keysWritten: Deed(isRemoval ? "deleted keys" : "wrote keys")
+        case .v2Data: Deed("deleted v2 data")
+        case .lease: Deed(isRemoval ? "revoked" : "granted", "lease")
+        case .revision: Deed("compacted the history")
+        case .alarm: Deed("disarmed", "alarm")
+        case .leader: Deed("moved the leadership")
+        case .defragment: Deed("defragmented", "member")
+        case .restart: Deed("restarted", "member")
+        case .memberStart: Deed("started", "member")
+        case .memberAdd: Deed("added", "member")
+        case .memberPromote: Deed("promoted", "learner")
+        case .memberRemove: Deed("removed", "member")
+        case .memberUpdate: Deed("updated", "member")
+        case .auth(.user): Deed("changed users")
+        case .auth(.role): Deed("changed roles")
+        case .auth(.enabled): Deed("switched authentication" + (effect.after.map { " to \($0)" } ?? ""))
+        case .downgrade(let target): Deed(target == nil ? "cancelled the downgrade" : "prepared the downgrade")
+        case .file: isRemoval ? Deed("deleted", "old file") : Deed("saved", "file")
+        }
+    }
+}
