@@ -29,7 +29,7 @@ scripts/planted-faults.sh --check
 
 # Phrases that readers do not search for, and do not understand at once. Generated pages are left out.
 phrases='answers? nobody|gone on with|puts out|anew|nobody can tell|is wanted here|stands above|to go over|once more|mends?'
-mapfile -t pages < <(git ls-files --cached --others --exclude-standard -- '*.md' | grep -vE '^docs/(actions|diagnostics)\.md$')
+mapfile -t pages < <(git ls-files --cached --others --exclude-standard -- '*.md' | grep -vE '^docs/(actions|commands|diagnostics)\.md$')
 mapfile -t sources < <(printf '%s\n' "${existing[@]}" | grep -v '^Tests/')
 found=0
 grep -nEwi "$phrases" "${pages[@]}" && found=1

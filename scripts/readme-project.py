@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Writes the project that README.md describes for the Swift client.
+"""Writes the project that the first page of the Swift client describes.
 
-    scripts/readme-project.py README.md FOLDER URL REVISION
+    scripts/readme-project.py PAGE FOLDER URL REVISION
 """
 import pathlib
 import re
@@ -9,7 +9,6 @@ import sys
 
 readme, folder, url, revision = sys.argv[1:5]
 text = pathlib.Path(readme).read_text()
-text = text[text.index("## Swift client"):]
 manifest, example = (re.search(rf"```{kind}\n(.*?)```", text, re.S).group(1) for kind in ("text", "swift"))
 manifest = re.sub(r'\.package\(url: "[^"]+", branch: "[^"]+"\)', f'.package(url: "{url}", revision: "{revision}")', manifest)
 example = example.replace('url: "http://127.0.0.1:2379"', 'url: ProcessInfo.processInfo.environment["ETCDCTL_ENDPOINTS"]!')

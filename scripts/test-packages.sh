@@ -184,7 +184,7 @@ test_git() {
     local project=$work/project text
     git clone -q . "$work/etcd-playbook"
     mkdir -p "$project/Sources/shop"
-    scripts/readme-project.py README.md "$project" "file://$work/etcd-playbook" "$(git -C "$work/etcd-playbook" rev-parse HEAD)"
+    scripts/readme-project.py Sources/EtcdClient/EtcdClient.docc/EtcdClient.md "$project" "file://$work/etcd-playbook" "$(git -C "$work/etcd-playbook" rev-parse HEAD)"
     swift build --package-path "$project" >"$work/log" 2>&1 || { tail -n 40 "$work/log" >&2; exit 1; }
     # The example names the port of an etcd with default settings; here it is another one.
     text=$("$command" sandbox --members 1 -- "$project/.build/debug/shop")
