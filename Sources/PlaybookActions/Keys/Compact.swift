@@ -158,7 +158,7 @@ struct Compact: Action {
         var outputs = prediction.outputs
         try await compact(to: target, effect, performer)
         for next in seen.further where next > target {
-            guard let below, try await performer.reader.view(quotas: true).excessLimit(below, withRoom: true) != nil
+            guard let below, try await performer.reader.view(quotas: true).excessLimit(below) != nil
             else { break }
             target = next
             try await compact(to: next, Self.effect("compact:\(next)", next, seen.newest), performer)
