@@ -89,7 +89,7 @@ package final class StreamBuffer<Element: Sendable>: Sendable {
             if isBack { caughtUp() }
             if let element { return element }
             if isLoop && state.withLock({ $0.endsLoops }) { return nil }
-            if let end { throw end }
+            if let end { throw told(end) }
             if Task.isCancelled { throw .cancelled(label) }
             await wait(isLoop: isLoop)
         }
@@ -102,10 +102,15 @@ package final class StreamBuffer<Element: Sendable>: Sendable {
         while true {
             let (isThere, end) = state.withLock { ($0.taken < $0.entries.count, $0.end) }
             if isThere { return }
-            if let end { throw end }
+            if let end { throw told(end) }
             if Task.isCancelled { throw .cancelled(label) }
             await wait()
         }
+    }
+
+    /// Cancelling the task of a client also ends its shared streams. A reader that is cancelled with it may see that first.
+    private func told(_ end: EtcdError) -> EtcdError {
+        end.code == .clientClosed && Task.isCancelled ? .cancelled(label) : end
     }
 
     private func take() -> (element: Element?, end: EtcdError?, isBack: Bool) {

@@ -5,6 +5,18 @@ import Testing
 struct StreamBufferTests {
     private final class Held: Sendable {}
 
+    @Test("A reader that is cancelled together with its client is told of the cancellation", arguments: [false, true])
+    func cancelledWithClient(isCancelled: Bool) async {
+        let buffer = StreamBuffer<Int>(.all(limit: 10), label: "watch")
+        buffer.end(EtcdError(.clientClosed, "closed", outcome: .notSent))
+        await Task {
+            if isCancelled { withUnsafeCurrentTask { $0?.cancel() } }
+            let first = await #expect(throws: EtcdError.self) { try await buffer.waitForFirst() }
+            let next = await #expect(throws: EtcdError.self) { try await buffer.next {} }
+            #expect([first, next].allSatisfy { $0?.code == (isCancelled ? .cancelled : .clientClosed) })
+        }.value
+    }
+
     @Test("What the reader has taken is let go at once, however much is still to be read")
     func letsGo() async throws {
         let buffer = StreamBuffer<Held>(.all(limit: 10), label: "watch")
