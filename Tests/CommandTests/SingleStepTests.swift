@@ -34,7 +34,8 @@ struct SingleStepTests {
             try await run("do", "delete", "prefix=one/", on: cluster).expect(3, "--confirm delete")
             #expect(try await revision(cluster.endpoints) == before)
             try await run("do", "delete", "prefix=one/", "--confirm", "delete", on: cluster).expect(0)
-            try await run("do", "defragment", "min-reclaim=1B", on: cluster).expect(0, "Run: done")
+            try await run("do", "defragment", "min-reclaim=1B", "allow-downtime=true", on: cluster).expect(
+                0, "Run: done")
 
             try await run("snapshot", "save", "b.db", on: cluster).expect(0, "b.db")
             try await folder.run("snapshot", "verify", "b.db").expect(0)
