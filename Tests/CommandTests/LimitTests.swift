@@ -44,7 +44,8 @@ extension Command {
             (try await capped("\(status) <(sleep 0.3; cat '\(stored)/age.key')")).expect(0)
             // The shell's open returns when the command has opened the pipe, too.
             let line = "mkfifo key; \"$ETCD_PLAYBOOK\" \(status) key & exec 3>key; kill $!; wait $!"
-            (try await folder.shell(line)).expect(143)
+            // The signal comes just after the command has begun to watch for it, so each round is a race.
+            for _ in 0..<30 { (try await folder.shell("rm -f key; \(line)")).expect(143) }
         }
 
         @Test("A compressed file that only begins like a database does not fill TMPDIR")

@@ -49,24 +49,18 @@ package enum Signals {
     ) async -> (result: Result, signal: Int32?) {
         let (stream, continuation) = AsyncStream.makeStream(of: Int32.self)
         let received = Mutex(SignalSeries())
-        let sources = [SIGINT, SIGTERM].map { number in
-            signal(number, SIG_IGN)
-            let source = DispatchSource.makeSignalSource(signal: number, queue: .global())
-            source.setEventHandler {
-                switch received.withLock({ $0.note(number, at: .now) }) {
-                case .first:
-                    first(number)
-                    continuation.yield(number)
-                case .echo: break
-                case .second:
-                    second(number)
-                    exit(128 + number)
-                }
+        let watch = SignalWatch { number in
+            switch received.withLock({ $0.note(number, at: .now) }) {
+            case .first:
+                first(number)
+                continuation.yield(number)
+            case .echo: break
+            case .second:
+                second(number)
+                exit(128 + number)
             }
-            source.resume()
-            return source
         }
-        defer { for source in sources { source.cancel() } }
+        defer { watch.stop() }
         // In a separate task, which only a signal cancels.
         let work = Task { await body() }
         Task { for await _ in stream { work.cancel() } }

@@ -1,8 +1,8 @@
 import ArgumentParser
-import Dispatch
 import EtcdSandbox
 import FoundationEssentials
 import Glibc
+import PlaybookHost
 import PlaybookRecord
 import Synchronization
 import SystemTools
@@ -92,9 +92,9 @@ final class SandboxSession: Sendable {
 
     /// Runs it and returns the exit code.
     func run() async throws -> Int32 {
-        let watch = SignalWatch([SIGINT, SIGTERM])
+        let (signals, continuation) = AsyncStream.makeStream(of: Int32.self)
+        let watch = SignalWatch { continuation.yield($0) }
         defer { watch.stop() }
-        let signals = watch.signals
         return try await withThrowingTaskGroup(of: Int32?.self) { group in
             group.addTask { try await self.live() }
             group.addTask { await self.endingSignal(signals) }
@@ -220,31 +220,4 @@ final class SandboxCertificates: Sendable {
     private static let authorityName = "ca.crt"
     private static let certificateName = "healthcheck-client.crt"
     private static let keyName = "healthcheck-client.key"
-}
-
-/// Receives signals as values, instead of their default effect.
-final class SignalWatch {
-    /// The signals in order; ends with ``stop()``.
-    let signals: AsyncStream<Int32>
-    private let continuation: AsyncStream<Int32>.Continuation
-    private let sources: [any DispatchSourceSignal]
-
-    init(_ numbers: [Int32]) {
-        let (signals, continuation) = AsyncStream.makeStream(of: Int32.self)
-        self.signals = signals
-        self.continuation = continuation
-        sources = numbers.map { number in
-            signal(number, SIG_IGN)
-            let source = DispatchSource.makeSignalSource(signal: number, queue: .global())
-            source.setEventHandler { continuation.yield(number) }
-            source.resume()
-            return source
-        }
-    }
-
-    /// Stops receiving signals; they remain ignored.
-    func stop() {
-        for source in sources { source.cancel() }
-        continuation.finish()
-    }
 }
