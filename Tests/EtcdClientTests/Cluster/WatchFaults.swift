@@ -69,14 +69,18 @@ extension StreamsOnClusters {
                 let key = OnClusters.uniquePrefix()
                 var configuration = OnClusters.configuration(cluster.endpoints)
                 (configuration.dialKeepAliveTime, configuration.dialKeepAliveTimeout) = (.seconds(2), .seconds(2))
-                try await withEtcdClient(configuration) { client in
-                    let writer = client.pinned(to: try EtcdEndpoint(cluster.members[2].clientURL))
+                // The writer has its own client: on a busy machine, a member can be silent for two seconds.
+                var patient = OnClusters.configuration([cluster.members[2].clientURL])
+                patient.dialKeepAliveTimeout = .seconds(30)
+                try await withEtcdClient(configuration) { [patient] client in
                     try await client.watch(WatchRequest(.key(key), createdNotify: true)) { watch in
                         _ = try await watch.next()
                         // A put whose outcome is not known may have been done, and is done again.
                         func expectNext() async throws {
                             var revision: Int64 = 0
-                            try await OnClusters.untilDone { revision = try await Self.put(key, writer) }
+                            try await withEtcdClient(patient) { writer in
+                                try await OnClusters.untilDone { revision = try await Self.put(key, writer) }
+                            }
                             while try await watch.next().revision < revision {}
                         }
                         let first = cluster.members[0]
