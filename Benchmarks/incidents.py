@@ -54,7 +54,8 @@ def bench_incident(table, options, folder):
     """A key is deleted before many writes of 4 kB, on a cluster with many keys; at two sizes."""
     for keys in 100_000, 1_000_000:
         server, tool, backup = Server(folder), options.command, f"{folder}/{keys}.db"
-        follow = [tool, "follow", "--to", f"{folder}/followed-{keys}", "--interval", "1s"]
+        own = f"{folder}/follow-{keys}"
+        follow = [tool, "follow", "--to", f"{own}/to", "--state-dir", f"{own}/state", "--interval", "1s"]
         measure([options.client, server.endpoint, "fill", str(keys)])
         measure(["etcdctl", "put", "lost", "value"], server.env)
         measure(["etcdctl", "snapshot", "save", backup], server.env)
@@ -96,9 +97,15 @@ def pauses(table, options, folder, server, backup, follow, deleted):
         until(["etcdctl", "watch", "--rev", str(deleted), "--prefix", ""], server.env,
               lambda it: any(line == b"end-of-the-history\n" for line in it.stdout))
 
-    def longest(work, count):
+    own = os.path.dirname(follow[3])
+    shutil.copytree(own, f"{own}-behind")
+
+    def longest(work):
         times = []
-        for _ in range(count):
+        for _ in range(options.pause_rounds):
+            if work is catch_up:
+                shutil.rmtree(own)
+                shutil.copytree(f"{own}-behind", own)
             os.sync()
             with Writer(server, options) as writer:
                 work()
@@ -127,5 +134,4 @@ def pauses(table, options, folder, server, backup, follow, deleted):
             ("`plan` of `health-check`", ours("plan", f"{PLAYBOOKS}/health-check.yaml", "--set", "voters=1"),
              etcdctl("endpoint", "hashkv"), "endpoint hashkv"),
             ("`follow` as it catches up", catch_up, whole_watch, "watch --rev")):
-        count = 1 if left is catch_up else options.pause_rounds
-        table.note(f"| {what} | {longest(left, count)} | {longest(right, count)} | `{words}` |")
+        table.note(f"| {what} | {longest(left)} | {longest(right)} | `{words}` |")

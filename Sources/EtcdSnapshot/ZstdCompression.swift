@@ -43,5 +43,5 @@ package func decompressedText(_ path: String) throws(SnapshotError) -> Int32? {
     let source = open(path, O_RDONLY | O_CLOEXEC)
     guard source >= 0 else { return nil }
     defer { close(source) }
-    return try CompressedFile(source, path)?.decompress(nil, isDatabase: false)
+    return try CompressedFile(source, path)?.decompressToFile(nil)
 }

@@ -179,6 +179,39 @@ struct CompressedFilesOnClusters {
         let error = #expect(throws: SnapshotError.self) { try EtcdDatabase(path: folder.file("a.zst")) }
         #expect(error?.message.contains("is compressed, but has no etcd database") == true)
     }
+
+    /// Writes whole, changed and cut snapshots as gzip in random parts, and prints what hashlib says of each.
+    private static let variants = """
+        import gzip, hashlib, random, sys
+        path, folder = sys.argv[1:]
+        chance = random.Random(55)
+        for number in range(40):
+            data = bytearray(open(path, "rb").read())
+            if number % 4 == 1: data[chance.randrange(16384, len(data))] ^= 1
+            if number % 4 == 2: data[-chance.randint(1, 64)] ^= 1
+            if number % 4 == 3: del data[-chance.choice([1, 31, 32]):]
+            cuts = [chance.randrange(16384, len(data)) for _ in range(4)] + [len(data) - chance.randint(1, 600) for _ in range(4)]
+            cuts = [0] + sorted(set(cuts)) + [len(data)]
+            open(f"{folder}/{number}.gz", "wb").write(b"".join(gzip.compress(data[a:b]) for a, b in zip(cuts, cuts[1:])))
+            digest = hashlib.sha256(data[:-32])
+            print("absent" if len(data) % 512 != 32 else digest.hexdigest() if digest.digest() == data[-32:] else "bad")
+        """
+
+    @Test("Their digest is judged as Python judges it, wherever the pieces are cut")
+    func digest() async throws {
+        let file = try await withEtcdClient(TestCluster.current.clientConfiguration) { client in
+            _ = try await client.put(PutRequest(key: "large", value: String(repeating: "abc", count: 100_000)))
+            return try await SnapshotFile(of: client)
+        }
+        let folder = try TemporaryFolder(prefix: "etcd-sandbox-compressed")
+        let run = try await ToolRun.run("/usr/bin/python3", ["-c", Self.variants, file.path, folder.path])
+        let verdicts = run.outputText.split(separator: "\n").map(String.init)
+        try #require(verdicts.count == 40, "\(run.errorText)")
+        for (number, verdict) in verdicts.enumerated() {
+            let expected: SnapshotDigest = verdict == "absent" ? .absent : verdict == "bad" ? .bad : .good(verdict)
+            #expect(try EtcdDatabase(path: folder.file("\(number).gz")).readDigest() == expected, "\(number)")
+        }
+    }
 }
 
 @Suite("Checksums of etcd")

@@ -11,6 +11,8 @@ final class BoltFile: Sendable {
     /// When it was written, in milliseconds since 1970.
     let modified: Int64
     let meta: BoltMeta
+    /// Whether the digest at its end matches, if that was found while it was decompressed.
+    let knownDigest: SnapshotDigest?
     private let descriptor: Int32
     let progress: SnapshotProgress?
     private let version: Version
@@ -43,9 +45,13 @@ final class BoltFile: Sendable {
             let seconds = min(max(Int64(facts.st_mtim.tv_sec), 0), Self.lastSecond)
             modified = seconds * 1000 + Int64(facts.st_mtim.tv_nsec) / 1_000_000
             if let compressed = CompressedFile(descriptor, path) {
-                source = try compressed.decompress(progress)
+                let digest = StreamDigest()
+                source = try compressed.decompressToFile(digest)
                 close(descriptor)
                 facts = try Self.facts(source, path)
+                knownDigest = digest.finish()
+            } else {
+                knownDigest = nil
             }
             size = Int(facts.st_size)
             version = Version(facts)

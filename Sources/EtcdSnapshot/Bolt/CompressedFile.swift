@@ -61,8 +61,10 @@ struct CompressedFile {
 
     /// Decompresses everything to a temporary file without a name.
     ///
+    /// - Parameter digest: gets the content of a database; nil if the file is something else.
     /// - Returns: its descriptor.
-    func decompress(_ progress: SnapshotProgress?, isDatabase: Bool = true) throws(SnapshotError) -> Int32 {
+    func decompressToFile(_ digest: StreamDigest?) throws(SnapshotError) -> Int32 {
+        let isDatabase = digest != nil
         let folder = UnnamedFile.folder
         let name = "\(folder)/etcd-playbook-\(UInt64.random(in: 0 ... .max))"
         let target = open(name, O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0o600)
@@ -80,6 +82,7 @@ struct CompressedFile {
                             + (isDatabase ? " for a database with its number of pages" : ""),
                         advice: "check where the file comes from; if you trust it, decompress it first")
                 }
+                digest?.add(piece)
                 let failure = piece.withUnsafeBytes { writeAll($0, to: target) }
                 guard failure == 0 else { throw noRoom(folder, failure) }
             }

@@ -47,6 +47,7 @@ final class PageFile {
 
     private func flush() throws(SnapshotError) {
         try file.write(buffer[...])
+        file.startWriting(lastBytes: buffer.count)
         buffer.removeAll(keepingCapacity: true)
     }
 
@@ -89,6 +90,12 @@ final class NewFile {
             guard count > 0 || errno == EINTR else { throw .cannotWrite(path, errno) }
             if count > 0 { try write(buffer[..<count]) }
         }
+    }
+
+    /// Lets the disk begin with what was just written, so that `sync()` has less to wait for.
+    func startWriting(lastBytes count: Int) {
+        // Linux writes the changed pages of the range, and keeps them in its cache because they are not written yet.
+        posix_fadvise(descriptor, lseek(descriptor, 0, SEEK_CUR) - off_t(count), off_t(count), POSIX_FADV_DONTNEED)
     }
 
     /// Waits until the content is on the disk.

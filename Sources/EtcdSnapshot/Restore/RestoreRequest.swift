@@ -135,7 +135,7 @@ package struct RestoreRequest: Sendable {
                 + "\(summary.revision)",
             given.1 == "\(summary.revision)"
                 ? "restore all members at once with --all-members, and copy their folders"
-                : "name the backup that the first member got; for a followed cluster, use --revision \(given.1)")
+                : "name the backup that the first member got; for a continuous backup, use --revision \(given.1)")
     }
 
     private static func seal(of summary: DatabaseSummary) -> String {
