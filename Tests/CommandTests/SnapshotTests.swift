@@ -29,6 +29,25 @@ extension Command {
             Array(try Data(contentsOf: URL(filePath: folder.file(name))))
         }
 
+        @Test("A quiet restore prints nothing, except that it has taken an older backup")
+        func quietRestore() async throws {
+            try await save("nights/etcd-20260101T000000Z.db")
+            let quiet = try await folder.run(
+                "snapshot", "restore", "nights", "--data-dir", "a", "-q", "--report", "json=a.json")
+            #expect(quiet.code == 0 && quiet.output.isEmpty && quiet.errors.isEmpty, "\(quiet)")
+            let report = String(decoding: try bytes(of: "a.json"), as: UTF8.self)
+            #expect(try await JSONSchemaCheck.problems(in: [report], against: "report.schema.json") == [])
+
+            let newer = "nights/etcd-20260102T000000Z.db"
+            try await save(newer)
+            var damaged = try bytes(of: newer)
+            damaged[damaged.count - 1] ^= 1
+            try write(damaged, to: newer)
+            let warned = try await folder.run("snapshot", "restore", "nights", "--data-dir", "b", "--quiet")
+            warned.expect(0, "a newer backup is left out")
+            #expect(warned.output.isEmpty)
+        }
+
         @Test("status shows what a snapshot contains, as text and as JSON that follows the schema")
         func status() async throws {
             try await save("a.db")

@@ -74,7 +74,7 @@ extension MomentSearch {
                 reading.lag <= Self.longestSilence, time <= now.adding(Self.tolerance)
             else { return nil }
             reading.doubt = Doubt(
-                "the follower has stored nothing since \(known), so changes after that are not known yet")
+                "follow has stored nothing since \(known), so changes after that are not known yet")
             return reading
         }
         let last = looks.filter { $0.time >= time.milliseconds }.map(\.revision).min() ?? next.last
@@ -85,7 +85,7 @@ extension MomentSearch {
             return reading
         }
         reading.doubt = Doubt(
-            "the follower was away or behind between \(known) and \(arrived), so the times of the changes in between are not "
+            "follow was stopped or behind between \(known) and \(arrived), so the times of the changes in between are not "
                 + "known. This is the state before them; at \(time), the cluster had one of the revisions \(revision) to "
                 + "\(reading.revisions.upperBound). Choose with etcd-playbook snapshot changes, and --revision")
         return reading

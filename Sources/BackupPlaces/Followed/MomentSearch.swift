@@ -39,7 +39,7 @@ package struct MomentSearch: Sendable {
         guard let newest = newest() else {
             throw BackupProblem(
                 .place, "\(place.address) has no snapshot, so no moment can be restored",
-                advice: "wait until etcd-playbook follow has stored one, or look in a copy of the place")
+                advice: "wait until etcd-playbook follow has stored one, or look in a copy of the backup")
         }
         switch moment {
         case .newest: return newest
@@ -52,7 +52,7 @@ package struct MomentSearch: Sendable {
     func ways(to revision: Int64, at time: Timestamp, in index: Int, _ doubts: [Doubt]) -> [StoredMoment] {
         let lineage = lineages[index]
         let others = lineages.indices.filter { $0 != index && lineages[$0].overlaps(lineage) }.map { other in
-            Doubt("another cluster was followed to this place at the same time; \(alternative(other))")
+            Doubt("another cluster was followed to this destination at the same time; \(alternative(other))")
         }
         return lineage.histories.filter { $0.has(revision) }.sorted { $0.ended > $1.ended }.map { history in
             StoredMoment(
@@ -105,7 +105,7 @@ package struct MomentSearch: Sendable {
         }
         return Doubt(
             "\(history.address) goes on until \(history.ended), revision \(history.lastRevision), but these later changes "
-                + "cannot be restored: \(cause ?? "their snapshot is missing"). Look for the files in a copy of the place",
+                + "cannot be restored: \(cause ?? "their snapshot is missing"). Look for the files in a copy of the backup",
             isLoss: true)
     }
 

@@ -163,7 +163,7 @@ package struct Follower: Sendable {
             // A clock that jumps ahead would make everything seem old.
             if settings.now().since(last) > .seconds(3600) { deletesFrom = .now + .seconds(3600) }
             let isTended = await reporting(
-                &troubles.snapshot, "a snapshot is due, or the place must be checked, and that failed"
+                &troubles.snapshot, "a snapshot is due, or the destination must be checked, and that failed"
             ) {
                 () async throws(StepFailure) in try await keepBase()
             }

@@ -38,7 +38,7 @@ package final class FollowerFolder: Sendable {
             close(lock)
             throw StepFailure(
                 .refused, "another process on this host follows a cluster to \(place)",
-                help: "stop it first, or name another place or another --state-dir")
+                help: "stop it first, or name another destination or another --state-dir")
         }
         return await FollowerFolder(.file(path), places, lock: lock)
     }

@@ -22,14 +22,14 @@ package struct BackupSource: Sendable {
         let folder = try await reader.places.folder(at: address)
         guard moment == nil || folder?.followed != nil else {
             throw BackupProblem(
-                .configuration, "\(name) is not the place of a followed cluster, so it has only one moment",
-                advice: "name the place that etcd-playbook follow writes to, or omit the time and the revision")
+                .configuration, "\(name) is not a continuous backup, so it has only one moment",
+                advice: "name the destination of etcd-playbook follow, or omit the time and the revision")
         }
         guard folder?.isEmpty != true else {
             throw BackupProblem(
                 .missing, "\(name) has no file whose name ends in .db, and no other snapshot",
                 advice:
-                    "name a snapshot, the folder with the snapshots, the data folder of a member, or the place that follow writes to"
+                    "name a snapshot, the folder with the snapshots, the data folder of a member, or a continuous backup"
             )
         }
         return folder

@@ -107,7 +107,7 @@ package final class OpenedBackup: Sendable {
         }
         if let count = choice?.moment?.guessedLeases, count > 0 {
             data.notes.append(
-                "The time to live of \(HumanValue.count(count, "lease")) is not known, because it ended before the follower "
+                "The time to live of \(HumanValue.count(count, "lease")) is not known, because it ended before follow "
                     + "could ask. The guess is \(LaterChanges.guessedDuration)s: then its keys are deleted, unless a client keeps it alive."
             )
         }

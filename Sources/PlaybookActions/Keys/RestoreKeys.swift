@@ -42,13 +42,13 @@ struct RestoreKeys: Action {
     ]
 
     @Argument(
-        "The snapshot, a folder with snapshots, or the place of a followed cluster, also s3://BUCKET/NAME; otherwise the "
+        "The snapshot, a folder with snapshots, or a continuous backup, also s3://BUCKET/NAME; otherwise the "
             + "cluster's own history.",
         isPath: true, mayBeObject: true)
     var from: String?
     @Argument("The state after this revision, of the cluster or of a followed one.", in: 1...Int64.max)
     var revision: Int64?
-    @Argument("Of a followed cluster, the state at this time, as 2026-12-24T02:15:00Z; otherwise the newest.")
+    @Argument("Of a continuous backup, the state at this time, as 2026-12-24T02:15:00Z; otherwise the newest.")
     var at: String?
     @Argument("The key to bring back.") var key: KeyArgument<ByteText>?
     @Argument("Bring back all keys that start with this.") var prefix: KeyArgument<ByteText>?

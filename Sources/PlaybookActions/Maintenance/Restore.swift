@@ -36,7 +36,7 @@ struct Restore: Action {
     static let changesCluster = false
 
     @Argument(
-        "The snapshot, a folder with snapshots, or the place of a followed cluster; also s3://BUCKET/NAME.",
+        "The snapshot, a folder with snapshots, or a continuous backup; also s3://BUCKET/NAME.",
         isPath: true, mayBeObject: true)
     var from: String
     @Argument("The data folder to write; it must be empty or missing.", isPath: true) var dataDir: String
@@ -58,9 +58,9 @@ struct Restore: Action {
     @Argument("Disable authentication in the new cluster, for example if the password of root is lost.")
     var withoutAuth = false
     @Argument(
-        "Of a followed cluster, the state at this time, as 2026-12-24T02:15:00Z; otherwise the newest.")
+        "Of a continuous backup, the state at this time, as 2026-12-24T02:15:00Z; otherwise the newest.")
     var at: String?
-    @Argument("Of a followed cluster, the state after this revision.", in: 1...Int64.max) var revision: Int64?
+    @Argument("Of a continuous backup, the state after this revision.", in: 1...Int64.max) var revision: Int64?
     @ArgumentGroup var backup: OldBackupArguments
 
     static let constraints: [FieldConstraint] = [.excludes("at", ["revision"])]

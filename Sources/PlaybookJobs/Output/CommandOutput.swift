@@ -61,8 +61,10 @@ package struct CommandOutput: Sendable {
     }
 
     /// Shows a warning, unless only failures are of interest.
-    package func warn(_ message: String) {
-        guard !isQuiet else { return }
+    package func warn(_ message: String) { if !isQuiet { warnEvenIfQuiet(message) } }
+
+    /// Shows a warning about data that could be lost.
+    package func warnEvenIfQuiet(_ message: String) {
         console.show(MessageText.warning(redactor.redact(message), style: messageStyle))
     }
 

@@ -7,17 +7,18 @@ struct MemberNames: Sendable, Hashable {
     /// All IDs are shown.
     init() {}
 
-    init(_ all: [MemberRecord]) {
+    init(_ all: [MemberReference]) {
         members = all.filter { member in !member.name.isEmpty && all.count { $0.name == member.name } == 1 }
-            .map { MemberReference(id: $0.id, name: $0.name) }
     }
+
+    init(_ all: [MemberRecord]) { self.init(all.map { MemberReference(id: $0.id, name: $0.name) }) }
 
     /// A member that a run adds can have the name of one that it removes.
     init(_ record: RunRecord) {
         let adds = record.steps.contains { step in
             step.effects.contains { if case .memberAdd = $0.change { true } else { false } }
         }
-        self.init(adds ? [] : record.cluster?.members ?? [])
+        self.init((adds ? nil : record.cluster?.members) ?? [MemberRecord]())
     }
 
     func isNeedless(_ id: String) -> Bool { members.contains { $0.id == id } }

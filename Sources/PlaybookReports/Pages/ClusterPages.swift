@@ -155,9 +155,12 @@ extension TextTable {
 
 extension Page {
     /// What an upgrade would meet: the blockers first, each with its cure.
-    package init(_ record: UpgradeRecord) {
+    ///
+    /// - Parameter members: all members of the cluster; without them, each name is followed by its ID.
+    package init(_ record: UpgradeRecord, members: [MemberReference] = []) {
         let releases = record.releases.joined(separator: " and ")
         self.init("Upgrade", title: record.cluster.map { "Cluster \($0), from etcd \(releases) to \(record.target)" })
+        names = MemberNames(members)
         if record.cluster != nil { gap() }
         if let kubernetes = record.kubernetes {
             prose(kubernetes.words)

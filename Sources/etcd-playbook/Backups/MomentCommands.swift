@@ -17,9 +17,9 @@ struct SnapshotListCommand: ReportingCommand {
               etcd-playbook snapshot list /var/backups/etcd
               etcd-playbook snapshot list s3://backups/etcd/prod
 
-            Nothing is checked: snapshot verify does that. Of a followed cluster, only the names of the files are read.
+            Nothing is checked: snapshot verify does that. Of a continuous backup, only the names of the files are read.
 
-            Exit codes: 0 shown, 66 the place cannot be read, or has no backup.
+            Exit codes: 0 shown, 66 the destination cannot be read, or has no backup.
             """
     )
 
@@ -44,7 +44,7 @@ struct SnapshotListCommand: ReportingCommand {
 struct SnapshotChangesCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "changes",
-        abstract: "Show when keys of a followed cluster changed, and the revision before.",
+        abstract: "Show when keys of a continuous backup changed, and the revision before.",
         discussion: """
             Examples:
               etcd-playbook snapshot changes /var/backups/etcd \\
@@ -52,10 +52,10 @@ struct SnapshotChangesCommand: ReportingCommand {
               etcd-playbook snapshot changes s3://backups/etcd/prod \\
                 --prefix /registry/pods/ --deletions --since 1h
 
-            Values are not shown. The times are those at which the changes arrived at the follower.
+            Values are not shown. The times are those at which follow received the changes.
 
-            Exit codes: 0 shown, 1 a file after the last snapshot is damaged, 66 the place cannot be read, or is not \
-            that of a followed cluster.
+            Exit codes: 0 shown, 1 a file after the last snapshot is damaged, 66 the destination cannot be read, or is not \
+            a continuous backup.
             """
     )
 
@@ -98,7 +98,7 @@ struct SnapshotChangesCommand: ReportingCommand {
             guard let followed = try await FollowedPlace(BackupAddress(place), reader.places) else {
                 throw BackupProblem(
                     .missing, "\(place) has nothing that etcd-playbook follow has written",
-                    advice: "name the place that follow writes to; to compare two snapshots, use diff")
+                    advice: "name the destination of follow; to compare two snapshots, use diff")
             }
             let selection = prefix.map { KeySelection(prefix: $0) } ?? KeySelection(keys: key)
             return try await KeyChangesRecord(

@@ -25,8 +25,8 @@ struct SnapshotRestoreCommand: AsyncParsableCommand {
             named default. On each host of a cluster, use the same snapshot and the same flags, except for \
             --name. The snapshot and the folders are checked first, and nothing remains of a restore that fails.
 
-            Of a folder or a followed cluster, it says which backup it has chosen. If that is doubtful, it asks at a \
-            terminal, and warns otherwise.
+            Of a folder or a continuous backup, it says which backup it has chosen. If that is doubtful, it asks at a \
+            terminal, and warns otherwise, even with --quiet.
 
             Exit codes: 0 restored, 1 the snapshot is damaged, 3 refused, 64 wrong flags, 66 the snapshot cannot be read, \
             73 the folder or standard output cannot be written. Except with 0, no data was written, unless only \
@@ -48,7 +48,7 @@ struct SnapshotRestoreCommand: AsyncParsableCommand {
     var backups: BackupOptions
 
     @OptionGroup(title: "Output")
-    var options: OutputOptions
+    var options: ResultOptions
 
     @concurrent func run() async throws {
         let output = CommandOutput(options)
@@ -58,6 +58,7 @@ struct SnapshotRestoreCommand: AsyncParsableCommand {
             let backup = try await output.untilStopped { () async throws(SessionFailure) in
                 try await output.open(backups.source(file, output), skipsDamaged: !flags.salvage)
             }
+            for doubt in backup.choice?.doubts ?? [] where output.isQuiet { output.warnEvenIfQuiet(doubt.text) }
             if backup.choice?.doubts.isEmpty == false, output.environment.inputIsTerminal,
                 output.environment.errorIsTerminal,
                 !["y", "yes"].contains(TerminalQuestion.ask("Restore this one? [y/N]", output.console)?.lowercased())
@@ -71,8 +72,8 @@ struct SnapshotRestoreCommand: AsyncParsableCommand {
                 }
             }
             record.chosen = backup.choice?.record
-            try output.show(record) { Page($0) }
-        } catch { throw ExitCode(output.fail(error)) }
+            try await output.deliver(record, exitCode: 0) { Page($0) }
+        } catch { throw ExitCode(await output.deliver(error)) }
     }
 }
 

@@ -18,7 +18,7 @@ struct SnapshotVerifyCommand: AsyncParsableCommand {
 
             In a folder, all snapshots are checked, also compressed ones, and all files whose names end in .db. The data \
             folder of a stopped member is checked as one snapshot. A file without a digest, such as a copy of a member's \
-            database, can still be good. Of a followed cluster, the newest moment is restored and checked; it is bad \
+            database, can still be good. Of a continuous backup, the newest moment is restored and checked; it is bad \
             if later changes are stored and cannot be used.
 
             Exit codes: 0 all files are good, 1 a file is damaged, 3 a running member uses a file, 66 a file cannot be \

@@ -19,7 +19,7 @@ struct UndeleteCommand: AsyncParsableCommand {
                 --from s3://backups/etcd/prod/
 
             The keys come from the cluster's own history, which goes back to the last compaction, or from a backup: a \
-            snapshot, a folder with snapshots, or the place of a followed cluster. At a terminal you choose from the list, \
+            snapshot, a folder with snapshots, or a continuous backup. At a terminal you choose from the list, \
             see the plan, and confirm it. Nothing else is changed.
 
             A named snapshot or moment decides the values. Otherwise the last burst of deletions is proposed, and --since \

@@ -58,21 +58,24 @@ struct CheckUpgradeCommand: AsyncParsableCommand {
     @concurrent func run() async throws {
         let output = CommandOutput(options)
         try await SeveralChecks.endCommand(connection, output) { plan, output, cluster throws(SessionFailure) in
-            let record = try await check(plan, output)
+            let record = try await check(plan, output).record
             (cluster.upgrade, cluster.exitCode) = (record, record.exitCode)
         }
         let record: UpgradeRecord
+        var members: [MemberReference] = []
         do throws(SessionFailure) {
-            record = try await output.untilStopped { () async throws(SessionFailure) -> UpgradeRecord in
+            (record, members) = try await output.untilStopped { () async throws(SessionFailure) in
                 try await check(try connection.plan(output, readsOnly: true), output)
             }
         } catch {
             record = UpgradeRecord(target: to ?? "", verdict: error.verdict, error: error.failure)
         }
-        try await output.finish(record, record.exitCode) { Page($0) }
+        try await output.finish(record, record.exitCode) { [members] in Page($0, members: members) }
     }
 
-    private func check(_ plan: ConnectionPlan, _ output: CommandOutput) async throws(SessionFailure) -> UpgradeRecord {
+    private func check(
+        _ plan: ConnectionPlan, _ output: CommandOutput
+    ) async throws(SessionFailure) -> (record: UpgradeRecord, members: [MemberReference]) {
         let client = try await connection.client(of: plan, output)
         defer { client.close() }
         do throws(StepFailure) {
@@ -93,7 +96,7 @@ struct CheckUpgradeCommand: AsyncParsableCommand {
                 cluster: String(facts.view.id, radix: 16), releases: facts.releases, target: "\(target)",
                 findings: facts.findings)
             record.kubernetes = kubernetes?.upgrade(of: facts.view)
-            return record
+            return (record, facts.view.members.map(\.reference))
         } catch { throw SessionFailure(error) }
     }
 }
