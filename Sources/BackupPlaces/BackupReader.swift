@@ -127,7 +127,8 @@ package struct BackupReader: Sendable {
         case .wrongKey where identities.isEmpty:
             BackupProblem(
                 .configuration, "\(name) is encrypted, and no key is given",
-                advice: "name the file with the secret key that age-keygen made, with --decrypt-with or decrypt-with:")
+                advice: "name the file with the secret key that age-keygen made: --decrypt-with FILE, "
+                    + "or in a playbook decrypt-with: FILE")
         case .wrongKey:
             BackupProblem(
                 .configuration,

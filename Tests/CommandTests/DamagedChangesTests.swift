@@ -36,6 +36,9 @@ extension Command {
             }
             try await withEtcdClient(cluster.clientConfiguration) { client in
                 try await follow(client, snapshots: 1, deleting: ["d/before", "d/within"])
+                let stored = try await client.put(PutRequest(key: "late", value: "1")).header.revision - 1
+                (try await folder.run("snapshot", "changes", "place", "late"))
+                    .expect(0, "No such change is stored. The backup ends at revision \(stored);")
                 (try await folder.shell(
                     "truncate -s 40 $(ls place/*/log/* | awk -F[/-] '$(NF-2) <= $(NF-1)' | tail -n 1)")).expect(0)
                 (try await changes()).expect(1, "damaged")

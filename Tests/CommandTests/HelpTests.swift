@@ -59,7 +59,9 @@ extension Command {
                 ("health --write-out=json", "use --format"), ("health --password=Hunter2", "ETCDCTL_PASSWORD"),
                 ("do get --prefix /a", "write prefix=VALUE"), ("do put /a Hunter2", "do put key=KEY value=VALUE"),
                 ("snapshot save a --encrypt-for k", "write encrypt-for=VALUE"), ("resume --yes", "use --confirm"),
-                ("apply -f a.yaml", "did you mean run?"), ("do defragment --cluster", "remove the flag"),
+                ("apply -f a.yaml", "did you mean run a.yaml?"),
+                ("snapshot list a --decrypt-with k", "reads no backup itself"),
+                ("do defragment --cluster", "remove the flag"),
                 ("history --prune --older-than 12h", "as in 30d"),
             ])
         func flags(typed: String, advice: String) async throws {

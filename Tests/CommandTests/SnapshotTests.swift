@@ -29,6 +29,15 @@ extension Command {
             Array(try Data(contentsOf: URL(filePath: folder.file(name))))
         }
 
+        @Test("A save says whether it compresses")
+        func compression() async throws {
+            let flags = ["--endpoints", try TestCluster.current.endpoints[0], "--state-dir", "state"]
+            (try await folder.run(["snapshot", "save", "a.db.zst"] + flags)).expect(0, "a.db.zst is not compressed")
+            let packed = try await folder.run(["snapshot", "save", "b.db.zst", "compress=true"] + flags)
+            packed.expect(0, "before compression")
+            #expect(!packed.output.contains("not compressed"))
+        }
+
         @Test("A quiet restore prints nothing, except that it has taken an older backup")
         func quietRestore() async throws {
             try await save("nights/etcd-20260101T000000Z.db")

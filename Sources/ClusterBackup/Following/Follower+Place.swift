@@ -80,7 +80,7 @@ extension Follower {
         let hasBase = folder.state?.base != nil
         let words = [
             "stopped after revision \(folder.state?.revision ?? 0)",
-            status.restorableUntil.map { "a restore is possible until \($0)" },
+            status.restorableUntil.map { "times up to \($0) can be restored" },
             hasBase ? nil : "the newest changes cannot be restored, because they have no snapshot",
             waiting == 0
                 ? nil : "\(waiting.map { HumanValue.count($0, "file") } ?? "files may") wait in \(folder.address)",

@@ -132,6 +132,7 @@ extension KeyChangesRecord {
         }
         self.init(place: "\(place.address)", changes: changes.suffix(limit), omitted: max(count - limit, 0))
         (revisionBefore, self.since) = (first?.before, since)
+        storedRevision = scan.lineages.last?.newest?.span.revisions.upperBound
         if let damage = scan.neededDamage {
             fail(FailureRecord(kind: "failed", message: damage.message, help: damage.advice))
         }

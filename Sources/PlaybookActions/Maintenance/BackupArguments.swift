@@ -48,7 +48,12 @@ struct NewBackupArguments: ArgumentSet {
 
     /// What a report says about the name of the new file.
     func notes(about address: BackupAddress) -> [String] {
-        address.warning(encryptedFor: encoding.recipients).map { ["\($0); set encrypt-for"] } ?? []
+        let looksCompressed = [".zst", ".zst.age", ".gz", ".gz.age"].contains(where: address.name.hasSuffix)
+        return [
+            address.warning(encryptedFor: encoding.recipients).map { "\($0); set encrypt-for" },
+            looksCompressed && !compress
+                ? "\(address) is not compressed, despite its name; for zstd, set compress" : nil,
+        ].compactMap { $0 }
     }
 
     var secretReferences: [SecretReference] { s3?.secretReferences ?? [] }

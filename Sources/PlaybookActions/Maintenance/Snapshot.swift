@@ -152,7 +152,7 @@ struct Snapshot: Action {
         let size = ByteSize(source.status?.dbSize ?? 0)
         let effect = Effect(
             Self.effectID, .file(path: "\(address)", source: source.reference),
-            after: "about \(size), from \(source.reference)")
+            after: "about \(size)\(format.compress ? " before compression" : ""), from \(source.reference)")
         let deletions = seen.outdated.filter { !$0.isLocked }.map { file in
             let path = "\(file.address)"
             return Effect("delete:\(path)", .file(path: path, source: nil), before: "\(ByteSize(file.bytes))")

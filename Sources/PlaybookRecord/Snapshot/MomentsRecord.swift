@@ -82,6 +82,8 @@ package struct KeyChangesRecord: Sendable, Codable {
     package var revisionBefore: Int64?
     /// Earlier changes were not looked at.
     package var since: Timestamp?
+    /// The newest revision that can be restored. What happened after it is not known.
+    package var storedRevision: Int64?
     package private(set) var error: FailureRecord?
 
     /// Says that changes which matter are missing.

@@ -38,6 +38,7 @@ extension Page {
         guard !record.backups.isEmpty || record.histories.contains(where: { !$0.spans.isEmpty }) else { return }
         let key = record.backups.last?.path.hasSuffix(".age") == true ? " --decrypt-with KEY-FILE" : ""
         let command = "etcd-playbook snapshot restore \(record.place)\(key)"
+        prose("Nothing was checked: snapshot verify does that.")
         prose(
             record.histories.isEmpty
                 ? "To restore the newest: \(command)" : "To restore one: \(command) --at TIME, or --revision NUMBER")
@@ -80,18 +81,21 @@ extension Page {
                 .init("\(change.key)"),
             ])
         }
-        add(.table(table))
         defer { failure(record.error) }
         guard let last = record.changes.last else {
-            if record.error == nil { prose("The keys did not change\(record.since.map { " since \($0)" } ?? "").") }
+            guard record.error == nil else { return }
+            let reach = record.storedRevision.map { " The backup ends at revision \($0); later changes are not in it." }
+            prose("No such change is stored\(record.since.map { " since \($0)" } ?? "").\(reach ?? "")")
             return
         }
+        add(.table(table))
         gap()
         let burst = record.revisionBefore.flatMap { $0 == last.before ? nil : $0 }
         prose(
-            "The state before the last one is --revision \(last.before)"
+            "The state before the last change is --revision \(last.before)"
                 + (burst.map { ", and before the whole burst of deletions --revision \($0)" } ?? "")
-                + ". Add that to etcd-playbook diff \(record.place), or to snapshot restore.")
+                + ". Add that to etcd-playbook diff \(record.place), to undelete --from \(record.place), "
+                + "or to snapshot restore.")
     }
 }
 

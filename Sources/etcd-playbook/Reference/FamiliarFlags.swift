@@ -78,6 +78,7 @@ enum FamiliarFlags {
         (["dial-timeout"], "set ETCDCTL_DIAL_TIMEOUT"),
         (["insecure-transport"], "write http:// or https:// before each endpoint"),
         (["f", "filename", "file"], "write the path without a flag"),
+        (["decrypt-with"], "remove it: this command reads no backup itself, so it needs no key"),
         (["syntax-check"], "use etcd-playbook validate FILE"),
         (["list-tasks"], "use etcd-playbook plan --offline FILE"),
         (["diff", "D"], "use etcd-playbook plan --show-values FILE"),

@@ -67,6 +67,11 @@ enum UnknownCommand {
         if [".yaml", ".yml"].contains(where: name.hasSuffix) {
             return "did you mean run \(CommandWords.quoted(name))?"
         }
+        if let ours = otherNames[name], ["run", "plan", "validate"].contains(ours),
+            let file = arguments.drop(while: { !["-f", "--filename"].contains($0) }).dropFirst().first
+        {
+            return "did you mean \(ours) \(CommandWords.quoted(file))?"
+        }
         // etcdctl has commands of two words, such as `member add`.
         for words in [arguments.prefix(2).joined(separator: "-"), name] {
             if let advice = otherNames[words].map({ "did you mean \($0)?" }) ?? action(words) { return advice }
