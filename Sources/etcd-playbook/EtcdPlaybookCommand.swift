@@ -147,8 +147,8 @@ struct EtcdPlaybookCommand: AsyncParsableCommand {
 
     /// Runs the command for these arguments; returns the error if it fails.
     private static func carryOut(_ arguments: [String]) async -> (any Error)? {
+        do { try UnknownCommand.reject(arguments, in: configuration) } catch { return longDash(in: arguments) ?? error }
         do {
-            try UnknownCommand.reject(arguments, in: configuration)
             var command = try named(arguments) ?? parseAsRoot(arguments)
             let type = type(of: command)
             guard type.configuration.subcommands.isEmpty else { return missingCommand(in: type) }

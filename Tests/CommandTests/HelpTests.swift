@@ -43,7 +43,10 @@ extension Command {
             arguments: [
                 ("member add m4", "do member-add"), ("endpoint status", "did you mean health?"), ("del a", "do delete"),
                 ("user", "user-grant-role"), ("alarm disarm", "do alarm-disarm"), ("force-unlock", "lock break"),
-                ("ping", "did you mean health?"),
+                ("ping", "did you mean health?"), ("get members", "did you mean health --verbose?"),
+                ("apply -auto-approve a.yaml", "did you mean run?\nAlso: run has no flag -auto-approve; use --yes"),
+                ("endpoint health --cluster", "did you mean health?\nAlso: --cluster"),
+                ("defrag --cluster", "do defragment\nAlso: --cluster"),
             ])
         func habits(typed: String, advice: String) async throws {
             try await folder.run(typed.split(separator: " ").map(String.init)).expect(64, advice)

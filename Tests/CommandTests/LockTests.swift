@@ -404,6 +404,7 @@ extension Command {
                     #expect(history.keyValues.first?.version == 1)
                 }
                 #expect(run.output.contains("only runs on this host"), "\(run.output)")
+                #expect(run.output.ranges(of: "store the run lock").count == 1, "\(run.output)")
                 #expect(folder.names.allSatisfy { !$0.hasSuffix(".lock") })
             }
         }

@@ -104,7 +104,9 @@ struct Defragment: Action {
         let view = try await cluster.viewOfVoters(quotas: `where`?.condition.mentionsQuota == true)
         var seen = Observation(view: view, targets: [], leftAlone: [])
         seen.remainingShare = await cluster.shareAfterCompaction(in: view)
-        if seen.remainingShare == nil { seen.longHistory = await cluster.longHistory(in: view) }
+        if seen.remainingShare == nil, !Self.runCompacts(cluster) {
+            seen.longHistory = await cluster.longHistory(in: view)
+        }
         let isPlain = minReclaim == nil && `where` == nil && !view.hasAlarm(.noSpace)
         let hasFreedNothing = isPlain ? await Self.wasNeverCompacted(view, cluster) : false
         for member in try view.members(members) {
@@ -214,9 +216,14 @@ struct Defragment: Action {
 
     /// Whether no value can have been freed. Sizes do not show that: a small secret stays in a free page of the file.
     private static func wasNeverCompacted(_ view: ClusterView, _ cluster: ClusterReader) async -> Bool {
+        runCompacts(cluster) ? false : await cluster.history(in: view)?.isCompacted == false
+    }
+
+    /// Whether an earlier step of the run or plan compacts.
+    private static func runCompacts(_ cluster: ClusterReader) -> Bool {
         let made = cluster.stepsSoFar.flatMap(\.effects).filter { $0.outcome == .done || $0.outcome == .unknown }
-        for case .revision in made.map(\.change) + cluster.expected.map(\.change) { return false }
-        return await cluster.history(in: view)?.isCompacted == false
+        for case .revision in made.map(\.change) + cluster.expected.map(\.change) { return true }
+        return false
     }
 
     /// Why a member is not worth its downtime; nil if it is.

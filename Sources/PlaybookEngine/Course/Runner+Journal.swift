@@ -64,7 +64,7 @@ extension Runner {
         _ = await written
         if !warnings.isEmpty {
             var record = record
-            record.warnings += warnings
+            record.add(closing: warnings)
             course.journal?.append(.ended(JournalEnd(record)))
         }
         return warnings

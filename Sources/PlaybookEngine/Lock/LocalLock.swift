@@ -75,7 +75,12 @@ final class LocalLock: Sendable {
         return count > 0 ? LockHolder(json: Array(bytes.prefix(count))) : nil
     }
 
-    /// The warning in plans and reports.
+    /// The warning in plans.
+    static let plannedWarning =
+        "the cluster cannot store the run lock while the alarm is raised: until it is disarmed, runs on "
+        + "other hosts are not locked out"
+
+    /// The warning in reports.
     static let warning =
         "the cluster could not store the run lock while the alarm was raised; only runs on this host were locked out"
 

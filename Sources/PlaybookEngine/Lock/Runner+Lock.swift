@@ -159,9 +159,14 @@ extension Plan {
     /// The warning that the run lock cannot be stored in the cluster.
     var lockWarnings: [String] {
         guard hasChanges, let view, view.hasAlarm(.noSpace) || view.hasAlarm(.corrupt) else { return [] }
-        return [
-            "the cluster cannot store the run lock while the alarm is raised: until it is disarmed, runs on "
-                + "other hosts are not locked out"
-        ]
+        return [LocalLock.plannedWarning]
+    }
+}
+
+extension RunRecord {
+    /// Adds the warnings of the end of a run. What has happened to the lock replaces what the plan expected.
+    mutating func add(closing added: [String]) {
+        if added.contains(LocalLock.warning) { warnings.removeAll { $0 == LocalLock.plannedWarning } }
+        warnings += added
     }
 }

@@ -112,7 +112,7 @@ package struct Runner: PlaybookWalk {
             addAllUnreached()
         }
         var record = record(seconds: start.duration(to: .now) / .seconds(1))
-        record.warnings += await finish(record)
+        record.add(closing: await finish(record))
         return record
     }
 

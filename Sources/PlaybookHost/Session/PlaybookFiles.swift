@@ -20,8 +20,25 @@ package enum PlaybookFiles {
             return try result.get()
         } catch {
             let verdict: Verdict = error.kind == .tooLarge ? .invalid : .inputMissing
-            throw SessionFailure(verdict, "\(name(of: path)) cannot be read: \(error.reason)")
+            throw SessionFailure(
+                verdict, "\(name(of: path)) cannot be read: \(error.reason)",
+                help: error.kind == .missing ? similar(to: path).map { "did you mean \($0)?" } : nil)
         }
+    }
+
+    /// A YAML file in the same folder whose name differs in its ending, or by a typing error.
+    private static func similar(to path: String) -> String? {
+        func stem(_ name: String) -> String { String(name.prefix { $0 != "." }) }
+        let folder = String(path[..<(path.lastIndex(of: "/").map(path.index(after:)) ?? path.startIndex)])
+        let wanted = String(path.dropFirst(folder.count))
+        let all = (try? namesInFolder(folder.isEmpty ? "." : folder)) ?? []
+        let names = all.filter { isPlaybook($0) && $0 != wanted }.sorted()
+        let near = NearMiss.of(stem(wanted), among: names.map(stem))
+        return names.first { stem($0) == near }.map { folder + $0 }
+    }
+
+    private static func isPlaybook(_ name: String) -> Bool {
+        !name.hasPrefix(".") && [".yaml", ".yml"].contains(where: name.lowercased().hasSuffix)
     }
 
     package static func name(of path: String) -> String { path == "-" ? inputName : path }
@@ -34,7 +51,7 @@ package enum PlaybookFiles {
     /// The playbooks at a path: the file itself, or all YAML files in a folder, sorted by name.
     package static func expand(_ path: String) throws(SessionFailure) -> [String] {
         guard path != "-", let all = try? namesInFolder(path) else { return [path] }
-        let names = all.filter { !$0.hasPrefix(".") && [".yaml", ".yml"].contains(where: $0.lowercased().hasSuffix) }
+        let names = all.filter(isPlaybook)
         guard !names.isEmpty else {
             throw SessionFailure(.inputMissing, "the folder \(path) holds no playbook: no file in it ends in .yaml")
         }

@@ -62,6 +62,14 @@ package struct Argument<Wrapped: ArgumentValue>: Sendable, Decodable {
             reader.reportEmpty(slot.name, at: slot.set.keyRange(of: slot.name) ?? node.range)
             return nil
         }
+        // Without the unit it would be valid, and mean something else.
+        if bounds != nil, case .scalar(.integer) = Wrapped.shape, let text = node.scalar?.text, text.hasUnit {
+            reader.report(
+                Diagnostic(
+                    .badNumber, at: node.range, "\"\(text)\" is not an integer",
+                    help: "\(slot.name) takes no unit. \(help)"))
+            return nil
+        }
         if isPath { reader.checkPath(node, mayBeObject: mayBeObject) }
         guard let value = Wrapped.read(node, by: reader) else { return nil }
         if let bounds { reader.check(value.printed, within: bounds, at: node.range) }

@@ -140,11 +140,13 @@ extension ScalarProblem {
     }
 
     fileprivate static func notAnInteger(_ text: String) -> ScalarProblem {
-        ScalarProblem(
-            .badNumber, "\"\(text)\" is not an integer",
-            help: text.contains(where: \.isNumber)
+        let help =
+            text.hasUnit
+            ? "this is a count, and takes no unit; look up what it counts before you remove the unit"
+            : text.contains(where: \.isNumber)
                 ? "write integers with decimal digits only, without 0x, underscores or exponents"
-                : "write digits, as in 12")
+                : "write digits, as in 12"
+        return ScalarProblem(.badNumber, "\"\(text)\" is not an integer", help: help)
     }
 
     fileprivate static func leadingZero(_ text: String) -> ScalarProblem {
@@ -155,4 +157,9 @@ extension ScalarProblem {
             .badNumber, "\(text) has a leading zero, which some YAML tools read as octal",
             help: "write \(plain)", replacement: plain)
     }
+}
+
+extension String {
+    /// Whether it is a number with letters after it, such as `7d`.
+    var hasUnit: Bool { first?.isNumber == true && first != "0" && last?.isLetter == true }
 }

@@ -102,7 +102,9 @@ extension Page {
             return Result(subject: "Health", word: Ending.words(record.verdict), tone: tone)
         }
         let healthy = record.members.count(where: \.isHealthy)
-        let count = "\(healthy) of \(HumanValue.count(record.members.count, "member")) healthy"
+        // The table shows a member's alarm in the place of "healthy".
+        let state = record.alarms.isEmpty ? "healthy" : "working"
+        let count = "\(healthy) of \(HumanValue.count(record.members.count, "member")) \(state)"
         let alarms = record.alarms.isEmpty ? "no alarm" : HumanValue.count(record.alarms.count, "alarm")
         return Result(
             subject: "Health", word: record.healthy ? "good" : "NOT GOOD", details: [count, alarms], tone: tone)

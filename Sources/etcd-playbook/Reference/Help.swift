@@ -57,8 +57,11 @@ enum UnknownCommand {
         }
         let names = parent.subcommands.compactMap { $0.configuration.commandName } + ["help"]
         let isRoot = parent.commandName == EtcdPlaybookCommand.configuration.commandName
+        let action = actionName(name).flatMap {
+            $0 == parent.commandName ? "it is an action: etcd-playbook do \($0)" : nil
+        }
         let advice =
-            (isRoot ? advice(name, arguments) : action(name, if: { $0 == parent.commandName }))
+            (isRoot ? advice(name, arguments) : action)
             ?? NearMiss.of(name, among: names).map { "did you mean \($0)?" }
         throw ValidationError("unknown command \"\(name)\"; \(advice ?? "--help lists them all.")")
     }
@@ -73,16 +76,21 @@ enum UnknownCommand {
             return "did you mean \(ours) \(CommandWords.quoted(file))?"
         }
         // etcdctl has commands of two words, such as `member add`.
-        for words in [arguments.prefix(2).joined(separator: "-"), name] {
-            if let advice = otherNames[words].map({ "did you mean \($0)?" }) ?? action(words) { return advice }
+        for words in [arguments.prefix(2), arguments.prefix(1)] {
+            let typed = words.joined(separator: "-")
+            let doing = actionName(typed).map { "do \($0)" }
+            guard let ours = otherNames[typed] ?? doing else { continue }
+            let advice = otherNames[typed] == nil ? "it is an action: etcd-playbook \(ours)" : "did you mean \(ours)?"
+            // Who types the command of another tool also types its flags.
+            let corrected = ours.split(separator: " ").map(String.init) + arguments.dropFirst(words.count)
+            return advice + (FamiliarFlags.advice(for: corrected).map { "\nAlso: \($0.message)" } ?? "")
         }
         let family = Catalog.all.declarations.map(\.name).filter { $0.hasPrefix("\(name)-") }
         return family.isEmpty ? nil : "etcd-playbook do runs these actions:\n  " + family.joined(separator: "\n  ")
     }
 
-    private static func action(_ name: String, if fits: (String) -> Bool = { _ in true }) -> String? {
-        Catalog.all.declarations.first { ($0.name == name || $0.otherNames.contains(name)) && fits($0.name) }
-            .map { "it is an action: etcd-playbook do \($0.name)" }
+    private static func actionName(_ name: String) -> String? {
+        Catalog.all.declarations.first { $0.name == name || $0.otherNames.contains(name) }?.name
     }
 
     private static let otherNames = [
@@ -91,7 +99,7 @@ enum UnknownCommand {
         "restore": "snapshot restore", "continue": "resume", "log": "history", "list": "history", "runs": "history",
         "output": "history last", "status": "health", "state": "health", "ping": "health", "endpoint": "health",
         "endpoint-health": "health", "endpoint-status": "health", "member-list": "health --verbose",
-        "alarm-list": "health",
+        "alarm-list": "health", "get-members": "health --verbose", "get-nodes": "health --verbose",
         "new": "init", "create": "init", "version": "--version", "del": "do delete", "doc": "explain actions",
         "workspace": "context", "inventory": "context list", "force-unlock": "lock break", "unlock": "lock break",
     ]
