@@ -49,7 +49,31 @@ package struct PlaybookOrigin: Sendable {
     /// The names of the arguments by their lines in the playbook, each with the column at which its value begins.
     package var arguments: [Int: (name: String, column: Int)] = [:]
 
+    /// The arguments that the command takes as `name=value`.
+    package var settable: [String] = []
+
     package init(name: String) { self.name = name }
+
+    /// The record with advice such as "set wait: true" in the form of the command line.
+    func worded(_ record: RunRecord) -> RunRecord {
+        func worded(_ text: String) -> String {
+            settable.reduce(text) { $0.replacing("set \($1): ", with: "add \($1)=") }
+        }
+        func worded(_ failure: FailureRecord) -> FailureRecord {
+            var failure = failure
+            (failure.message, failure.help) = (worded(failure.message), failure.help.map(worded))
+            return failure
+        }
+        var record = record
+        record.error = record.error.map(worded)
+        record.steps = record.steps.map { step in
+            var step = step
+            step.error = step.error.map(worded)
+            for index in step.guards.indices { step.guards[index].detail = worded(step.guards[index].detail) }
+            return step
+        }
+        return record
+    }
 
     /// The finding at the argument whose value it is about, or else at the action.
     func located(_ finding: Diagnostic) -> Diagnostic {

@@ -56,6 +56,21 @@ struct SingleStepTests {
         }
     }
 
+    @Test("A refusal is advised in the form that the command takes, and ends a plan that has backups")
+    func refusal() async throws {
+        try await withEtcdCluster(.one) { cluster in
+            let refused = try await run("do", "defragment", "min-reclaim=0B", on: cluster)
+            refused.expect(3, "allow-downtime=true")
+            #expect(!(refused.output + refused.errors).contains("allow-downtime:"))
+            try await run("do", "defragment", "min-reclaim=0B", "allow-downtime=true", on: cluster).expect(0)
+
+            try folder.playbook(
+                "both", "  - {action: snapshot, with: {to: a.db}}\n  - {action: defragment, with: {min-reclaim: 0B}}")
+            let plan = try await folder.run("plan", "both.yaml", "--endpoints", cluster.endpoints[0])
+            plan.expect(3, "allow-downtime: true", "a run is REFUSED after it has written its files")
+        }
+    }
+
     @Test("A wrong action, argument or value is found before the cluster is asked")
     func wrong() async throws {
         try await folder.run("do", "defragmnt").expect(64, "unknown action \"defragmnt\"; did you mean \"defragment\"?")

@@ -11,11 +11,14 @@ extension ShippedPlaybookRunTests {
         options.quotaBackendBytes = 16 << 20
         try await withEtcdCluster(options) { cluster in
             try await withEtcdClient(cluster.clientConfiguration) { client in
-                // Two thirds of the quota, which is less than the 80% of the playbook. The file may be full before that.
-                for _ in 0..<22 {
+                // Two thirds of the quota, which is less than the 80% of the playbook.
+                while try await client.get(GetRequest(key: "none")).header.revision <= 22 {
                     do throws(EtcdError) { try await client.put("large", String(repeating: "x", count: 500_000)) } catch
                     {
                         guard error.code == .noSpace else { throw error }
+                        // Free pages can fill the file before that.
+                        for endpoint in client.endpoints { _ = try await client.defragment(endpoint) }
+                        _ = try await client.disarm()
                     }
                 }
                 try await cluster.members[0].raiseAlarm("NOSPACE")

@@ -70,7 +70,7 @@ extension Command {
                 (["run", "none.yaml"], 66, "none.yaml cannot be read: no such file"),
                 (["run", "put.yml"], 66, "did you mean put.yaml?"),
                 (["plan", "./put"], 66, "did you mean ./put.yaml?"),
-                (["snapshot", "save", "b.db", "keep=7d"], 65, "keep-daily counts days"),
+                (["snapshot", "save", "b.db", "keep=7d"], 65, "keep-daily keeps one a day"),
                 (["plan", "."], 66, "it is a folder"),
                 (["run", "typo.yaml"], 65, "did you mean \"timeout\"?"),
                 (["run", "typo.yaml", "--dry-run"], 65, "typo.yaml:5:5: error[EP0101]"),

@@ -7,7 +7,7 @@ import PlaybookRecord
 
 /// How many of the earlier backups remain.
 struct RetentionArguments: ArgumentSet {
-    @Argument("The number of snapshots to keep, including the new one; keep-daily counts days.", in: 1...10_000)
+    @Argument("The number of snapshots to keep, including the new one; keep-daily keeps one a day.", in: 1...10_000)
     var keep: Int64?
     @Argument("The number of days of which the last snapshot remains.", in: 1...10_000) var keepDaily: Int64?
     @Argument("The number of weeks of which the last snapshot remains.", in: 1...10_000) var keepWeekly: Int64?

@@ -87,19 +87,19 @@ package struct CommandOutput: Sendable {
     ///
     /// - Parameter plan: the plan that the operator has just confirmed. What it says is not repeated below it.
     func show(_ record: RunRecord, after plan: RunRecord? = nil) throws(SessionFailure) {
+        let record = format == .text ? forText(record) : record
         // If standard output is redirected, the reason for the failure is also shown on standard error.
         if let error = record.error, format != .text || !(environment.outputIsTerminal || console.hasOneDestination) {
             show(error, of: record)
         }
         let plan = environment.outputIsTerminal ? plan : nil
-        let record = format == .text ? forText(record) : record
         try show(text: { () throws in try format.render(record, redactor, style: style, after: plan) })
     }
 
-    /// The record without the path of a playbook that the command has written, and deletes after the run.
+    /// The record without the path and the syntax of a playbook that the command has written, and deletes after the run.
     func forText(_ record: RunRecord) -> RunRecord {
-        var record = record
-        if origin != nil { record.playbook.path = "" }
+        guard var record = origin?.worded(record) else { return record }
+        record.playbook.path = ""
         return record
     }
 

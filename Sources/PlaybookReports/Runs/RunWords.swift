@@ -113,7 +113,11 @@ enum PlanSummary {
     /// "3 changes; writes 1 file"
     static func changes(of record: RunRecord) -> String {
         let effects = record.steps.flatMap(\.effects)
-        let end = record.verdict == .failed ? ["a run will fail"] : []
+        // A plan whose backups come before the refusal has no error.
+        let end =
+            record.verdict == .failed
+            ? ["a run will fail"]
+            : record.verdict == .refused ? ["a run is REFUSED after it has written its files"] : []
         let parts =
             [changes(effects, isOpen: record.changed == true), downtime(record, effects)].compactMap { $0 }
             + files(effects) + steps(record.steps)

@@ -83,6 +83,7 @@ struct SingleStep {
 
     private var origin: PlaybookOrigin {
         var origin = PlaybookOrigin(name: action)
+        origin.settable = Catalog.all.action(named: action)?.declaration.arguments.map(\.name) ?? []
         for (index, line) in playbook.split(separator: "\n").enumerated() where line.hasPrefix("    ") {
             let head = line.prefix { $0 != ":" }
             origin.arguments[index + 1] = (String(head.drop { $0 == " " }), head.count + 2)

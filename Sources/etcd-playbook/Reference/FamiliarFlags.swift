@@ -74,8 +74,8 @@ enum FamiliarFlags {
 
     private static let others: [(names: [String], advice: String)] = [
         (["password"], "set ETCDCTL_PASSWORD, or use --user NAME and enter the password when asked"),
-        (["command-timeout", "request-timeout"], "set ETCDCTL_COMMAND_TIMEOUT"),
-        (["dial-timeout"], "set ETCDCTL_DIAL_TIMEOUT"),
+        (["command-timeout", "request-timeout"], "set ETCDCTL_COMMAND_TIMEOUT, as in ETCDCTL_COMMAND_TIMEOUT=30s"),
+        (["dial-timeout"], "set ETCDCTL_DIAL_TIMEOUT, as in ETCDCTL_DIAL_TIMEOUT=5s"),
         (["insecure-transport"], "write http:// or https:// before each endpoint"),
         (["f", "filename", "file"], "write the path without a flag"),
         (["decrypt-with"], "remove it: this command reads no backup itself, so it needs no key"),
