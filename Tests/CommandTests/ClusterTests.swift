@@ -131,7 +131,8 @@ extension Command {
             let cluster = "cluster:\n  endpoints: [http://127.0.0.1:1]\n  dial-timeout: 1s\n"
             try folder.playbook("own", cluster: cluster, Steps.status)
             let shell = ["ETCDCTL_ENDPOINTS": try endpoints.joined(separator: ",")]
-            (try await folder.run(["plan", "own.yaml"], environment: shell)).expect(69, "127.0.0.1:1")
+            (try await folder.run(["plan", "own.yaml"], environment: shell)).expect(
+                69, "127.0.0.1:1", "not the peer port")
             (try await folder.run(["plan", "own.yaml"] + flags)).expect(
                 0, "--endpoints overrides the cluster in the playbook")
             (try await folder.run(["plan", "look.yaml"], environment: shell)).expect(0)

@@ -46,7 +46,7 @@ extension Command {
                 ("ping", "did you mean health?"), ("get members", "did you mean health --verbose?"),
                 ("apply -auto-approve a.yaml", "did you mean run?\nAlso: run has no flag -auto-approve; use --yes"),
                 ("endpoint health --cluster", "did you mean health?\nAlso: --cluster"),
-                ("defrag --cluster", "do defragment\nAlso: --cluster"),
+                ("defrag --cluster", "do defragment\nAlso: --cluster"), ("get /a", "show-values=true"),
             ])
         func habits(typed: String, advice: String) async throws {
             try await folder.run(typed.split(separator: " ").map(String.init)).expect(64, advice)

@@ -115,7 +115,8 @@ extension ClusterObserver {
             }
             return StepFailure(
                 .unreachable, "no member responds: \(details)",
-                help: "check the endpoints, the network and, with https, the certificates")
+                help: "check that the endpoints have the client port (2379 by default) and not the peer port (2380); "
+                    + "then the network and, with https, the certificates")
         }
         return StepFailure(
             .unreachable, "members respond, but complete no login with a password: \(details)",

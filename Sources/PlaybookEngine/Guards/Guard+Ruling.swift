@@ -86,7 +86,7 @@ extension Guard {
             return (.warns, verdict.1 + "; the restart of a member that does not work takes nothing away")
         }
         if view.hasAlarm(.noSpace) { return (.warns, verdict.1 + "; allowed because the cluster is out of space") }
-        return (.refuses, verdict.1 + "; fix that first, or set allow-downtime: true to continue anyway")
+        return (.refuses, verdict.1 + "; fix that first, or set allow-downtime: true to risk an outage")
     }
 
     // etcd's own rule, which is the same for learners: the new member counts as one that is down.

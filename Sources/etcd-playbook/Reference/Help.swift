@@ -81,9 +81,10 @@ enum UnknownCommand {
             let doing = actionName(typed).map { "do \($0)" }
             guard let ours = otherNames[typed] ?? doing else { continue }
             let advice = otherNames[typed] == nil ? "it is an action: etcd-playbook \(ours)" : "did you mean \(ours)?"
+            let values = ours == "do get" ? "; show-values=true shows the values" : ""
             // Who types the command of another tool also types its flags.
             let corrected = ours.split(separator: " ").map(String.init) + arguments.dropFirst(words.count)
-            return advice + (FamiliarFlags.advice(for: corrected).map { "\nAlso: \($0.message)" } ?? "")
+            return advice + values + (FamiliarFlags.advice(for: corrected).map { "\nAlso: \($0.message)" } ?? "")
         }
         let family = Catalog.all.declarations.map(\.name).filter { $0.hasPrefix("\(name)-") }
         return family.isEmpty ? nil : "etcd-playbook do runs these actions:\n  " + family.joined(separator: "\n  ")
