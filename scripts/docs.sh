@@ -13,7 +13,7 @@ swift build --build-tests
 modules=$(swift build --show-bin-path)/Modules
 triple="$(uname -m)-unknown-linux-gnu"
 includes=()
-for module in Sources/CLib*; do includes+=(-I "$module"); done
+for map in Sources/*/module.modulemap; do includes+=(-I "$(dirname "$map")"); done
 for map in "$modules"/../C*.build/module.modulemap; do includes+=(-Xcc "-fmodule-map-file=$map"); done
 
 status=0

@@ -4,7 +4,7 @@ import Synchronization
 
 /// A client of the v2 API, which etcd 3.4 and 3.5 serve if they are started with `--enable-v2`.
 ///
-/// v2 keys and v3 keys are separate: this client never sees what ``/EtcdClient/EtcdClient`` writes. Use it to read and move
+/// v2 keys and v3 keys are separate: this client never sees what `EtcdClient` writes. Use it to read and move
 /// what is still in v2, because etcd 3.6 has no v2 API.
 ///
 /// Get a client from ``withEtcdV2Client(_:options:_:)``, or make one and ``close()`` it. All calls can be made from any
