@@ -48,7 +48,8 @@ import Testing
         let path = try file(Array(content.utf8))
         let failure = await #expect(throws: StepFailure.self) { try await store().resolve(.file(path)) }
         #expect(failure?.kind == .configuration)
-        let message = try #require(failure?.message)
+        // The path is random, and can have the letters of the secret.
+        let message = try #require(failure?.message).replacing(path, with: "PATH")
         #expect(message.contains(line) && message.contains(name) && !message.contains("yz"), "\(message)")
         // Elsewhere it may be meant.
         #expect(
