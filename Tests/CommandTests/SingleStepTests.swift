@@ -64,6 +64,11 @@ struct SingleStepTests {
             #expect(!(refused.output + refused.errors).contains("allow-downtime:"))
             try await run("do", "defragment", "min-reclaim=0B", "allow-downtime=true", on: cluster).expect(0)
 
+            // A colon in a sentence stays.
+            try await run("do", "auth-enable", "i-know-the-root-password=true", "--confirm", "auth-enable", on: cluster)
+                .expect(
+                    1, "set root-password: the step")
+
             try folder.playbook(
                 "both", "  - {action: snapshot, with: {to: a.db}}\n  - {action: defragment, with: {min-reclaim: 0B}}")
             let plan = try await folder.run("plan", "both.yaml", "--endpoints", cluster.endpoints[0])

@@ -251,6 +251,15 @@ import Testing
                 == "Plan: 2 changes, 1 of which cannot be undone; m2 is unavailable for 1s to 7s.")
     }
 
+    @Test(
+        "A plan that ends badly after its backups says so last",
+        arguments: [Verdict.failed, .unreachable, .denied, .configuration])
+    func badEnd(verdict: Verdict) {
+        var plan = SampleRecords.plan([SampleRecords.step(1, "Work", "put", .planned)])
+        plan.verdict = verdict
+        #expect(TextReport.render(plan).hasSuffix("; a run will fail.\n"))
+    }
+
     @Test("Colours stand only where they are asked for, and change nothing but the colour")
     func colours() {
         let record = SampleRecords.run([SampleRecords.defragmented])

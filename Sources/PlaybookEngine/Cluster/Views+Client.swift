@@ -115,8 +115,8 @@ extension ClusterObserver {
             }
             return StepFailure(
                 .unreachable, "no member responds: \(details)",
-                help: "check that the endpoints have the client port (2379 by default) and not the peer port (2380); "
-                    + "then the network and, with https, the certificates")
+                help: "check that etcd runs, the network and, with https, the certificates; "
+                    + "endpoints need the client port (2379 by default), not the peer port")
         }
         return StepFailure(
             .unreachable, "members respond, but complete no login with a password: \(details)",

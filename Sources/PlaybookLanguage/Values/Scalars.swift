@@ -142,7 +142,7 @@ extension ScalarProblem {
     fileprivate static func notAnInteger(_ text: String) -> ScalarProblem {
         let help =
             text.hasUnit
-            ? "this is a count, and takes no unit; look up what it counts before you remove the unit"
+            ? "this number takes no unit; look up what it means before you remove the unit"
             : text.contains(where: \.isNumber)
                 ? "write integers with decimal digits only, without 0x, underscores or exponents"
                 : "write digits, as in 12"
@@ -161,5 +161,8 @@ extension ScalarProblem {
 
 extension String {
     /// Whether it is a number with letters after it, such as `7d`.
-    var hasUnit: Bool { first?.isNumber == true && first != "0" && last?.isLetter == true }
+    var hasUnit: Bool {
+        let unit = drop(while: \.isNumber)
+        return unit.count < count && !unit.isEmpty && unit.allSatisfy(\.isLetter)
+    }
 }

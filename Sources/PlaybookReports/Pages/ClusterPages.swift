@@ -103,7 +103,7 @@ extension Page {
         }
         let healthy = record.members.count(where: \.isHealthy)
         // The table shows a member's alarm in the place of "healthy".
-        let state = record.alarms.isEmpty ? "healthy" : "working"
+        let state = record.alarms.isEmpty ? "healthy" : "otherwise healthy"
         let count = "\(healthy) of \(HumanValue.count(record.members.count, "member")) \(state)"
         let alarms = record.alarms.isEmpty ? "no alarm" : HumanValue.count(record.alarms.count, "alarm")
         return Result(

@@ -113,11 +113,13 @@ enum PlanSummary {
     /// "3 changes; writes 1 file"
     static func changes(of record: RunRecord) -> String {
         let effects = record.steps.flatMap(\.effects)
-        // A plan whose backups come before the refusal has no error.
-        let end =
-            record.verdict == .failed
-            ? ["a run will fail"]
-            : record.verdict == .refused ? ["a run is REFUSED after it has written its files"] : []
+        // A plan whose backups come before its bad end has no error.
+        let end: [String] =
+            switch record.verdict {
+            case .done, .changesPending: []
+            case .refused: ["a run is REFUSED after it has written its files"]
+            default: ["a run will fail"]
+            }
         let parts =
             [changes(effects, isOpen: record.changed == true), downtime(record, effects)].compactMap { $0 }
             + files(effects) + steps(record.steps)
