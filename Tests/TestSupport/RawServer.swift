@@ -1,3 +1,4 @@
+import Dispatch
 import EtcdSandbox
 import Glibc
 import Synchronization
@@ -78,6 +79,24 @@ package struct RawConnection: Sendable {
 
     /// Reads until the other side has ended.
     package func readToEnd() { while read() != nil {} }
+
+    /// Passes what was read, and everything after it, to a server on loopback, and passes its responses back.
+    package func relay(_ first: [UInt8], to url: String) {
+        guard let port = url.split(separator: ":").last.flatMap({ UInt16($0) }),
+            let socket = try? Socket.connected(port: port)
+        else { return }
+        let (server, responded) = (RawConnection(descriptor: socket.descriptor), DispatchSemaphore(value: 0))
+        BlockingThread.start {
+            while let bytes = server.read(), write(bytes) {}
+            shutdown(descriptor, Int32(SHUT_RDWR))
+            responded.signal()
+        }
+        var next: [UInt8]? = first
+        while let bytes = next, server.write(bytes) { next = read() }
+        socket.shutDown()
+        responded.wait()
+        socket.close()
+    }
 
     /// Ends the connection by a reset.
     package func reset() {

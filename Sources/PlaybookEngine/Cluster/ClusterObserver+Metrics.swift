@@ -12,6 +12,9 @@ extension ClusterObserver {
 
     /// The metrics of a member. With `--listen-client-http-urls`, as in k3s and rke2, its client URL does not serve them.
     /// Those distributions, like kubeadm, have them on port 2381. A page elsewhere counts only if it has the member's id.
+    ///
+    /// The page at the client URL comes over another connection than the member's status did. Behind a load balancer,
+    /// another member may serve it, so a page with another id never counts.
     func metrics(of id: UInt64, at endpoint: EtcdEndpoint) async -> ServerMetrics? {
         @Sendable func page(_ endpoint: EtcdEndpoint, _ limit: Duration) async -> ServerMetrics? {
             try? await client.serverMetrics(of: endpoint, options: .page(within: limit))
@@ -25,7 +28,9 @@ extension ClusterObserver {
             if let page = own(await page(other, patience)) { return page }
         }
         let start = ContinuousClock.now
-        if let page = await page(endpoint, patience) { return page }
+        if let page = await page(endpoint, patience) {
+            return page.samples("etcd_server_id").isEmpty ? page : own(page)
+        }
         // A member that was silent would be so at its other port, too.
         guard endpoint.port == 2379, start.duration(to: .now) < patience else { return nil }
         return own(await page(EtcdEndpoint(usesTLS: false, host: endpoint.host, port: 2381), .seconds(1)))
