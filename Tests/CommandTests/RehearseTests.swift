@@ -99,7 +99,28 @@ extension Command {
 
             let new = try await save(hoursAgo: 1, keys: 4)
             (try await folder.run(command)).expect(1, "\(new) has", "and the previous backup, \(old), has")
-            (try await folder.run(lenient)).expect(0, "\(new) has", "with version: 2, the rehearsal fails")
+            (try await folder.run(lenient)).expect(1, "\(new) has", "and the previous backup, \(old), has")
+        }
+
+        @Test(
+            "A quiet rehearsal of version 1 fails if the backups have stopped, and passes if they are weekly",
+            arguments: [([30, 31, 32], 1), ([3, 4, 5], 1), ([30], 1), ([3, 10], 0), ([3], 0)] as [([Int64], Int32)])
+        func stopped(daysAgo: [Int64], code: Int32) async throws {
+            let bytes = try await withEtcdClient(TestCluster.current.clientConfiguration) { client in
+                try await client.snapshot { try await $0.reduce(into: [UInt8]()) { $0 += $1.bytes } }
+            }
+            for days in daysAgo {
+                let name = "backups/etcd-\(Self.stamp(hoursAgo: 24 * days)).db"
+                try folder.write("", to: name)
+                try Data(bytes).write(to: URL(filePath: folder.file(name)))
+            }
+            try folder.playbook("check", "  - action: check-health")
+            let ended = try await folder.run("rehearse", "check.yaml", "--snapshot", "backups", "--quiet")
+            if daysAgo == [3, 10] {
+                #expect(ended.code == code && ended.output.isEmpty && ended.errors.isEmpty, "\(ended)")
+            } else {
+                ended.expect(code, "is \(daysAgo[0]) days old")
+            }
         }
 
         @Test("A user with a client certificate can rehearse a cluster with authentication")

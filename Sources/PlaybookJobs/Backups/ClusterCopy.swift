@@ -107,7 +107,9 @@ private struct CopyMaking {
             if choice.moment == nil {
                 longestAge = BackupSchedule.longestAge(after: [taken.milliseconds] + choice.earlier.map(\.taken))
             }
-            if place.moment == nil, !live.setting.playbook.mentionsBackupAge { try expectRecent() }
+            if place.moment == nil, !live.setting.playbook.mentionsBackupAge {
+                try expectRecent(hasSchedule: choice.moment != nil || !choice.earlier.isEmpty)
+            }
             for doubt in choice.doubts {
                 if doubt.isLoss {
                     try object(doubt.text, help: "etcd-playbook snapshot list \(place.name) shows what is stored")
@@ -273,15 +275,25 @@ extension CopyMaking {
     /// Fails the rehearsal; for a playbook of version 1, only warns.
     private mutating func object(_ problem: String, help: String) throws(SessionFailure) {
         guard live.setting.scope.version == .one else { throw SessionFailure(.failed, problem, help: help) }
-        warnings.append("\(problem); with version: 2, the rehearsal fails")
+        let warning = "\(problem); with version: 2, the rehearsal fails"
+        warnings.append(warning)
+        // A quiet run that succeeds prints no report.
+        if !output.shows(resultWith: 0) { output.warnEvenIfQuiet(warning) }
     }
 
-    private mutating func expectRecent() throws(SessionFailure) {
+    /// - Parameter hasSchedule: whether the stored backups show how often they are taken. A single backup may be a
+    ///   weekly one, which a playbook of version 1 accepts with a warning.
+    private mutating func expectRecent(hasSchedule: Bool) throws(SessionFailure) {
         guard let age = record.age, age > longestAge else { return }
-        try object(
-            "the newest backup, \(record.snapshot), is \(HumanValue.age(age)), and was due after \(longestAge / 3600) hours",
-            help: "check the job that takes the backups. To allow an older one, compare run.backup_age in the "
-                + "playbook, as rehearse-backup does; to rehearse an old backup, name the file")
+        let problem =
+            "the newest backup, \(record.snapshot), is \(HumanValue.age(age)), and was due after \(longestAge / 3600) hours"
+        let help =
+            "check the job that takes the backups. To allow an older one, compare run.backup_age in the "
+            + "playbook, as rehearse-backup does; to rehearse an old backup, name the file"
+        guard !hasSchedule, age <= BackupSchedule.longestWeeklyAge else {
+            throw SessionFailure(.failed, problem, help: help)
+        }
+        try object(problem, help: help)
     }
 
     /// Compares the number of keys with that of the previous backup that can be read.
@@ -298,7 +310,8 @@ extension CopyMaking {
             }
             record.previousKeys = before
             guard keys < before / 2 else { return }
-            return try object(
+            throw SessionFailure(
+                .failed,
                 "\(record.snapshot) has \(HumanValue.count(keys, "key")), and the previous backup, \(path), has \(before)",
                 help: "find out what deleted the keys. If that was intended, name the file to rehearse it now")
         }
