@@ -102,10 +102,7 @@ extension JournalPerson {
         var person = JournalPerson()
         person.process = getpid()
         if let entry = getpwuid(geteuid()), let name = entry.pointee.pw_name { person.user = String(cString: name) }
-        var name = [CChar](repeating: 0, count: 256)
-        if gethostname(&name, name.count - 1) == 0 {
-            person.host = String(decoding: name.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
-        }
+        if case let host = hostName(), !host.isEmpty { person.host = host }
         return person
     }
 }

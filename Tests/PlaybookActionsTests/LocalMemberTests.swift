@@ -1,5 +1,6 @@
 import EtcdSandbox
 import EtcdSnapshot
+import Foundation
 import PlaybookEngine
 import PlaybookRecord
 import SystemTools
@@ -20,6 +21,7 @@ struct LocalMemberTests {
         arguments: [
             "# a comment\r\nexport ETCD_NAME='m3'\r\nETCD_DATA_DIR=\"/data/etcd\"\r\n",
             "[Service]\nEnvironment=ETCD_NAME=x \"ETCD_DATA_DIR=/data/etcd\"\nExecStart=/usr/bin/etcd \\\n  --name m3 $MORE",
+            "[Service]\nEnvironment=N=m3 \"MORE=--data-dir /data/etcd\"\nExecStart=/usr/bin/etcd --name ${N} $MORE",
             "name: m3\ndata-dir: /data/etcd\n",
             """
             spec:
@@ -33,6 +35,40 @@ struct LocalMemberTests {
     func forms(text: String) throws {
         let settings = try Self.settings(text)
         #expect(settings.name == "m3" && settings.dataFolder == "/data/etcd")
+    }
+
+    @Test("Debian's file of variables is read with the packaged unit and its drop-ins")
+    func debian() throws {
+        let root = try TemporaryFolder(prefix: "debian")
+        func write(_ text: String, to path: String) throws {
+            try FileManager.default.createDirectory(
+                atPath: parentFolder(of: root.path + path), withIntermediateDirectories: true)
+            try writeFile(root.path + path, Array(text.utf8))
+        }
+        try write("ETCD_LISTEN_PEER_URLS=http://10.0.0.3:2380\n", to: "/etc/default/etcd")
+        #expect(MemberSettings.find(below: root.path)?.statesDataFolder == false)
+
+        let unit = """
+            [Service]
+            EnvironmentFile=-/etc/default/%p
+            Environment=DAEMON_ARGS= ETCD_NAME=%H ETCD_LISTEN_PEER_URLS=http://overridden:2380
+            Environment=ETCD_DATA_DIR=/var/lib/etcd/default
+            #ExecStart=/bin/false
+            ExecStart=/usr/bin/etcd $DAEMON_ARGS
+            """
+        try write(unit, to: "/lib/systemd/system/etcd.service")
+        let packaged = try #require(MemberSettings.find(below: root.path))
+        #expect(packaged.statesDataFolder && packaged.dataFolder == root.path + "/var/lib/etcd/default")
+        #expect(packaged.name == hostName() && packaged.peerListeners == ["http://10.0.0.3:2380"])
+        #expect(packaged.arguments.isEmpty && !packaged.hasOpenValues)
+
+        try write("[Service]\nEnvironment=ETCD_DATA_DIR=/data/etcd\n", to: "/etc/systemd/system/etcd.service.d/d.conf")
+        #expect(MemberSettings.find(below: root.path)?.dataFolder == root.path + "/data/etcd")
+    }
+
+    @Test("A variable without a value is not left out of a unit's command")
+    func unsetVariable() throws {
+        #expect(try Self.settings("ExecStart=etcd --name ${NAME} --data-dir /data").hasOpenValues)
     }
 
     private static let all = "m1=http://m1:2380,m2=http://m2:2380,m3=http://m3:2380"
@@ -82,6 +118,10 @@ struct LocalMemberTests {
             (try Self.finding(log: own) { $0.locker = other }, .locked),
             (try Self.finding(log: own) { $0.damage = "x" }, .damaged),
             (try Self.finding(log: nil, listed: nil), .notAdded),
+            (try Self.finding(log: nil, flags: "--data-dir /var/lib/etcd"), .dataLost),
+            // The data may be in a directory that the settings do not name.
+            (try Self.finding(log: nil), .notRunning),
+            (try Self.finding(log: nil, flags: "--data-dir data"), .notRunning),
             (try Self.finding(log: LogOwner(member: 3, cluster: 9, isEmpty: true)), .dataLost),
             (try Self.finding(log: nil, listed: "", flags: "--initial-cluster m3=http://m3:2380"), .wrongList),
             (try Self.finding(log: nil, listed: ""), .wrongState),

@@ -164,6 +164,7 @@ extension LocalMember {
         guard !own.isHealthy else { return nil }
         // The founders of a cluster have their names before they run. Client URLs come with the first start.
         guard own.clientURLs.isEmpty else {
+            guard knowsFolder else { return nil }
             let check =
                 hasFolder
                 ? "" : "\(settings.dataFolder) does not exist: check its path and its mount first. If it is lost, "

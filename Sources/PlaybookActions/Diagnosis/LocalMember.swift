@@ -35,6 +35,10 @@ package struct LocalMember: Sendable {
     /// What could not be checked, and why.
     package private(set) var unchecked: [String] = []
 
+    /// Whether the data directory was found, or the settings say where it must be. A guessed path that has no data
+    /// proves nothing.
+    var knowsFolder: Bool { log != nil || settings.statesDataFolder }
+
     init(unread settings: MemberSettings) { self.settings = settings }
 
     /// Looks at the host.
@@ -99,6 +103,12 @@ package struct LocalMember: Sendable {
         }
         do throws(SnapshotError) {
             log = try LogOwner(folder: settings.logFolder)
+            if !knowsFolder {
+                room = nil
+                unchecked.append(
+                    "the data directory: \(settings.path) does not say where it is on this host. Name the systemd unit "
+                        + "with --etcd-config, or a copy of the file with the absolute path")
+            }
             guard process == nil, locker == nil, let log, !log.isEmpty else { return }
             damage = log.damage
             guard isRegularFile(settings.database) else { return damage = "\(settings.database) is missing" }

@@ -15,6 +15,7 @@ package struct MemberSettings: Sendable {
     package private(set) var release: String?
     /// The folders of a pod, and where they are on the host.
     private var mounts: [(inside: String, host: String)] = []
+    private var isPod = false
     /// The folder that stands for `/`.
     private let root: String
 
@@ -53,13 +54,13 @@ package struct MemberSettings: Sendable {
     }
 
     private mutating func read(_ path: String) throws(StepFailure) {
-        guard isRegularFile(path), let text = readFile(path, limit: 1 << 20) else {
-            throw StepFailure(.configuration, "\(path) cannot be read", help: "check the path, or run this with sudo")
-        }
+        guard isRegularFile(path), let text = readFile(path, limit: 1 << 20) else { throw .unreadableSettings(path) }
         let lines = text.replacing(/\\\r?\n/, with: " ").split(whereSeparator: \.isNewline).map {
             $0.drop { $0.isWhitespace }
         }
-        if lines.contains(where: { $0.contains(/^(export +)?ETCD_[A-Z_]+=|^ExecStart=/) }) { return readUnit(lines) }
+        if lines.contains(where: { $0.contains(/^(export +)?ETCD_[A-Z_]+=|^ExecStart=/) }) {
+            return try readUnit(path)
+        }
         let used = lines.filter { !$0.isEmpty && !$0.hasPrefix("#") }
         if used.first?.contains(/^--\w/) == true { return setArguments(used.flatMap(Self.words)[...]) }
         var options = YAMLOptions.strict
@@ -84,6 +85,7 @@ package struct MemberSettings: Sendable {
     }
 
     private mutating func readPod(_ container: Node, volumes: [Node]) {
+        isPod = true
         var words = ((container["command"]?.items ?? []) + (container["args"]?.items ?? [])).compactMap(\.scalar?.text)
         for variable in container["env"]?.items ?? [] {
             guard let name = variable["name"]?.scalar?.text, let value = variable["value"]?.scalar?.text else {
@@ -104,27 +106,20 @@ package struct MemberSettings: Sendable {
         }
     }
 
-    /// Reads a unit, or a file of variables.
-    private mutating func readUnit(_ lines: [Substring]) {
-        var command: [String] = []
-        for line in lines {
-            guard let (_, name, rest) = line.wholeMatch(of: /(?:export +)?([A-Za-z_]+)=(.*)/)?.output else { continue }
-            switch name {
-            case "ExecStart": command = Self.words(rest)
-            case "Environment":
-                for word in Self.words(rest) {
-                    set(String(word.prefix { $0 != "=" }), String(word.drop { $0 != "=" }.dropFirst()))
-                }
-            case "EnvironmentFile":
-                let text = readFile(root + rest.drop { $0 == "-" }, limit: 1 << 20) ?? ""
-                readUnit(text.split(whereSeparator: \.isNewline).filter { $0.hasPrefix("ETCD_") })
-            default: set(String(name), Self.words(rest).joined(separator: " "))
-            }
+    /// Reads a unit, or a file of variables. If the host's etcd.service uses that file, the unit has the other
+    /// settings: Debian's has the data directory.
+    private mutating func readUnit(_ path: String) throws(StepFailure) {
+        var unit = try SystemdUnit(path: path, root: root)
+        if unit.command.isEmpty, let service = SystemdUnit.path(of: "etcd.service", root: root),
+            let whole = try? SystemdUnit(path: service, root: root),
+            whole.environmentFiles.map(absolutePath).contains(absolutePath(path))
+        {
+            unit = whole
         }
-        guard let first = command.first else { return }
+        for (name, value) in unit.environment { set(name, value) }
+        guard let first = unit.command.first else { return }
         program = first
-        // Variables that only systemd knows cannot be checked.
-        setArguments(command.dropFirst().filter { !$0.hasPrefix("$") }[...])
+        setArguments(unit.command.dropFirst())
     }
 
     /// The words of a line, as a shell splits and unquotes them.
@@ -158,6 +153,12 @@ package struct MemberSettings: Sendable {
 
     package var name: String { values["name"] ?? "default" }
     package var dataFolder: String { onHost(values["data-dir"] ?? "\(name).etcd") }
+    /// Whether the settings say where the data directory is on this host. Otherwise ``dataFolder`` is a guess: it
+    /// depends on etcd's working directory, or on a volume that is not a folder of the host.
+    package var statesDataFolder: Bool {
+        guard let folder = values["data-dir"], folder.hasPrefix("/") else { return false }
+        return !isPod || mounts.contains { (folder + "/").hasPrefix($0.inside + "/") }
+    }
     package var logFolder: String { values["wal-dir"].map(onHost) ?? dataFolder + "/member/wal" }
     package var database: String { dataFolder + "/member/snap/db" }
     package var peerURLs: [String] { urls("initial-advertise-peer-urls", or: "http://localhost:2380") }
@@ -199,5 +200,11 @@ package struct MemberSettings: Sendable {
     package func onHost(_ path: String) -> String {
         let mount = mounts.filter { (path + "/").hasPrefix($0.inside + "/") }.max { $0.inside.count < $1.inside.count }
         return root + (mount.map { $0.host + path.dropFirst($0.inside.count) } ?? path)
+    }
+}
+
+extension StepFailure {
+    static func unreadableSettings(_ path: String) -> StepFailure {
+        StepFailure(.configuration, "\(path) cannot be read", help: "check the path, or run this with sudo")
     }
 }
