@@ -101,63 +101,75 @@ package struct PlaybookJob: Sendable {
     package func run(_ confirmations: Confirmations) async -> Int32 {
         await perform(.run) { session async throws(SessionFailure) in
             // At the same time as the observation of the cluster.
-            async let begun = state.begin(session.setting.runID, output)
-            async let person = JournalPerson.current
-            var plan = await progress.during { await Planner.plan(session.setting, waitingForLock: lockTimeout) }
-            if let clash = clash(plan, session) { return clash }
-            if let stale = staleness(of: Runner.record(of: plan, session.setting)) {
-                return Outcome(record: Runner.refuse(plan, session.setting, because: stale))
+            let begin: @Sendable () async -> Start = { [id = session.setting.runID] in
+                let (person, journal) = await both({ JournalPerson.current }, { await state.begin(id, output) })
+                return (person, journal)
             }
-            // The changes of a rehearsal are temporary.
-            let confirmations =
-                copied != nil ? Confirmations(yes: true, name: session.setting.identity.name) : confirmations
-            let terminal = operatorTerminal()
-            let isShown = terminal != nil && confirmations.asks(about: plan)
-            if isShown {
-                let record = output.forText(Runner.record(of: plan, session.setting))
-                let render = { try ReportFormat.text.render(record, output.redactor, style: output.messageStyle) }
-                guard let text = try? render() else {
-                    throw SessionFailure(.outputUnwritable, "the plan cannot be shown without the secrets in it")
-                }
-                terminal?.show(text)
+            return try await alongside(begin) { start throws(SessionFailure) in
+                try await run(session, confirmations, &start)
             }
-            let objection = confirmations.objection(to: plan, of: session.setting.identity, at: terminal)
-            let isUnconfirmed = objection != nil && terminal == nil && confirmations.name == nil
-            if let objection, isUnconfirmed, plan.beginsWithFiles {
-                plan.refusal = plan.refusal ?? StepFailure(.refused, objection.message, help: objection.help)
-            } else if let objection {
-                let record = Runner.refuse(plan, session.setting, because: objection)
-                // The operator has just seen the plan.
-                return Outcome(record: record, failure: isShown ? SessionFailure(.refused, objection.message) : nil)
-            }
-            var setting = attended(session.setting, plan, confirmations, at: terminal)
-            guard plan.blocker == nil else { return Outcome(record: await Runner.run(plan, setting)) }
-            setting.origin = RunOrigin(
-                request, session.inputs, by: await person, isConfirmed: setting.isConfirmed,
-                mayDestroy: plan.mayDestroy && !isUnconfirmed || confirmations.name != nil)
-            if isUnconfirmed {
-                setting.origin.lacksConfirmation = true
-                // The run may take another course than its plan.
-                setting.approved = .allThatCanBeUndone(setting.identity.name)
-            }
-            let planned = Runner.record(of: plan, session.setting)
-            let journal = try await begun.get()
-            journal.hide(session.inputs.webhooks)
-            keepPlaybook(of: session)
-            var outcome = await journalled(setting, journal) { [plan] setting in
-                var record = await progress.during { await Runner.run(plan, setting) }
-                var rehearsal = session.rehearsal
-                rehearsal?.compare(planned, with: record)
-                record.rehearsal = rehearsal
-                if record.verdict == .done, let failure = await shortcoming?() {
-                    (record.verdict, record.exitCode, record.error) = (.failed, Verdict.failed.exitCode, failure)
-                    setting.journal?.append(.ended(JournalEnd(record)))
-                }
-                return record
-            }
-            outcome.shownPlan = isShown ? planned : nil
-            return outcome
         }
+    }
+
+    private typealias Start = (person: JournalPerson, journal: Result<JournalFile, SessionFailure>)
+
+    private func run(
+        _ session: Session, _ confirmations: Confirmations, _ start: inout Pending<Start>
+    ) async throws(SessionFailure) -> Outcome {
+        var plan = await progress.during { await Planner.plan(session.setting, waitingForLock: lockTimeout) }
+        if let clash = clash(plan, session) { return clash }
+        if let stale = staleness(of: Runner.record(of: plan, session.setting)) {
+            return Outcome(record: Runner.refuse(plan, session.setting, because: stale))
+        }
+        // The changes of a rehearsal are temporary.
+        let confirmations =
+            copied != nil ? Confirmations(yes: true, name: session.setting.identity.name) : confirmations
+        let terminal = operatorTerminal()
+        let isShown = terminal != nil && confirmations.asks(about: plan)
+        if isShown {
+            let record = output.forText(Runner.record(of: plan, session.setting))
+            let render = { try ReportFormat.text.render(record, output.redactor, style: output.messageStyle) }
+            guard let text = try? render() else {
+                throw SessionFailure(.outputUnwritable, "the plan cannot be shown without the secrets in it")
+            }
+            terminal?.show(text)
+        }
+        let objection = confirmations.objection(to: plan, of: session.setting.identity, at: terminal)
+        let isUnconfirmed = objection != nil && terminal == nil && confirmations.name == nil
+        if let objection, isUnconfirmed, plan.beginsWithFiles {
+            plan.refusal = plan.refusal ?? StepFailure(.refused, objection.message, help: objection.help)
+        } else if let objection {
+            let record = Runner.refuse(plan, session.setting, because: objection)
+            // The operator has just seen the plan.
+            return Outcome(record: record, failure: isShown ? SessionFailure(.refused, objection.message) : nil)
+        }
+        var setting = attended(session.setting, plan, confirmations, at: terminal)
+        guard plan.blocker == nil else { return Outcome(record: await Runner.run(plan, setting)) }
+        setting.origin = RunOrigin(
+            request, session.inputs, by: await start.value().person, isConfirmed: setting.isConfirmed,
+            mayDestroy: plan.mayDestroy && !isUnconfirmed || confirmations.name != nil)
+        if isUnconfirmed {
+            setting.origin.lacksConfirmation = true
+            // The run may take another course than its plan.
+            setting.approved = .allThatCanBeUndone(setting.identity.name)
+        }
+        let planned = Runner.record(of: plan, session.setting)
+        let journal = try await start.value().journal.get()
+        journal.hide(session.inputs.webhooks)
+        keepPlaybook(of: session)
+        var outcome = await journalled(setting, journal) { [plan] setting in
+            var record = await progress.during { await Runner.run(plan, setting) }
+            var rehearsal = session.rehearsal
+            rehearsal?.compare(planned, with: record)
+            record.rehearsal = rehearsal
+            if record.verdict == .done, let failure = await shortcoming?() {
+                (record.verdict, record.exitCode, record.error) = (.failed, Verdict.failed.exitCode, failure)
+                setting.journal?.append(.ended(JournalEnd(record)))
+            }
+            return record
+        }
+        outcome.shownPlan = isShown ? planned : nil
+        return outcome
     }
 
     /// Resumes an interrupted run.
@@ -204,10 +216,13 @@ package struct PlaybookJob: Sendable {
         self.journal.resume = state.resumption(of: setting.runID)
         defer { self.journal.resume = nil }
         let id = setting.runID
-        async let pruned: Void = prune(beside: id)
-        var record = await run(setting)
-        if let problem = await journal.finish() { record.warnings.append("the journal \(problem)") }
-        await pruned
+        let (_, record) = await both(
+            { await prune(beside: id) },
+            {
+                var record = await run(setting)
+                if let problem = await journal.finish() { record.warnings.append("the journal \(problem)") }
+                return record
+            })
         // A run that was stopped while it waited for the lock has no journal.
         let hasJournal = access(journal.path, F_OK) == 0
         if record.verdict == .done || record.isShort || !hasJournal { try? state.folder(output).removePlaybook(of: id) }

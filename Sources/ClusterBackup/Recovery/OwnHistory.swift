@@ -2,6 +2,7 @@ import BackupPlaces
 package import EtcdClient
 import EtcdSnapshot
 package import PlaybookEngine
+import SystemTools
 
 /// Reads the newest changes of a cluster, back to its last compaction.
 ///
@@ -193,16 +194,18 @@ package struct OwnHistory: Sendable {
         do {
             let request = WatchRequest(range, startRevision: next)
             try await client.watch(request, options: isWhole ? .default : .timeout(patience)) { watch in
-                async let _ = isWhole ? () : Self.keepAsking(watch)
-                while next <= revisions.upperBound {
-                    let update = try await watch.next()
-                    for event in update.events where event.keyValue.key.withUnsafeBytes(isWanted) {
-                        history.add(
-                            event.keyValue.key, update.revision,
-                            value: event.kind == .delete ? nil : event.keyValue.value, isNew: event.isCreate,
-                            lease: event.keyValue.lease)
+                let asking: @Sendable () async -> Void = { if !isWhole { await Self.keepAsking(watch) } }
+                try await alongside(asking) { _ in
+                    while next <= revisions.upperBound {
+                        let update = try await watch.next()
+                        for event in update.events where event.keyValue.key.withUnsafeBytes(isWanted) {
+                            history.add(
+                                event.keyValue.key, update.revision,
+                                value: event.kind == .delete ? nil : event.keyValue.value, isNew: event.isCreate,
+                                lease: event.keyValue.lease)
+                        }
+                        next = max(next, update.revision + 1)
                     }
-                    next = max(next, update.revision + 1)
                 }
             }
         } catch let error as EtcdError {

@@ -78,11 +78,11 @@ package final class OpenedBackup: Sendable {
     ) async throws(BackupProblem) -> Value {
         try await working(verb) { () async throws(SnapshotError) in
             let database = try await BlockingThread.run { () throws(SnapshotError) in try self.open() }
-            async let digest = damage == .checkedByWork ? .success(true) : compareDigest(of: database)
-            let value = await BlockingThread.run { Result { () throws(SnapshotError) in try work(database) } }
+            let (isWhole, value): (Result<Bool, SnapshotError>, Result<Value, SnapshotError>) = await both(
+                { damage == .checkedByWork ? .success(true) : await self.compareDigest(of: database) },
+                { await BlockingThread.run { Result { () throws(SnapshotError) in try work(database) } } })
             // Those who check the database report its log themselves.
             if damage != .checkedByWork { for note in database.log?.notes ?? [] { display.warn(note) } }
-            let isWhole: Result<Bool, SnapshotError> = await digest
             if try !isWhole.get() {
                 guard damage == .warn else { throw .badDigest(name) }
                 display.warn("\(SnapshotError.badDigest(name).message), so some values can be wrong")

@@ -14,9 +14,10 @@ extension EtcdConfiguration {
     public func discovered() async throws(EtcdError) -> EtcdConfiguration {
         guard let domain = discoverySRV, !domain.isEmpty else { return self }
         let (secure, plain) = (serviceName("etcd-client-ssl", domain), serviceName("etcd-client", domain))
-        async let secureAnswer = look(up: secure)
-        async let plainAnswer = look(up: plain)
-        let (withTLS, without) = (await secureAnswer, await plainAnswer)
+        let (withTLS, without) = await withTaskGroup { group in
+            group.addTask { await look(up: plain) }
+            return (await look(up: secure), await group.next() ?? .success([]))
+        }
         var configuration = self
         (configuration.discoverySRV, configuration.discoverySRVName) = (nil, nil)
         if insecureTransport != true, case .success(let records) = withTLS {

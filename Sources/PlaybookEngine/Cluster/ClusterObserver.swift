@@ -1,5 +1,6 @@
 package import EtcdClient
 import PlaybookRecord
+import SystemTools
 
 /// Reads the state of the whole cluster: the member list, each member's status, and the alarms.
 package struct ClusterObserver: Sendable {
@@ -34,9 +35,10 @@ package struct ClusterObserver: Sendable {
         throw .stopped
     }
 
-    private func look(
-        tryingReads: Bool, quotas: Bool, peers: Bool, votes: Bool
-    ) async throws(StepFailure) -> ClusterView {
+    /// The members with their own status, and the metrics of each member.
+    private func askMembers(
+        tryingReads: Bool, quotas: Bool, votes: Bool
+    ) async throws(StepFailure) -> (ClusterView, [ServerMetrics?]) {
         let answers = await answers(of: client.endpoints)
         client.avoid(answers.filter { $0.header == nil || $0.status?.leader == 0 }.map(\.endpoint))
         try Self.expectOneCluster(answers)
@@ -48,37 +50,50 @@ package struct ClusterObserver: Sendable {
         let others = voters.map(\.endpoint).filter { $0 != answering }
         let listsAtOnce = !tryingReads || !answers.contains { $0.listsWhatItKnows }
         // These calls are independent of each other, so they run in parallel.
-        async let listing = listsAtOnce ? listing(linearizable: hasLeader, through: answering, or: others) : nil
-        async let raised = hasLeader ? alarms() : nil
-        // The list of alarms is an entry in the raft log. After it, a member with a stalled disk serves no reads.
-        if votes { _ = await raised }
-        let completed = await completed(answers, tryingReads: tryingReads, metrics: quotas || votes)
-        if completed.contains(where: { $0.answersReads == false }) {
-            client.avoid(completed.filter { $0.answersReads != true }.map(\.endpoint))
+        let listing: @Sendable () async -> Result<[Member], StepFailure>? = {
+            listsAtOnce ? await self.listing(linearizable: hasLeader, through: answering, or: others) : nil
         }
-        let members: Result<[Member], StepFailure>
-        if let listing = await listing {
-            members = listing
-        } else {
-            // A member that has just served a linearizable read is not lagging.
-            let current = completed.first { $0.answersReads == true }?.endpoint ?? answering
-            members = await self.listing(linearizable: hasLeader, through: current)
+        return try await alongside(listing) { listing throws(StepFailure) in
+            try await alongside({ hasLeader ? await alarms() : nil }) { raised throws(StepFailure) in
+                // The list of alarms is an entry in the raft log. After it, a member with a stalled disk serves no reads.
+                if votes { _ = await raised.value() }
+                let completed = await completed(answers, tryingReads: tryingReads, metrics: quotas || votes)
+                if completed.contains(where: { $0.answersReads == false }) {
+                    client.avoid(completed.filter { $0.answersReads != true }.map(\.endpoint))
+                }
+                let members: Result<[Member], StepFailure>
+                if let listing = await listing.value() {
+                    members = listing
+                } else {
+                    // A member that has just served a linearizable read is not lagging.
+                    let current = completed.first { $0.answersReads == true }?.endpoint ?? answering
+                    members = await self.listing(linearizable: hasLeader, through: current)
+                }
+                let listed = if let shown = Self.withoutList(completed) { shown } else { try members.get() }
+                guard !listed.contains(where: { $0.id == 0 }) else { throw Self.proxyAnswers(listed) }
+                let found = await reach(
+                    listed, knowing: completed, tryingReads: tryingReads, metrics: quotas || votes)
+                // A rejected login is the caller's problem and says nothing about the members' health.
+                if let refusal = found.lazy.compactMap(\.refusal).first { throw StepFailure(reading: refusal) }
+                var view = ClusterView(
+                    id: first.clusterID, revision: first.revision, members: found.map(\.member))
+                view.alarms = await raised.value() ?? Self.alarms(reportedBy: view.members)
+                return (view, found.map(\.metrics))
+            }
         }
-        let listed = if let shown = Self.withoutList(completed) { shown } else { try members.get() }
-        guard !listed.contains(where: { $0.id == 0 }) else { throw Self.proxyAnswers(listed) }
-        let found = await reach(
-            listed, knowing: completed, tryingReads: tryingReads, metrics: quotas || votes)
-        // A rejected login is the caller's problem and says nothing about the members' health.
-        if let refusal = found.lazy.compactMap(\.refusal).first { throw StepFailure(reading: refusal) }
-        var view = ClusterView(
-            id: first.clusterID, revision: first.revision, members: found.map(\.member))
-        view.alarms = await raised ?? Self.alarms(reportedBy: view.members)
-        Self.addClosedLinks(found.map(\.metrics), to: &view)
+    }
+
+    private func look(
+        tryingReads: Bool, quotas: Bool, peers: Bool, votes: Bool
+    ) async throws(StepFailure) -> ClusterView {
+        let (asked, pages) = try await askMembers(tryingReads: tryingReads, quotas: quotas, votes: votes)
+        var view = asked
+        Self.addClosedLinks(pages, to: &view)
         let isHidden = view.members.contains { !$0.isReachable && $0.isStarted }
         view.explainConfinedMembers()
         // Only its peers can tell whether a confined member works, so a detailed view asks them.
         if votes || peers && isHidden || quotas && view.members.contains(where: view.isConfinedToItsHost) {
-            let known = quotas || votes ? found.map(\.metrics) : await metrics(of: view.members)
+            let known = quotas || votes ? pages : await metrics(of: view.members)
             Self.add(known, to: &view)
             await addPeerReports(known, to: &view)
         }
@@ -122,18 +137,18 @@ package struct ClusterObserver: Sendable {
     // Most releases show the member list to every user, but only voters serve it. All releases let users read their own
     // roles.
     private func withheld(at endpoint: EtcdEndpoint) async -> (header: ResponseHeader, status: WithheldStatus)? {
-        async let versions = try? client.serverVersions(
-            of: endpoint, options: .page(within: min(patience, .seconds(1))))
-        let options = CallOptions.timeout(patience)
-        let member = client.pinned(to: endpoint)
-        do {
-            let list = try await member.memberList(linearizable: false, options: options)
-            return (list.header, WithheldStatus(version: await versions?.server))
-        } catch {
-            guard error.code == .permissionDenied, let name = await client.username(),
-                let user = try? await member.userGet(name, options: options)
-            else { return nil }
-            return (user.header, WithheldStatus(version: await versions?.server, hidesMembers: true))
+        let options = CallOptions.page(within: min(patience, .seconds(1)))
+        return await alongside({ try? await client.serverVersions(of: endpoint, options: options).server }) { version in
+            let (member, options) = (client.pinned(to: endpoint), CallOptions.timeout(patience))
+            do throws(EtcdError) {
+                let list = try await member.memberList(linearizable: false, options: options)
+                return (list.header, WithheldStatus(version: await version.value()))
+            } catch {
+                guard error.code == .permissionDenied, let name = await client.username(),
+                    let user = try? await member.userGet(name, options: options)
+                else { return nil }
+                return (user.header, WithheldStatus(version: await version.value(), hidesMembers: true))
+            }
         }
     }
 
@@ -143,7 +158,15 @@ package struct ClusterObserver: Sendable {
 
     private func completed(_ answer: Answer, tryingReads: Bool, metrics: Bool) async -> Answer {
         guard let id = answer.header?.memberID else { return answer }
-        async let page = metrics ? self.metrics(of: id, at: answer.endpoint) : nil
+        guard metrics else { return await withRead(answer, tryingReads: tryingReads) }
+        let (page, read) = await both(
+            { await self.metrics(of: id, at: answer.endpoint) }, { await withRead(answer, tryingReads: tryingReads) })
+        var completed = read
+        completed.metrics = page
+        return completed
+    }
+
+    private func withRead(_ answer: Answer, tryingReads: Bool) async -> Answer {
         var answer = answer
         let status = answer.status
         if tryingReads, status?.isLearner != true, status?.leader != 0 {
@@ -151,7 +174,6 @@ package struct ClusterObserver: Sendable {
             answer.answersReads = answer.readError == nil
         }
         if answer.readError != nil || status?.leader == 0 { answer.ownReason = await ownReason(of: answer.endpoint) }
-        answer.metrics = await page
         return answer
     }
 

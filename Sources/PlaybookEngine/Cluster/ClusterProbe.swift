@@ -1,5 +1,6 @@
 package import EtcdClient
 import PlaybookRecord
+import SystemTools
 
 /// Observes the members for a period, and changes no data.
 ///
@@ -24,12 +25,11 @@ package struct ClusterProbe: Sendable {
     package func period(of view: ClusterView) async throws(StepFailure) -> ObservedPeriod {
         let start = ContinuousClock.now
         let end = start + ObservedPeriod.length
-        async let ownPauses = Self.ownPauses(start, end)
-        async let entries: Void = addEntries(view, start, end)
-        let results = await concurrently(view.members) { await observe($0, start, end) }
+        let ((ownPauses, _), results) = await both(
+            { await both({ await Self.ownPauses(start, end) }, { await addEntries(view, start, end) }) },
+            { await concurrently(view.members) { await observe($0, start, end) } })
         var period = ObservedPeriod(view)
-        (period.members, period.ownPauses) = (results.map(\.member), await ownPauses)
-        await entries
+        (period.members, period.ownPauses) = (results.map(\.member), ownPauses)
         guard !Task.isCancelled else { throw .stopped }
         try await addLinks(to: &period, results.map(\.pages), results.map(\.traffic))
         return period
@@ -40,25 +40,44 @@ package struct ClusterProbe: Sendable {
     ) async -> (member: ObservedPeriod.Member, pages: ServerMetrics?, traffic: PeerTraffic) {
         var member = ObservedPeriod.Member(view)
         guard let endpoint = view.endpoint else { return (member, nil, PeerTraffic()) }
-        let pinned = client.pinned(to: endpoint)
-        async let pings = Self.probes(every: 125, start, end) { options throws(EtcdError) in
-            _ = try await pinned.memberList(linearizable: false, options: options)
-        }
-        async let reads = Self.probes(every: 250, start, view.isLearner ? start : end) { options throws(EtcdError) in
-            var request = GetRequest(key: "health")
-            request.countOnly = true
-            _ = try await pinned.get(request, options: options)
-        }
-        async let arguments = client.serverArguments(of: endpoint, options: .timeout(observer.patience))
-        let first = await observer.metrics(of: view.id, at: endpoint)
-        try? await Task.sleep(until: end, clock: .continuous)
-        let last = await observer.metrics(of: view.id, at: endpoint)
+        let ((arguments, (pings, reads)), (first, last)) = await both(
+            {
+                await both(
+                    { await client.serverArguments(of: endpoint, options: .timeout(observer.patience)) },
+                    { await probes(of: view, at: endpoint, start, end) })
+            },
+            {
+                let first = await observer.metrics(of: view.id, at: endpoint)
+                try? await Task.sleep(until: end, clock: .continuous)
+                return (first, await observer.metrics(of: view.id, at: endpoint))
+            })
         (member.first, member.last) = (first.map(MemberCounters.init), last.map(MemberCounters.init))
-        (member.pings, member.reads, member.arguments) = await (pings, reads, arguments)
+        (member.pings, member.reads, member.arguments) = (pings, reads, arguments)
         let readings = [(first, start), (last, end)].compactMap { page, time in
             page.map { PeerTraffic.Reading($0, at: time) }
         }
         return (member, last, PeerTraffic(readings))
+    }
+
+    /// The calls that a member answers by itself, and those that need the leader.
+    private func probes(
+        of member: MemberView, at endpoint: EtcdEndpoint, _ start: ContinuousClock.Instant,
+        _ end: ContinuousClock.Instant
+    ) async -> ([ObservedPeriod.Probe], [ObservedPeriod.Probe]) {
+        let pinned = client.pinned(to: endpoint)
+        return await both(
+            {
+                await Self.probes(every: 125, start, end) { options throws(EtcdError) in
+                    _ = try await pinned.memberList(linearizable: false, options: options)
+                }
+            },
+            {
+                await Self.probes(every: 250, start, member.isLearner ? start : end) { options throws(EtcdError) in
+                    var request = GetRequest(key: "health")
+                    request.countOnly = true
+                    _ = try await pinned.get(request, options: options)
+                }
+            })
     }
 
     /// Makes one call after the other. The pauses are random, so that they cannot keep step with a member's own.

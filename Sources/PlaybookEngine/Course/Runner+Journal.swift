@@ -35,9 +35,7 @@ extension Runner {
     mutating func begin() async -> StepFailure? {
         let journal = course.journal
         let first: JournalRecord? = setting.history == nil ? .begun(header) : nil
-        async let begun = Self.write(first, to: journal)
-        let lockFailure = await takeLock()
-        let problem = await begun
+        let (problem, lockFailure) = await both({ await Self.write(first, to: journal) }, { await takeLock() })
         if let failure = lockFailure ?? problem { return failure }
         // Written only now: a run that did not get the lock has not been resumed.
         return await Self.write(setting.history == nil ? nil : .resumed(resumption), to: journal)
@@ -58,10 +56,10 @@ extension Runner {
     func finish(_ record: RunRecord) async -> [String] {
         let record = record.ended(by: setting.signal())
         let released = record.verdict == .done ? await lock?.release() : nil
-        async let written = Self.write(.ended(JournalEnd(record)), to: course.journal)
-        let warnings = if let released { released } else { await lock?.release() ?? [] }
         // The journal itself reports a failed write when it is closed.
-        _ = await written
+        let (_, warnings): (StepFailure?, [String]) = await both(
+            { [journal = course.journal] in await Self.write(.ended(JournalEnd(record)), to: journal) },
+            { if let released { released } else { await lock?.release() ?? [] } })
         if !warnings.isEmpty {
             var record = record
             record.add(closing: warnings)

@@ -1,0 +1,42 @@
+// These functions take the place of `async let`, which the lint rejects in `Sources`. Up to Swift 6.3, the runtime marks
+// such a task as finished and then reads its flags, although its parent may have freed it by then. The process can
+// crash in `TaskGroup::offer` (swiftlang/swift#89883, fixed in 6.4). The tasks of a group are not affected.
+
+/// The result of work that runs in a child task.
+package struct Pending<Value: Sendable> {
+    fileprivate var group: TaskGroup<Value>
+    fileprivate var result: Value?
+
+    /// Waits for the result. Only the task that started the work may call this.
+    package mutating func value() async -> Value {
+        if let result { return result }
+        guard let next = await group.next() else { preconditionFailure("the group has one task") }
+        result = next
+        return next
+    }
+}
+
+/// Runs `work` in a child task while `body` runs. If `body` ends first, the work is cancelled, and awaited.
+package func alongside<Value: Sendable, Answer, Failure>(
+    _ work: @escaping @Sendable () async -> Value, _ body: (inout Pending<Value>) async throws(Failure) -> Answer
+) async throws(Failure) -> Answer {
+    var answer: Result<Answer, Failure>?
+    await withTaskGroup(of: Value.self) { group in
+        group.addTask { await work() }
+        var pending = Pending(group: group)
+        do throws(Failure) { answer = .success(try await body(&pending)) } catch { answer = .failure(error) }
+        group.cancelAll()
+    }
+    guard let answer else { preconditionFailure("the body has ended") }
+    return try answer.get()
+}
+
+/// Runs `first` in a child task and `second` in this one, and waits for both.
+package func both<First: Sendable, Second>(
+    _ first: @escaping @Sendable () async -> First, _ second: () async -> Second
+) async -> (First, Second) {
+    await alongside(first) { first in
+        let second = await second()
+        return (await first.value(), second)
+    }
+}
