@@ -75,9 +75,8 @@ package struct RequestSigner: Sendable {
 
     /// The query in the order and form that is signed, which is also how it is sent.
     static func encodedQuery(_ query: [(name: String, value: String)]) -> String {
-        query.map { ($0.name.percentEncoded(), $0.value.percentEncoded()) }
-            .sorted { $0.0 == $1.0 ? $0.1 < $1.1 : $0.0 < $1.0 }
-            .map { "\($0.0)=\($0.1)" }.joined(separator: "&")
+        let encoded: [(String, String)] = query.map { ($0.name.percentEncoded(), $0.value.percentEncoded()) }
+        return encoded.sorted(by: <).map { name, value in "\(name)=\(value)" }.joined(separator: "&")
     }
 
     /// A time as in the header `x-amz-date`.

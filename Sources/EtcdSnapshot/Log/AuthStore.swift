@@ -53,7 +53,8 @@ struct AuthStore {
         guard isEnabled else { return true }
         guard revision != 0, revision >= self.revision, let names = users[user]?.roles else { return false }
         if names.contains(Self.root) { return true }
-        let permissions = names.flatMap { roles[$0] ?? [] }.filter { writing ? $0.kind != 0 : $0.kind != 1 }
+        let granted = names.compactMap { roles[$0] }.joined()
+        let permissions = writing ? granted.filter { $0.kind != 0 } : granted.filter { $0.kind != 1 }
         return Self.cover(keys, permissions.map(\.keys))
     }
 

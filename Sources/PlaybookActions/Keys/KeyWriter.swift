@@ -46,7 +46,11 @@ struct KeyWriter {
     }
 
     /// Whether no other client has written between the first transaction and the last one.
-    var wroteAlone: Bool { revisions.span.withLock { $0.count > 0 && $0.last &- $0.first == $0.count - 1 } }
+    var wroteAlone: Bool {
+        let (first, last, count): (Int64, Int64, Int64) = revisions.span.withLock { $0 }
+        let distance: Int64 = last &- first
+        return count > 0 && distance == count - 1
+    }
 
     init(_ performer: Performer, batch: Int64, what: String) {
         (self.performer, self.what, size) = (performer, what, Int(batch))

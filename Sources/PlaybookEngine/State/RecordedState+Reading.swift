@@ -266,7 +266,10 @@ private struct StateField {
                 guard text.hasPrefix("hex:") else { return Array(text.utf8) }
                 let digits = text.dropFirst(4).compactMap(\.hexDigitValue)
                 guard digits.count == text.count - 4, digits.count.isMultiple(of: 2) else { return nil }
-                return stride(from: 0, to: digits.count, by: 2).map { UInt8(digits[$0] * 16 + digits[$0 + 1]) }
+                return stride(from: 0, to: digits.count, by: 2).map { (index: Int) -> UInt8 in
+                    let (high, low): (Int, Int) = (digits[index], digits[index + 1])
+                    return UInt8(high * 16 + low)
+                }
             }
         }
     }

@@ -26,7 +26,7 @@ extension Page {
             prose("\(HumanValue.count(record.omitted, "more key")); show them with --limit, or choose with --prefix")
         }
         gap()
-        let numbered = Array(zip(1..., record.keys)).filter { $0.1.change == .deleted || $0.1.leftOut == nil }
+        let numbered = zip(Int(1)..., record.keys).filter { _, key in key.change == .deleted || key.leftOut == nil }
         var reasons: [String?] = [nil]
         for (_, key) in numbered where !reasons.contains(key.leftOut) { reasons.append(key.leftOut) }
         for reason in reasons {

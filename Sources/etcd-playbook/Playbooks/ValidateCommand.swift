@@ -91,7 +91,10 @@ struct ValidateCommand: AsyncParsableCommand {
     }
 
     private var playbookPaths: [String] {
-        files.flatMap { path in (try? FoundPlaybooks(path)).map { $0.own + $0.nested + $0.others } ?? [path] }
+        files.flatMap { path -> [String] in
+            guard let found = try? FoundPlaybooks(path) else { return [path] }
+            return found.own + found.nested + found.others
+        }
     }
 
     func validate() throws {

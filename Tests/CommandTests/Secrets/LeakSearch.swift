@@ -35,8 +35,9 @@ struct LeakSearch {
             let digits = secret.map { [letters[Int($0 >> 4)], letters[Int($0 & 15)]] }
             forms.append(digits.flatMap { $0 })
             forms.append(digits.flatMap { $0 + [0x20] })
-            forms.append(zip(secret, digits).flatMap { isLetter($0) ? [$0] : [UInt8(ascii: "%")] + $1 })
-            forms.append(zip(secret, digits).flatMap { isLetter($0) ? [$0] : $0 == 0x20 ? [0x2B] : [0x25] + $1 })
+            let escaped: [[UInt8]] = zip(secret, digits).map { isLetter($0) ? [$0] : [UInt8(ascii: "%")] + $1 }
+            forms.append(escaped.flatMap { $0 })
+            forms.append(escaped.flatMap { $0 == Array("%20".utf8) ? Array("+".utf8) : $0 })
         }
         for offset in 0..<3 {
             let text = Data([UInt8](repeating: 0, count: offset) + secret).base64EncodedString()
