@@ -21,8 +21,13 @@ package struct Effect: Sendable, Hashable, Codable {
     package struct Contents: Sendable, Hashable {
         package var old: [UInt8]?
         package var new: [UInt8]?
+        /// None of the keys that the effect overwrites or deletes was written after this revision. Nil if it loses no
+        /// value of a key.
+        package var oldRevision: Int64?
 
-        package init(old: [UInt8]?, new: [UInt8]?) { (self.old, self.new) = (old, new) }
+        package init(old: [UInt8]? = nil, new: [UInt8]? = nil, oldRevision: Int64? = nil) {
+            (self.old, self.new, self.oldRevision) = (old, new, oldRevision)
+        }
 
         package static func == (left: Self, right: Self) -> Bool { true }
         package func hash(into hasher: inout Hasher) {}

@@ -14,7 +14,8 @@ package struct SavedPlan: Sendable {
     /// Whether the plan has these digests. Plans of earlier releases have only the sizes of values.
     package let hasDigests: Bool
 
-    package static let version = 1
+    /// Version 2 adds the revisions at which the keys were reviewed.
+    package static let version = 2
 
     package init(expires: Timestamp, inputs: GivenInputs, inputsDigest: String? = nil, plan: RunRecord) {
         self.expires = expires
@@ -27,7 +28,7 @@ package struct SavedPlan: Sendable {
 
 extension SavedPlan: Codable {
     private enum Key: String, CodingKey {
-        case savedPlan, expires, inputs, inputsDigest, plan, valueDigests
+        case savedPlan, expires, inputs, inputsDigest, plan, valueDigests, reviewedRevisions
     }
 
     /// The digests are a list of their own, in the order of the effects, with an empty text for an effect without a
@@ -42,6 +43,9 @@ extension SavedPlan: Codable {
         guard hasDigests else { return }
         let digests = plan.steps.flatMap(\.effects).map { $0.value?.text ?? "" }
         try object.encode(Exact(wrappedValue: digests), forKey: .valueDigests)
+        // In the same order, with 0 for an effect that loses no value. Unlike a digest, a revision reveals nothing.
+        let revisions = plan.steps.flatMap(\.effects).map { $0.reviewedRevision ?? 0 }
+        if savedPlan > 1 { try object.encode(revisions, forKey: .reviewedRevisions) }
     }
 
     package init(from decoder: any Decoder) throws {
@@ -54,8 +58,10 @@ extension SavedPlan: Codable {
         let digests = try object.decodeIfPresent([String].self, forKey: .valueDigests)
         hasDigests = digests != nil
         var rest = (digests ?? [])[...]
+        var revisions = (savedPlan > 1 ? try object.decode([Int64].self, forKey: .reviewedRevisions) : [])[...]
         for step in plan.steps.indices {
             for effect in plan.steps[step].effects.indices {
+                plan.steps[step].effects[effect].reviewedRevision = revisions.popFirst().flatMap { $0 > 0 ? $0 : nil }
                 guard let digest = rest.popFirst(), !digest.isEmpty else { continue }
                 // Release 0.1.0 wrote these for a large import from a folder or a bucket, whatever its keys were.
                 if plan.steps[step].effects[effect].id == "import",

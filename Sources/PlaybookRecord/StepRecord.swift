@@ -97,6 +97,8 @@ package struct EffectRecord: Sendable {
     package var outcome: Outcome
     /// The value that is written, if the plan knows it; only saved plans keep it.
     package var value: ValueDigest?
+    /// A revision at which the keys that it overwrites or deletes were as the plan saw them; only saved plans keep it.
+    package var reviewedRevision: Int64?
     /// Only in a run, for a member that was away and for a transfer of leadership.
     package var time: EffectTime?
     /// Only in a plan: lines of the value, each after `+ `, `- ` or two spaces; nil if it is not shown.

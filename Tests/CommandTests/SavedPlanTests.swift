@@ -1,6 +1,7 @@
 import EtcdClient
 import EtcdSandbox
 import Foundation
+import SystemTools
 import TestSupport
 import Testing
 
@@ -90,6 +91,68 @@ extension Command {
             #expect(try await value(of: "drift") == "by somebody else")
         }
 
+        @Test(
+            "A value that was written after the review is not lost, even if it has the same length",
+            arguments: [
+                "{action: put, with: {key: P/a, value: db-2}}",
+                "{action: delete, with: {key: P/a}}",
+                "{action: delete, with: {prefix: P/}}",
+                "{action: txn, with: {then: [{put: {key: P/a, value: db-2}}]}}",
+                "{action: txn, with: {then: [{delete: {prefix: P/}}]}}",
+                "{action: import, with: {from: few.json, existing: overwrite}}",
+                "{action: import, with: {from: many.json, existing: overwrite}}",
+                "{action: sync, with: {from: few.json, prefix: P/}}",
+                "{action: sync, with: {from: many.json, prefix: P/}}",
+                "{action: mirror, with: {prefix: P-source/, to-prefix: P/}}",
+            ].enumerated().map { ($0, $1) })
+        func laterValue(number: Int, step: String) async throws {
+            let prefix = "later-\(number)"
+            for (file, count) in [("few.json", 1), ("many.json", 1_100)] {
+                let pairs = (["a"] + (0..<count).map { "k\($0)" }).map { ["key": "\(prefix)/\($0)", "value": "db-2"] }
+                try JSONEncoder().encode(pairs).write(to: URL(filePath: folder.file(file)))
+            }
+            try folder.playbook("put", "  - " + step.replacing("P", with: prefix))
+            try await withEtcdClient(TestCluster.of(.v34).clientConfiguration) { client in
+                try await client.put("\(prefix)-source/a", "db-2")
+                try await client.put("\(prefix)/a", "db-1")
+                (try await plan()).expect(0)
+                #expect(!(try folder.read("reviewed.plan")).contains("db-1"))
+
+                try await client.put("\(prefix)/a", "db-3")
+                (try await run("--confirm", "put")).expect(3, "out of date: key \(prefix)/a was changed")
+                #expect(try await client.get(prefix: prefix + "/").keyValues.map(\.valueText) == ["db-3"])
+
+                // The reviewed value was written again, so nothing unreviewed is lost.
+                try await client.put("\(prefix)/a", "db-1")
+                (try await run("--confirm", "put")).expect(0)
+                #expect(try await client.get("\(prefix)/a")?.valueText != "db-1")
+            }
+        }
+
+        @Test("A value that is written while the saved plan runs stops it, and the run's own writes do not")
+        func duringRun() async throws {
+            try folder.playbook(
+                "put",
+                """
+                  - {action: put, with: {key: during/own, value: one}}
+                  - {action: put, with: {key: during/own, value: two}}
+                  - {action: watch, with: {key: during/go, from-revision: 1}, timeout: 10m}
+                  - {action: put, with: {key: during/a, value: db-2}}
+                """)
+            try await withEtcdClient(TestCluster.of(.v34).clientConfiguration) { client in
+                try await client.put("during/a", "db-1")
+                (try await plan()).expect(0)
+                let command = try await BuiltCommand.start(["run", "reviewed.plan"] + flags, folder: folder.path)
+                try await eventually("the run waits") {
+                    try await client.get("during/own")?.valueText == "two" || command.status != nil
+                }
+                try await client.put("during/a", "db-3")
+                try await client.put("during/go", "now")
+                #expect(await command.wait()?.code == 4, "\(command.output)\(command.errors)")
+                #expect(try await client.get("during/a")?.valueText == "db-3")
+            }
+        }
+
         @Test("What cannot be saved, or is no plan, is told")
         func wrong() async throws {
             try put("one")
@@ -106,7 +169,7 @@ extension Command {
             (try await run("--set", "suffix=x")).expect(64, "holds its inputs")
             let text = try folder.read("reviewed.plan")
             try folder.write(
-                text.replacingOccurrences(of: "\"savedPlan\": 1", with: "\"savedPlan\": 9"), to: "new.plan")
+                text.replacingOccurrences(of: "\"savedPlan\": 2", with: "\"savedPlan\": 9"), to: "new.plan")
             (try await folder.run(["run", "new.plan"] + flags)).expect(65, "version 9")
             try folder.write(text.replacingOccurrences(of: "\"expires\"", with: "\"expired\""), to: "cut.plan")
             (try await folder.run(["run", "cut.plan"] + flags)).expect(65, "corrupt")

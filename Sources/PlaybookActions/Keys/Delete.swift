@@ -134,10 +134,10 @@ struct Delete: Action {
             return Prediction(effects: listed.effects, outputs: outputs, notes: listed.notes)
         }
         let before = found.pair.map(KeyWords.size) ?? KeyWords.count(found.count)
+        let revision = found.pair?.modRevision ?? found.listed?.newestRevision ?? found.revision
+        let contents = Effect.Contents(old: found.pair?.value, oldRevision: revision)
         return Prediction(
-            effects: [
-                Effect(Self.effectID, keys.deletion, before: before, contents: .init(old: found.pair?.value, new: nil))
-            ], outputs: outputs,
+            effects: [Effect(Self.effectID, keys.deletion, before: before, contents: contents)], outputs: outputs,
             notes: found.listed?.notes ?? (found.isDivided ? [Self.inParts] : []))
     }
 

@@ -28,6 +28,8 @@ struct ImportWrites: RandomAccessCollection, Sendable, Equatable {
     var endIndex: Int { places.count }
     /// How many of the keys exist.
     var foundCount: Int { found.count }
+    /// The newest revision at which one of them was written; 0 if none exists.
+    var newestFound: Int64 { found.values.lazy.map(\.modRevision).max() ?? 0 }
 
     subscript(index: Int) -> ImportWrite {
         ImportWrite(pair: pairs[Int(places[index])], found: found[places[index]])
@@ -61,6 +63,8 @@ struct ImportSummary: Sendable, Equatable {
     /// How many of them exist with another value, and the first of these.
     var replaced = 0
     var firstReplaced: [UInt8]?
+    /// The newest revision at which one of these was written.
+    private(set) var newestReplaced: Int64 = 0
     /// The keys between which all others are; nil if there are none.
     private(set) var ends: (first: [UInt8], last: [UInt8])?
     /// Keys that already have their value.
@@ -72,6 +76,7 @@ struct ImportSummary: Sendable, Equatable {
     mutating func add(_ writes: ImportWrites) {
         count += writes.count
         replaced += writes.foundCount
+        newestReplaced = max(newestReplaced, writes.newestFound)
         if firstReplaced == nil, writes.foundCount > 0 { firstReplaced = writes.first { $0.found != nil }?.pair.key }
         guard let more = writes.firstAndLastKey else { return }
         guard let ends else { return self.ends = more }

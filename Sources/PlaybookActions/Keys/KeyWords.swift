@@ -54,6 +54,17 @@ extension KeyRange {
     var deletion: Change { isSingleKey ? .key(KeyText(key)) : .keys(KeyText(key), end: KeyText(rangeEnd)) }
 }
 
+extension Effect.Contents {
+    /// For a change of one key.
+    ///
+    /// - Parameters:
+    ///   - found: the current pair; nil if the key does not exist.
+    ///   - value: the new value; nil for a deletion.
+    init(replacing found: KeyValue?, with value: [UInt8]?) {
+        self.init(old: found?.value, new: value, oldRevision: found?.modRevision ?? 0)
+    }
+}
+
 /// Counts keys, and remembers the first ones.
 struct KeyTally {
     private(set) var count: Int64 = 0

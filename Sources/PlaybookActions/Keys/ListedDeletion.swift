@@ -16,6 +16,8 @@ struct ListedKeys: Sendable, Equatable {
     private var missing: (count: Int64, first: [UInt8]?) = (0, nil)
 
     var count: Int64 { Int64(names.count) }
+    /// The newest revision at which one of the keys was written.
+    var newestRevision: Int64? { revisions.max() }
 
     /// Looks for the keys of a file, which must all be in the range.
     init(in file: String, _ range: KeyRange, _ cluster: ClusterReader) async throws(StepFailure) {

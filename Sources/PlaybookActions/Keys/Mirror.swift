@@ -112,10 +112,13 @@ struct Mirror: Action {
                 Effect(
                     Self.copying, .keysWritten(KeyText(target.key), end: KeyText(target.rangeEnd)),
                     before: seen.replaced == 0 ? nil : "\(KeyWords.count(seen.replaced)) with another value",
-                    after: KeyWords.count(seen.writes)))
+                    after: KeyWords.count(seen.writes), contents: .init(oldRevision: seen.newestReplaced)))
         }
         if prune, seen.surplus > 0 {
-            prediction.effects.append(Effect(Self.pruning, target.deletion, before: KeyWords.count(seen.surplus)))
+            prediction.effects.append(
+                Effect(
+                    Self.pruning, target.deletion, before: KeyWords.count(seen.surplus),
+                    contents: .init(oldRevision: seen.newestSurplus)))
         }
         if let follow {
             prediction.effects.append(

@@ -11,6 +11,9 @@ struct MirrorDifference: Sendable, Equatable {
     var replaced: Int64 = 0
     /// How many keys exist only in the copy.
     var surplus: Int64 = 0
+    /// The newest revision at which one of the replaced keys was written, and one of the surplus keys.
+    var newestReplaced: Int64 = 0
+    var newestSurplus: Int64 = 0
     /// How many keys the source has, and how many of them are already equal in the copy.
     var count: Int64 = 0
     var equal: Int64 = 0
@@ -126,11 +129,13 @@ extension MirrorDifference {
         }
         writes += 1
         if found != nil { replaced += 1 }
+        newestReplaced = max(newestReplaced, found?.modRevision ?? 0)
         return MirrorWrite(key: key, value: pair.value, found: found, lease: pair.lease)
     }
 
     fileprivate mutating func addSurplus(_ found: KeyValue) -> MirrorWrite {
         surplus += 1
+        newestSurplus = max(newestSurplus, found.modRevision)
         return MirrorWrite(key: found.key, found: found)
     }
 }

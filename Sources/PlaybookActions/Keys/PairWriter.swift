@@ -200,7 +200,8 @@ struct PairWriter: Sendable {
         return Effect(
             "import", .keysWritten(KeyText(range.key), end: KeyText(range.rangeEnd)),
             before: summary.replaced == 0 ? nil : "\(KeyWords.count(Int64(summary.replaced))) with another value",
-            after: KeyWords.count(Int64(summary.count)), value: seen.whole.digest)
+            after: KeyWords.count(Int64(summary.count)), value: seen.whole.digest,
+            contents: .init(oldRevision: summary.newestReplaced))
     }
 
     private func change(_ write: ImportWrite) -> KeyChange {
@@ -214,7 +215,7 @@ struct PairWriter: Sendable {
             from: write.found, to: KeyValue(key: pair.key, value: pair.value, lease: lease(pair.key)))
         return Effect(
             Self.name(of: pair.key), .key(KeyText(pair.key)), before: words.before, after: words.after,
-            value: ValueDigest(of: pair.value), contents: .init(old: write.found?.value, new: pair.value))
+            value: ValueDigest(of: pair.value), contents: .init(replacing: write.found, with: pair.value))
     }
 
     private static func name(of key: [UInt8]) -> String { "put:\(KeyText(key))" }

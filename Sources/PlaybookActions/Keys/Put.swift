@@ -81,7 +81,7 @@ struct Put: Action {
             effects: [
                 Effect(
                     "put", .key(key), before: words.before, after: words.after, value: ValueDigest(of: written.value),
-                    contents: .init(old: found?.value, new: written.value))
+                    contents: .init(replacing: found, with: written.value))
             ], outputs: outputs)
     }
 

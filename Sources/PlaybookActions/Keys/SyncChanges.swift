@@ -65,13 +65,14 @@ struct SyncChanges: Sendable {
                     Self.writing, .keysWritten(KeyText(range.key), end: KeyText(range.rangeEnd)),
                     before: difference.replaced == 0
                         ? nil : "\(KeyWords.count(difference.replaced)) with another value",
-                    after: KeyWords.count(difference.writes), value: ValueDigest(digests.written)))
+                    after: KeyWords.count(difference.writes), value: ValueDigest(digests.written),
+                    contents: .init(oldRevision: difference.newestReplaced)))
         }
         if difference.surplus > 0 {
             effects.append(
                 Effect(
                     Self.deleting, range.deletion, before: KeyWords.count(difference.surplus),
-                    value: ValueDigest(digests.deleted)))
+                    value: ValueDigest(digests.deleted), contents: .init(oldRevision: difference.newestSurplus)))
         }
         return effects
     }
@@ -88,7 +89,7 @@ struct SyncChanges: Sendable {
         }
         return Effect(
             "put:\(key)", .key(key), before: words.before, after: words.after, value: ValueDigest(of: value),
-            contents: .init(old: write.found?.value, new: value))
+            contents: .init(replacing: write.found, with: value))
     }
 
     var notes: [String] {
@@ -127,7 +128,7 @@ extension Effect {
         return Effect(
             "delete:\(key)", .keys(key, end: KeyText(pair.key + [0])),
             before: (showsValues ? KeyWords.shown(pair.value) : nil) ?? KeyWords.size(pair),
-            contents: .init(old: pair.value, new: nil))
+            contents: .init(replacing: pair, with: nil))
     }
 }
 

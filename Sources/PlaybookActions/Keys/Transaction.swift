@@ -134,7 +134,9 @@ struct Transaction: Action {
     func predict(_ seen: Observation) throws(StepFailure) -> Prediction<Outputs> {
         var effects: [Effect] = []
         var wake = TransactionWake()
-        for step in seen.steps { if let effect = try Self.effect(of: step, behind: &wake) { effects.append(effect) } }
+        for step in seen.steps {
+            if let effect = try Self.effect(of: step, at: seen.revision, behind: &wake) { effects.append(effect) }
+        }
         var outputs = Outputs()
         outputs.succeeded = seen.succeeded
         guard effects.isEmpty else { return Prediction(effects: effects, outputs: outputs) }
@@ -203,7 +205,7 @@ struct Transaction: Action {
 
     /// What an operation would change, based on the probe's read; nil if nothing.
     private static func effect(
-        of step: TransactionStep, behind wake: inout TransactionWake
+        of step: TransactionStep, at revision: Int64, behind wake: inout TransactionWake
     ) throws(StepFailure) -> Effect? {
         guard case .read(let pairs, let count) = step.answer else { return nil }
         switch step.operation {
@@ -213,14 +215,14 @@ struct Transaction: Action {
             let words = KeyWords.change(from: pairs.first, to: written)
             return Effect(
                 step.path, .key(KeyText(request.key)), before: words.before, after: words.after,
-                value: ValueDigest(of: written.value), contents: .init(old: pairs.first?.value, new: written.value))
+                value: ValueDigest(of: written.value), contents: .init(replacing: pairs.first, with: written.value))
         case .delete(let request):
             let (left, certainty) = wake.delete(request.range, at: step.path, count: count)
             guard left > 0 else { return nil }
             let before = pairs.first.map(KeyWords.size) ?? KeyWords.count(left)
             return Effect(
                 step.path, request.range.deletion, before: before, certainty: certainty,
-                contents: .init(old: pairs.first?.value, new: nil))
+                contents: .init(old: pairs.first?.value, oldRevision: pairs.first?.modRevision ?? revision))
         case .get, .txn: return nil
         }
     }

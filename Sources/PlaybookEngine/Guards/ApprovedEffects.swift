@@ -9,6 +9,8 @@ package struct ApprovedEffects: Sendable {
     private var open: Set<Int> = []
     /// The members when the plan was made, by their ids; nil unless it adds one.
     private var oldMembers: Set<String>?
+    /// The keys that may be overwritten or deleted, as they were reviewed.
+    private(set) var keys = ReviewedKeys()
     /// Effects of this kind and above need approval.
     private let limit: EffectKind
     private let refusal: StepFailure
@@ -24,6 +26,7 @@ package struct ApprovedEffects: Sendable {
             if step.status == .undetermined { open.insert(step.number) }
         }
         for case .memberAdd in changes.values.joined() { oldMembers = Set(plan.cluster?.members.map(\.id) ?? []) }
+        keys = ReviewedKeys(plan)
         limit = .blocking
         refusal = .notInSavedPlan
     }

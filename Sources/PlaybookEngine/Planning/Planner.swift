@@ -159,6 +159,7 @@ package struct Planner: PlaybookWalk {
             planned.mayFindOtherFile = writer != nil && changesCluster(step)
             if !recordExpectedFailure(outcome, in: &planned, uncertainties) {
                 let ready = try settled(outcome, uncertainties)
+                try await expectReviewed(ready.effects, of: step)
                 if let expected = step.expectedError { uncertainties.append("\(expected.words) is expected") }
                 planned.action = ready
                 let isFixed = uncertainties.isEmpty && !step.arguments.readsTheRun
@@ -300,6 +301,15 @@ package struct Planner: PlaybookWalk {
         }
     }
 
+    /// A saved plan is refused before its first change if it would lose a value that the reviewer has not seen.
+    private func expectReviewed(_ effects: [Effect], of step: PlaybookStep) async throws(StepOutcome) {
+        guard let approved = setting.approved, earlierRun == nil else { return }
+        let reader = ClusterReader(try context(of: step))
+        do { try await approved.keys.expectUnchanged(effects, hasBegun: false, reader) } catch {
+            throw StepOutcome(error)
+        }
+    }
+
     /// Whether the step will fail as expected, and therefore change nothing.
     private func recordExpectedFailure(
         _ outcome: Result<any PlannedAction, StepFailure>, in planned: inout PlannedStep, _ uncertainties: [String]
@@ -355,6 +365,8 @@ package struct Planner: PlaybookWalk {
         let outcome: EffectRecord.Outcome = refusal == nil ? .planned : .refused
         let severity = setting.severity(at: place)
         var record = EffectRecord(effect, kind: severity.kind(of: effect), outcome: outcome)
+        // The later of the two is the last to be compacted.
+        record.reviewedRevision = effect.contents.oldRevision.map { max($0, view?.revision ?? 0, 1) }
         record.diff = setting.shownValues.diff(of: effect, setting.redact)
         planned.record.effects.append(record)
         if severity.version == .one, severity.isStricterInVersion2(effect) { planned.needsMoreInVersion2 = true }

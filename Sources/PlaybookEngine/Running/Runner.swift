@@ -306,6 +306,7 @@ package struct Runner: PlaybookWalk {
         let effects = planned?.isCertain == true ? planned?.action?.effects : nil
         context.pinned = effects?.pinnedMembers ?? pinnedBefore(step, place)
         context.path = place.path(of: step)
+        context.followsOwnWrites = place.isAnotherAttempt
         context.severity = setting.severity(at: place)
         (context.title, context.action) = (step.title, step.action)
         context.journal = course.journal

@@ -86,6 +86,8 @@ package struct StepContext: Sendable {
     var before = EarlierAttempt()
     /// The calls of all attempts; nil if there is no retry.
     var calls: StepCalls?
+    /// Whether a group around the step is retried, so that any of its steps may have written the step's keys.
+    var followsOwnWrites = false
     /// Whether the earlier calls are those of this process.
     var isRetry = false
     /// The checks that the interrupted run made since its last change. They are made again before an instruction to the

@@ -17,10 +17,10 @@ package enum SavedPlanFile {
         guard path != "-", beginsAsObject(path), let bytes = try? YAMLFile.read(path, limit: limit) else { return nil }
         let data = Data(bytes)
         guard let form = try? JSONDecoder().decode(Form.self, from: data) else { return nil }
-        guard form.savedPlan == SavedPlan.version else {
+        guard (1...SavedPlan.version).contains(form.savedPlan) else {
             throw SessionFailure(
                 .invalid,
-                "\(path) is a plan of version \(form.savedPlan), and this command reads version \(SavedPlan.version)",
+                "\(path) is a plan of version \(form.savedPlan), and this command reads versions 1 to \(SavedPlan.version)",
                 help: "make a new plan with this version of etcd-playbook")
         }
         let plan: SavedPlan
