@@ -7,6 +7,11 @@ SECONDS ?= 60
 SEED ?=
 # Which tests to run, for example: make test TEST='--filter EtcdClientTests'
 TEST ?=
+# The parts of `make test-all` to run, for example: make test-all PARTS='long examples'
+PARTS ?=
+# The build of the demo and the tests: quick, or debug for a debugger. scripts/build.sh explains them.
+BUILD ?= quick
+export ETCD_PLAYBOOK_BUILD = $(BUILD)
 # Arguments of Benchmarks/compare.py, for example: make bench BENCH='--only backup incident'
 BENCH ?=
 
@@ -27,17 +32,18 @@ export SWIFT_BUILD = swift build -c release --static-swift-stdlib --disable-loca
 COMMIT := $(shell git describe --always --dirty --abbrev=12 --exclude '*' 2>/dev/null)
 COMMIT_OBJECT := $(addprefix .build/static/commit-,$(addsuffix .o,$(COMMIT)))
 
-.PHONY: help demo check test test-all soak build install package image test-packages lint docs examples fuzz planted-faults sanitize bench bench-quick generate check-generated dependencies tools clean
+.PHONY: help demo check test test-all soak build install package image test-packages lint docs examples fuzz planted-faults sanitize bench bench-quick generate check-generated libraries linters dependencies tools clean
 
 help:
-	@echo 'make demo      run a playbook on a temporary cluster of three etcd processes'
+	@echo 'make demo      plan and run a playbook on a temporary cluster of three etcd processes'
 	@echo 'make check     the lint, and the tests that need no server; installs nothing'
 	@echo 'make test      these tests, and those with real servers of etcd 3.5'
 	@echo '               (TEST="--filter NAME": only some; ETCD_PLAYBOOK_TEST_ETCD=PATH: with the etcd at PATH)'
 	@echo 'make test-all  also the long tests, other releases of etcd, old jobs, the public API and the examples'
+	@echo '               (PARTS="long examples": only these parts)'
 	@echo 'make soak      random work under faults for a minute, and 100 restarts (SECONDS=$(SECONDS), SEED=…)'
 	@echo 'make build     build the command, optimised, into .build/release'
-	@echo 'make install   copy the command to $$DESTDIR$$PREFIX/bin (PREFIX=$(PREFIX))'
+	@echo 'make install   build it if necessary, and copy it to $$DESTDIR$$PREFIX/bin (PREFIX=$(PREFIX))'
 	@echo 'make package   write a Debian package and a portable archive to .build/packages'
 	@echo 'make image     write an OCI image there; needs no container engine'
 	@echo 'make test-packages  install and run all of them as users do (slow, needs root)'
@@ -51,25 +57,29 @@ help:
 	@echo 'make bench-quick  only backup, recovery and the client'
 	@echo 'make generate  write the generated files again'
 
-demo: build
+demo: libraries
+	@scripts/demo-etcd.sh
+	@scripts/build.sh --product etcd-playbook
 	@scripts/demo.sh
 
-check: lint
+check:
+	@scripts/lint.sh
 	@scripts/test.sh unit $(TEST)
 
 # A filter finds its tests in every lane.
-test: dependencies tools
+test: tools
 	@scripts/test.sh $(if $(findstring --filter,$(TEST)),,unit servers) $(TEST)
 
-test-all: test
-	@scripts/test-all.sh
+test-all: $(if $(PARTS),tools,test)
+	@scripts/test-all.sh $(PARTS)
 
 # What the tests do for a few seconds, for long; another seed each time unless SEED= names one.
-soak: dependencies tools
-	@ETCD_PLAYBOOK_SOAK_SECONDS=$(SECONDS) ETCD_PLAYBOOK_SOAK_SEED=$(SEED) ETCD_PLAYBOOK_TEST_RESTARTS=100 \
+soak: tools
+	@seed=$(or $(SEED),$$(date +%s)); echo "make soak SEED=$$seed"; \
+		ETCD_PLAYBOOK_SOAK_SECONDS=$(SECONDS) ETCD_PLAYBOOK_SOAK_SEED=$$seed ETCD_PLAYBOOK_TEST_RESTARTS=100 \
 		ETCD_PLAYBOOK_TEST_LIMIT=$$((2 * $(SECONDS) + 1800)) scripts/test.sh --filter 'Histories|Restarts|atLength'
 
-build: dependencies
+build: libraries
 	@scripts/static-libraries.sh $(COMMIT_OBJECT)
 	$(SWIFT_BUILD) $(addprefix -Xlinker ,$(COMMIT_OBJECT)) --product etcd-playbook
 
@@ -79,31 +89,28 @@ package: build
 image: package
 	@scripts/image.sh
 
-test-packages: image
+test-packages: image tools
 	@scripts/test-packages.sh
 
-# Only copies, so that it can run as another user than `make build` did.
 install:
-	@test -x .build/release/etcd-playbook || { echo 'nothing built yet: run "make build" first' >&2; exit 1; }
-	install -d '$(DESTDIR)$(PREFIX)/bin'
-	install -s -m 755 .build/release/etcd-playbook '$(DESTDIR)$(PREFIX)/bin/etcd-playbook'
+	@scripts/install.sh '$(DESTDIR)$(PREFIX)/bin'
 
-lint:
+lint: linters
 	@scripts/lint.sh
 
-docs: dependencies
+docs: libraries
 	@scripts/docs.sh
 
-examples: dependencies
+examples: tools
 	@scripts/outside-package.sh
 
-fuzz: dependencies
+fuzz: tools
 	@scripts/fuzz.sh
 
-planted-faults: dependencies tools
+planted-faults: tools
 	@scripts/planted-faults.sh
 
-sanitize: dependencies tools
+sanitize: tools
 	@scripts/sanitize.sh
 
 bench: build tools
@@ -118,13 +125,23 @@ generate:
 check-generated:
 	@scripts/generate.sh --check
 
-dependencies:
+# What the build needs. `sudo make install` has another PATH, and finds swift by the file.
+libraries:
 	@command -v swift >/dev/null || { echo 'Swift 6.2 or newer is needed: https://www.swift.org/install/linux' >&2; exit 1; }
-	@scripts/install-dependencies.sh
+	@mkdir -p .build && dirname "$$(command -v swift)" >.build/swift-folder
+	@scripts/install-dependencies.sh --build
 
-# Further releases of etcd next to the system's, for the tests.
-tools:
+# What the tests need: packages, and further releases of etcd next to the system's.
+tools: libraries
+	@scripts/install-dependencies.sh
 	@scripts/install-etcd.sh
+
+linters:
+	@scripts/install-linters.sh
+
+dependencies: libraries linters
+	@scripts/install-dependencies.sh
 
 clean:
 	swift package clean
+	rm -rf .build/quick

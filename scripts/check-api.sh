@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Fails if code that uses the library products of the last release would no longer compile.
 #   scripts/check-api.sh [COMMIT]    compares with that commit instead
-# Today's API is read from the usual debug build. That of the release is built once, and kept in .build/api.
+# Today's API is read from the build of scripts/build.sh. That of the release is built once, and kept in .build/api.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
@@ -9,6 +9,7 @@ release=${1:-$(awk '/^[^#]/ { commit = $2 } END { print commit }' Tests/Releases
 commit=$(git rev-parse --verify --quiet --short=12 "$release^{commit}") ||
     { echo "check-api: this clone has no commit $release; the check needs the whole history" >&2; exit 1; }
 work=$PWD/.build/api
+build=$PWD/scripts/build.sh
 # Another compiler describes the same API differently.
 baseline=$work/$commit-$(swift --version 2>&1 | cksum | cut -d ' ' -f 1)
 digester=$(dirname "$(realpath "$(command -v swiftc)")")/swift-api-digester
@@ -43,12 +44,13 @@ file.write_text(json.dumps(json.loads(file.read_text(), object_hook=public)))' "
 
 # dump PACKAGE MODULE FILE: writes the public API of a module that was built.
 dump() {
-    local map maps=()
+    local map maps=() built
+    built=$(cd "$1" && "$build" --show-bin-path)
     for map in "$1"/Sources/*/module.modulemap "$1"/Sources/*/include/module.modulemap \
-        "$1"/.build/debug/*.build/module.modulemap; do
+        "$built"/*.build/module.modulemap; do
         if [ -e "$map" ]; then maps+=(-Xcc "-fmodule-map-file=$map"); fi
     done
-    "$digester" -dump-sdk -module "$2" -o "$3" -I "$1/.build/debug/Modules" "${maps[@]}" \
+    "$digester" -dump-sdk -module "$2" -o "$3" -I "$built/Modules" "${maps[@]}" \
         -module-cache-path "$work/module-cache" -abort-on-module-fail -avoid-location -avoid-tool-args
     keep_public "$2" "$3"
     # An empty description would agree with every other one.
@@ -61,20 +63,19 @@ build_baseline() {
     mkdir -p "$sources/.build"
     find "$sources" -mindepth 1 -maxdepth 1 ! -name .build -exec rm -rf {} +
     git archive "$commit" | tar -x -C "$sources"
-    # With today's versions of the dependencies, which need no second download.
+    # With today's versions of the dependencies.
     cp Package.resolved "$sources"
-    [ -d "$sources/.build/checkouts" ] || cp -a .build/{checkouts,repositories,workspace-state.json} "$sources/.build"
     rm -rf "$baseline.part"
     mkdir "$baseline.part"
     modules=$(library_modules "$sources")
     for module in $modules; do
-        swift build --package-path "$sources" --target "$module" --disable-index-store -debug-info-format none --quiet
+        (cd "$sources" && "$build" --target "$module" --quiet)
         dump "$sources" "$module" "$baseline.part/$module.json"
     done
     mv "$baseline.part" "$baseline"
 }
 
-swift build
+"$build" --build-tests
 [ -d "$baseline" ] || build_baseline
 
 today=$(library_modules .)

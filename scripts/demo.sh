@@ -1,9 +1,42 @@
 #!/usr/bin/env bash
-# Runs a playbook on a throw-away cluster: three etcd processes on loopback, filled and fragmented, then defragmented
-# one by one. The cluster ends with the demo.
+# Plans and runs demo.yaml on a temporary cluster of three etcd processes on loopback. The cluster ends with the demo.
+# The playbook, its snapshot, its journal and an HTML report stay in a folder.
+#
+#   scripts/demo.sh [FOLDER]    by default .build/demo
+#
+# ETCD_PLAYBOOK names the command, if that is not the one of scripts/build.sh.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-command=${ETCD_PLAYBOOK:-.build/release/etcd-playbook}
-exec "$command" sandbox --members 3 --fill 60MiB -- \
-    "$command" run playbooks/rolling-defragmentation.yaml --yes --set min_reclaim=0B
+folder=${1:-.build/demo}
+command=$(realpath -e "${ETCD_PLAYBOOK:-$(scripts/build.sh --show-bin-path)/etcd-playbook}")
+etcd=${ETCD_SANDBOX_ETCD_35:-$PWD/.tools/etcd-3.5/etcd}
+if [ ! -x "$etcd" ] && ! etcd=$(command -v etcd); then
+    echo "The demo needs the program etcd. Install it, or set ETCD_SANDBOX_ETCD_35 to its path." >&2
+    exit 1
+fi
+etcd=$(realpath -e "$etcd")
+
+mkdir -p "$folder"
+rm -f "$folder/before.db" "$folder/report.html"
+cp scripts/demo.yaml "$folder"
+(
+    cd "$folder"
+    # The settings for your real clusters must not reach the demo.
+    unset "${!ETCDCTL_@}" "${!ETCD_PLAYBOOK_@}"
+    export XDG_CONFIG_HOME=$PWD/config XDG_STATE_HOME=$PWD/state SHOP_PASSWORD=$SRANDOM$SRANDOM
+    echo "Starting three members of etcd $("$etcd" --version | sed -n 's/^etcd Version: //p')."
+    # shellcheck disable=SC2016
+    "$command" sandbox --etcd "$etcd" --members 3 --fill 20MiB -- bash -ec '
+        show() { printf "\n$ etcd-playbook %s\n" "$*"; "$0" "$@"; }
+        show plan demo.yaml
+        show run demo.yaml --yes --report html=report.html' "$command"
+)
+cat <<END
+
+The temporary cluster is gone. The playbook is $folder/demo.yaml, and the report of its run
+is $folder/report.html.
+
+Next, install the command, and write your own playbook with docs/getting-started.md:
+  sudo make install
+END

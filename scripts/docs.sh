@@ -9,8 +9,8 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 output=${1:-$work}
 
-swift build --build-tests
-modules=$(swift build --show-bin-path)/Modules
+scripts/build.sh --build-tests
+modules=$(scripts/build.sh --show-bin-path)/Modules
 triple="$(uname -m)-unknown-linux-gnu"
 includes=()
 for map in Sources/*/module.modulemap; do includes+=(-I "$(dirname "$map")"); done

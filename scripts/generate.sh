@@ -22,8 +22,8 @@ digest_all() {
 # What the command prints of itself.
 print_all() {
     scripts/embed-playbooks.py >Sources/PlaybookActions/Starter+Shipped.swift
-    swift build --product etcd-playbook
-    command=$(swift build --show-bin-path)/etcd-playbook
+    scripts/build.sh --product etcd-playbook
+    command=$(scripts/build.sh --show-bin-path)/etcd-playbook
     "$command" schema >schemas/playbook.schema.json
     "$command" actions --format markdown >docs/actions.md
     "$command" explain --format markdown >docs/diagnostics.md

@@ -1,13 +1,16 @@
 #!/usr/bin/env bash
-# Installs the Debian packages that the build, the demo and the tests need, and those named as arguments. Does nothing,
-# fast, where they are there.
+# Installs the Debian packages that the build and the tests need, and those named as arguments. With --build as the first
+# argument, it leaves out those of the tests. Does nothing, fast, where they are there.
 # No daemon is left running: etcd-server's service is neither started nor left enabled.
 set -euo pipefail
 
-packages=(
-    libyaml-dev libcurl4-openssl-dev libnghttp2-dev libssl-dev pkg-config openssl etcd-server etcd-client
-    python3-jsonschema strace jq "$@"
-)
+packages=(libyaml-dev libcurl4-openssl-dev libnghttp2-dev libssl-dev pkg-config)
+if [ "${1:-}" = --build ]; then
+    shift
+else
+    packages+=(openssl etcd-server etcd-client python3-jsonschema strace jq)
+fi
+packages+=("$@")
 service=etcd.service
 policy=/usr/sbin/policy-rc.d
 kept_policy=$policy.before-etcd-playbook

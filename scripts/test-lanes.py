@@ -1,14 +1,17 @@
 #!/usr/bin/env python3
 """Runs the built tests, lane by lane. scripts/test.sh builds them and calls this.
 
-It prints what failed and the slowest tests. It fails if a test fails, hangs or was left out, and if no test was chosen.
+It prints its progress, what failed, and one line of totals. The output of the tests and their times are in
+.build/test-logs. It fails if a test fails, hangs or was left out, and if no test was chosen.
 """
 import argparse
 import collections
 import concurrent.futures
+import contextlib
 import json
 import os
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -38,7 +41,9 @@ LANES = {
 }
 # A process hangs if no test has started or ended for so many seconds.
 TIME_LIMITS = {"unit": 300, "servers": 600, "long": 1200}
-SLOWEST = 20
+LOGS = ".build/test-logs"
+# Seconds between two lines of progress.
+PROGRESS = 30
 
 
 class Run:
@@ -47,28 +52,47 @@ class Run:
     def __init__(self, lane, tests, command):
         self.lane, self.tests, self.command = lane, tests, command
         self.problems = []
-        self.ended, self.skipped, self.parameterized = set(), set(), set()
+        self.ended, self.skipped, self.failed, self.parameterized = set(), set(), set(), set()
         # For each test: how many of its cases are running, and the sum of their times without those that they waited.
         self.running = collections.Counter()
         self.seconds = collections.Counter()
 
+    @property
+    def log(self):
+        """The file with the output of the process."""
+        target = f"-{min(self.tests).split('.')[0]}" if self.lane == "unit" else ""
+        return f"{LOGS}/{self.lane}{target}.log"
+
     def perform(self):
         limit = float(os.environ.get("ETCD_PLAYBOOK_TEST_LIMIT") or TIME_LIMITS[self.lane])
         with tempfile.NamedTemporaryFile("rb") as events, tempfile.NamedTemporaryFile("rb") as waits:
-            process = subprocess.Popen(
-                self.command + reporting_to(events), stdin=subprocess.DEVNULL, env=self.environment(waits.name))
+            with open(self.log, "wb") as log:
+                process = subprocess.Popen(
+                    self.command + reporting_to(events), stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+                    env=self.environment(waits.name))
             try:
-                status = wait_while_growing(process, events.name, limit)
+                status = self.follow(process, events, limit)
             finally:
                 process.kill()
                 process.wait()
-            for line in whole_lines(events):
-                self.read_event(json.loads(line))
             for line in whole_lines(waits):
                 event, instant, test = line.split(" ", 2)
                 self.count(name_of(test), float(instant), -1 if event == "waits" else 1)
         self.judge(status, limit)
         return self
+
+    def follow(self, process, events, limit):
+        """Reads the events until the process ends. Returns its exit status; None if it is silent for `limit` seconds."""
+        since = time.monotonic()
+        while time.monotonic() - since < limit:
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                process.wait(timeout=1)
+            for line in whole_lines(events):
+                self.read_event(json.loads(line))
+                since = time.monotonic()
+            if process.returncode is not None:
+                break
+        return process.returncode
 
     def environment(self, waits):
         environment = dict(os.environ, ETCD_PLAYBOOK_TEST_LANE=self.lane, ETCD_PLAYBOOK_TEST_WAITS=waits)
@@ -86,6 +110,9 @@ class Run:
         kind, test = payload["kind"], name_of(payload.get("testID", ""))
         if kind == "issueRecorded" and not payload["issue"]["isKnown"]:
             self.problems.append(describe_issue(test, payload))
+            if test not in self.failed:
+                print(f"FAILED: {test}", flush=True)
+            self.failed.add(test)
         elif kind == "testSkipped":
             self.skipped.update(each for each in self.tests if f"{each}/".startswith(f"{test}/"))
         elif kind == "testEnded":
@@ -105,31 +132,24 @@ class Run:
             self.problems.append(listed(f"No test has started or ended for {limit:.0f} s. These hang:", running or missing))
         elif status not in (0, 1):
             self.problems.append(listed(f"The process ended with status {status} during:", running))
+            with open(self.log, errors="replace") as log:
+                self.problems.append(listed(f"The end of {self.log}:", log.read().splitlines()[-60:], most=60))
         elif missing:
             self.problems.append(listed("These tests did not run:", missing))
         elif status != 0 and not self.problems:
-            self.problems.append(f"A process of the {self.lane} lane failed; see its output above.")
+            self.problems.append(f"A process of the {self.lane} lane failed; see {self.log}.")
 
 
 def reporting_to(events):
     return ["--event-stream-output-path", events.name, "--event-stream-version", "0"]
 
 
-def wait_while_growing(process, path, limit):
-    """The exit status; None if the file has not grown for `limit` seconds."""
-    size, since = 0, time.monotonic()
-    while time.monotonic() - since < limit:
-        try:
-            return process.wait(timeout=1)
-        except subprocess.TimeoutExpired:
-            if os.path.getsize(path) != size:
-                size, since = os.path.getsize(path), time.monotonic()
-    return None
-
-
 def whole_lines(file):
-    """A process that was killed can leave half a line."""
-    return file.read().decode(errors="replace").split("\n")[:-1]
+    """The lines that were added since the last call. Half a line is left for the next one."""
+    data = file.read()
+    end = data.rfind(b"\n") + 1
+    file.seek(end - len(data), os.SEEK_CUR)
+    return data[:end].decode(errors="replace").split("\n")[:-1]
 
 
 def name_of(test):
@@ -175,25 +195,32 @@ def runs_of(lane, tests, program, everything):
 
 
 def run_lane(lane, tests, program, everything):
-    """Runs a lane, and returns its runs and a line that sums them up."""
-    start = time.monotonic()
+    """Runs a lane, shows its progress, and returns its runs."""
+    start, runs = time.monotonic(), runs_of(lane, tests, program, everything)
     with concurrent.futures.ThreadPoolExecutor(3 * len(os.sched_getaffinity(0))) as pool:
-        runs = list(pool.map(Run.perform, runs_of(lane, tests, program, everything)))
-    skipped = sum(len(run.skipped) for run in runs)
-    verdict = "FAILED" if any(run.problems for run in runs) else "passed"
-    return runs, f"Lane {lane} {verdict}: {len(tests)} tests, {skipped} of them skipped, {time.monotonic() - start:.0f} s"
+        futures = [pool.submit(run.perform) for run in runs]
+        while True:
+            running = concurrent.futures.wait(futures, timeout=PROGRESS).not_done
+            ended = sum(len(run.tests & (run.ended | run.skipped)) for run in runs)
+            print(f"Lane {lane}: {ended} of {len(tests)} tests after {time.monotonic() - start:.0f} s", flush=True)
+            if not running:
+                return [future.result() for future in futures]
 
 
-def report(runs):
+def report(runs, seconds):
+    """Prints the problems and the totals, and writes the time of each test, without the wait for its turn."""
     times = [(run.seconds[test], test) for run in runs for test in run.tests & run.ended]
-    print("\nThe slowest tests, with all their cases and without the wait for their turn:")
-    for seconds, test in sorted(times, reverse=True)[:int(os.environ.get("ETCD_PLAYBOOK_TEST_SLOWEST") or SLOWEST)]:
-        print(f"{seconds:7.1f} s  {test}")
+    with open(f"{LOGS}/times.txt", "w") as file:
+        file.writelines(f"{spent:7.1f} s  {test}\n" for spent, test in sorted(times, reverse=True))
     problems = [problem for run in runs for problem in run.problems]
     if problems:
         print("\nWhat failed:", *problems[:60], sep="\n")
-    if len(problems) > 60:
-        print(f"and {len(problems) - 60} more")
+        print(f"and {len(problems) - 60} more\n" if len(problems) > 60 else "", f"The output is in {LOGS}.\n", sep="")
+    passed = sum(len(run.tests & run.ended - run.failed) for run in runs)
+    skipped = sum(len(run.skipped) for run in runs)
+    failed = sum(len(run.tests) for run in runs) - passed - skipped
+    verdict = "FAILED" if problems else "Passed"
+    print(f"{verdict}: {passed} tests passed, {failed} failed or did not end, {skipped} skipped, in {seconds:.0f} s")
 
 
 def list_tests(program):
@@ -231,10 +258,11 @@ def main():
     if options.list:
         print(*(f"{lane} {test}" for lane, tests in chosen.items() for test in sorted(tests)), sep="\n")
         return
-    results = [run_lane(lane, tests, program, everything) for lane, tests in chosen.items() if tests]
-    runs = [run for runs, _ in results for run in runs]
-    report(runs)
-    print("", *(summary for _, summary in results), sep="\n")
+    shutil.rmtree(LOGS, ignore_errors=True)
+    os.makedirs(LOGS)
+    start = time.monotonic()
+    runs = [run for lane, tests in chosen.items() if tests for run in run_lane(lane, tests, program, everything)]
+    report(runs, time.monotonic() - start)
     if any(run.problems for run in runs):
         sys.exit(1)
     if not any(run.tests & run.ended for run in runs):

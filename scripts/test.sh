@@ -8,8 +8,8 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-swift build --build-tests >&2
-programs=("$(swift build --show-bin-path)"/*PackageTests.xctest)
+scripts/build.sh --build-tests >&2
+programs=("$(scripts/build.sh --show-bin-path)"/*PackageTests.xctest)
 
 etcd=${ETCD_SANDBOX_ETCD_35:-$PWD/.tools/etcd-3.5/etcd}
 if [ -n "${ETCD_PLAYBOOK_TEST_ETCD:-}" ]; then

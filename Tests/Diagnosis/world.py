@@ -18,7 +18,7 @@ from typing import Any
 
 ETCD = os.environ.get("ETCD_SANDBOX_ETCD", "etcd")
 ETCDCTL = str(Path(ETCD).with_name("etcdctl")) if "/" in ETCD else "etcdctl"
-TOOL = os.environ.get("ETCD_PLAYBOOK", ".build/debug/etcd-playbook")
+TOOL = os.environ.get("ETCD_PLAYBOOK", ".build/quick/release/etcd-playbook")
 ENVIRONMENT = {"PATH": f"{Path(ETCD).parent}:{os.environ['PATH']}", "ETCD_PLAYBOOK_TEST_ROOT": "/nowhere", "HOME": "/"}
 TAKEN: set[int] = set()
 

@@ -12,7 +12,7 @@ extension StreamsOnClusters {
             ProcessInfo.processInfo.environment[variable].flatMap(UInt64.init)
         }
         private static let seconds = number("ETCD_PLAYBOOK_SOAK_SECONDS") ?? 10
-        private static let seed = number("ETCD_PLAYBOOK_SOAK_SEED") ?? .random(in: 1 ... .max)
+        private static let seed = number("ETCD_PLAYBOOK_SOAK_SEED") ?? 1
 
         @Test(
             "Whatever breaks, every watch tells every revision once, whole and in order, and no write is done twice",

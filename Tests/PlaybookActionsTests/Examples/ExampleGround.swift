@@ -25,6 +25,7 @@ struct ExampleGround: Sendable {
     func local(_ steps: String) -> String {
         steps.replacing("backups/", with: folder.file("backups/"))
             .replacing("config.yaml", with: folder.file("config.yaml"))
+            .replacing("states/", with: folder.file("states/"))
             .replacing("old-orders.txt", with: folder.file("old-orders.txt"))
             .replacing("data-dir: restored", with: "data-dir: \(folder.file("restored"))")
             .replacing("https://hooks.example.com", with: hooks.url)
