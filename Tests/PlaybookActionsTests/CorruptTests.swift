@@ -31,6 +31,24 @@ extension OnRealClusters {
             "member-remove\n  with: {member: \"name:m3\"}",
         ]
 
+        @Test("Without a quorum, the alarm still names its member, and not the survivor that reports it")
+        func survivor() async throws {
+            try await withEtcdCluster(.threeElecting) { cluster in
+                let corrupt = try await cluster.members[2].id()
+                try await cluster.members[2].raiseAlarm("CORRUPT")
+                try await withEtcdClient(EtcdConfiguration(endpoints: [cluster.endpoints[0]])) { client in
+                    let survivor = client.endpoints[0]
+                    try await eventually("m1 knows the alarm") {
+                        try await client.status(of: survivor).errors.contains { $0.contains("CORRUPT") }
+                    }
+                    for member in cluster.members.dropFirst() { await member.kill() }
+                    try await eventually("m1 has no leader") { try await client.status(of: survivor).leader == 0 }
+                    #expect(
+                        try await ClusterObserver(client).observe().alarms == [AlarmView(.corrupt, member: corrupt)])
+                }
+            }
+        }
+
         @Test(
             "Nothing is changed under it but that the divergent member can be removed", arguments: EtcdRelease.allCases)
         func stops(_ release: EtcdRelease) async throws {

@@ -272,14 +272,11 @@ package struct ClusterObserver: Sendable {
         (try? await client.alarms(options: .timeout(patience)))?.alarms.map { AlarmView($0) }
     }
 
-    // The alarm list needs raft. Without quorum, use the alarms that the members report in their status.
+    // The alarm list needs raft. Without quorum, use the alarms that the members report in their status. Each member
+    // reports those of all members.
     private static func alarms(reportedBy members: [MemberView]) -> [AlarmView] {
-        members.flatMap { member in
-            (member.status?.errors ?? []).compactMap { error in
-                if error.contains("NOSPACE") { return AlarmView(.noSpace, member: member.id) }
-                return error.contains("CORRUPT") ? AlarmView(.corrupt, member: member.id) : nil
-            }
-        }
+        let reported = members.flatMap { $0.status?.errors ?? [] }.compactMap(AlarmView.init(reported:))
+        return reported.reduce(into: []) { if !$0.contains($1) { $0.append($1) } }
     }
 }
 

@@ -128,10 +128,17 @@ package struct AlarmView: Sendable, Hashable {
     /// Whether an error that a member reports is only an alarm, such as `memberID:1234 alarm:CORRUPT`.
     static func isOne(_ error: String) -> Bool { error.hasPrefix("memberID:") && error.contains("alarm:") }
 
-    /// Whether an error that a member reports is this alarm.
-    func isTold(by error: String) -> Bool {
-        Self.isOne(error) && error.contains("memberID:\(member) ") && error.contains("alarm:\(name)")
+    /// The alarm that such an error stands for; nil for other errors.
+    init?(reported error: String) {
+        let words = error.split(separator: " ")
+        guard let name = [Name.noSpace, .corrupt].first(where: { words.contains("alarm:\($0)") }) else { return nil }
+        // The id is left out if it is 0.
+        let member = words.first { $0.hasPrefix("memberID:") }.flatMap { UInt64($0.dropFirst("memberID:".count)) }
+        self.init(name, member: member ?? 0)
     }
+
+    /// Whether an error that a member reports is this alarm.
+    func isTold(by error: String) -> Bool { AlarmView(reported: error) == self }
 
     package enum Name: Sendable, Hashable, CustomStringConvertible {
         case noSpace
