@@ -19,7 +19,8 @@ struct AuthBootstrap: Action {
         etcd does not return passwords. If authentication is on, the step tries to log in with the declared \
         password, and sets the password only if that fails. If authentication is off, no login is possible, so the \
         step sets the passwords of existing users on every run. Setting a password ends that user's sessions. The \
-        step cannot determine whether an existing user has a password.
+        step logs in with each password that it has set, if authentication is on by then. It fails if that login \
+        fails, as it does for a user that was created without a password.
 
         The step enables authentication only after it has set root's password and confirmed that root holds the \
         role root. It then logs in as root, and later steps run as root. While authentication is off, the \
@@ -128,20 +129,17 @@ struct AuthBootstrap: Action {
                 try await performer.make(change, ownUser: seen.ownUser)
             }
         }
+        try await expectLogins(prediction.outputs, performer.reader)
         return prediction.outputs
     }
 
-    /// Verifies the declared passwords by logging in. A user that was created without a password cannot log in.
-    func verify(
-        _ prediction: Prediction<Outputs>, _ outputs: Outputs, _ cluster: ClusterReader
-    ) async throws(StepFailure) -> [String] {
+    /// Logs in with each password that the step has set.
+    private func expectLogins(_ outputs: Outputs, _ cluster: ClusterReader) async throws(StepFailure) {
         let touched = Set((outputs.created ?? []) + (outputs.updated ?? []))
-        guard outputs.enabled == true, !touched.isEmpty else { return [] }
-        var differences: [String] = []
+        guard outputs.enabled == true, !touched.isEmpty else { return }
         for (user, password) in try await passwords(cluster) where touched.contains("user \(user)") {
-            if try await !cluster.canLogIn(user, password: password) { differences.append(Self.cannotLogIn(user)) }
+            guard try await cluster.canLogIn(user, password: password) else { throw .cannotLogIn(user) }
         }
-        return differences
     }
 
     // MARK: Details
@@ -207,10 +205,6 @@ struct AuthBootstrap: Action {
         help: "declare {name: root, password: {env: NAME}, roles: [root]}, or write enable: false")
     private static let passwordsUnread =
         "authentication is off, so existing passwords cannot be checked: the declared ones are set"
-    private static func cannotLogIn(_ user: String) -> String {
-        "user \(user) cannot log in with the password that was set: the user was created without one; delete the user "
-            + "and run again"
-    }
 }
 
 extension AuthChange {

@@ -80,6 +80,13 @@ extension StepFailure {
         StepFailure(.failed, "user \(name) does not exist", help: "add the user first, with user-add")
     }
 
+    static func cannotLogIn(_ name: String) -> StepFailure {
+        StepFailure(
+            .failed, "user \(name) cannot log in with the password that was set",
+            help: "etcd accepts no password for a user that was created without one: delete the user with user-delete, "
+                + "and add it again")
+    }
+
     static func noRole(_ name: String) -> StepFailure {
         StepFailure(.failed, "role \(name) does not exist", help: "add the role first, with role-add")
     }

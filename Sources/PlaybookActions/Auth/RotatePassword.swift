@@ -163,10 +163,4 @@ extension StepFailure {
             "both \(users.joined(separator: " and ")) can log in with the current password, so the user in use is unknown",
             help: "set another password for the user that the application does not use, with user-passwd")
     }
-
-    fileprivate static func cannotLogIn(_ user: String) -> StepFailure {
-        StepFailure(
-            .failed, "user \(user) cannot log in with the password that was set: the user was added without one",
-            help: "delete the user, and add it again with a password")
-    }
 }

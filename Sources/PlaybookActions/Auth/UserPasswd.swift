@@ -46,13 +46,16 @@ struct UserPasswd: AuthEdit {
         return seen
     }
 
-    func verify(
-        _ prediction: Prediction<Outputs>, _ outputs: Outputs, _ cluster: ClusterReader
-    ) async throws(StepFailure) -> [String] {
-        guard !prediction.effects.isEmpty else { return [] }
-        let seen = try await observe(cluster)
-        guard seen.isOn, !seen.accepted.contains(user) else { return [] }
-        return ["user \(user) cannot log in with the password that was set: the user was added without one"]
+    func act(
+        _ seen: AuthSeen, _ prediction: Prediction<Outputs>, through performer: Performer
+    ) async throws(StepFailure) -> Outputs {
+        for change in try changes(seen) {
+            try await performer.make(change, ownUser: seen.ownUser)
+            let now = try await observe(performer.reader)
+            guard !now.isOn || now.accepted.contains(user) else { throw .cannotLogIn(user) }
+        }
+        performer.skipReadingBack()
+        return prediction.outputs
     }
 
     var furthest: AuthSeen { AuthSeen(users: [user: []]) }

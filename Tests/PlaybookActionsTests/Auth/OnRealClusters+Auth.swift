@@ -266,14 +266,14 @@ extension OnRealClusters.Auth {
         }
     }
 
-    @Test("A password that cannot take, since the user was made without one, is told", arguments: EtcdRelease.allCases)
+    @Test("A password that cannot work, since the user was made without one, fails", arguments: EtcdRelease.allCases)
     func passwordless(_ release: EtcdRelease) async throws {
         try await Self.onFresh(release) { cluster in
             try await Self.session(cluster) { session in
                 try await session.client.userAddWithoutPassword("shop")
                 let record = try await session.run(Self.bootstrap)
-                #expect(record.verdict == .done, "\(record.problems)")
-                #expect(record.steps[0].notes.contains { $0.hasPrefix("user shop cannot log in") })
+                #expect(record.verdict == .failed, "\(record.problems)")
+                #expect(record.steps[0].error?.message.hasPrefix("user shop cannot log in") == true)
             }
         }
     }
