@@ -31,6 +31,11 @@ package struct ContextFile: Sendable {
         self = file
     }
 
+    /// Whether the user has the file.
+    package static func exists(_ environment: HostEnvironment) -> Bool {
+        ContextFile(ifPossible: environment).map { access($0.path, F_OK) == 0 } ?? false
+    }
+
     /// The context chosen with `context use`; nil if there is none.
     package static func current(_ environment: HostEnvironment) throws(SessionFailure) -> String? {
         try ContextFile(ifPossible: environment)?.current()
@@ -251,13 +256,14 @@ package struct ContextChoice: Sendable, Hashable {
     ///   - flags: the other connection flags.
     ///   - clusterFile: the value of `--cluster`.
     ///   - mayFindNode: whether the etcd of this host counts if nothing else names a cluster.
+    ///   - known: the names that patterns select from; nil for those of the contexts file.
     package static func all(
         _ names: String?, flags: ConnectionSettings, clusterFile: String?, mayFindNode: Bool = false,
-        _ environment: HostEnvironment
+        among known: [String]? = nil, _ environment: HostEnvironment
     ) throws(SessionFailure) -> [ContextChoice] {
         guard clusterFile == nil else { return [] }
         if let names = names ?? environment["ETCD_PLAYBOOK_CONTEXT"] {
-            return try matching(list(names), environment).map { ContextChoice($0, isFixed: true) }
+            return try matching(list(names), among: known, environment).map { ContextChoice($0, isFixed: true) }
         }
         guard !flags.hasPlace, variableWithPlace(environment) == nil else { return [] }
         if let current = try ContextFile.current(environment) { return [ContextChoice(current, isFixed: false)] }
@@ -268,9 +274,11 @@ package struct ContextChoice: Sendable, Hashable {
 
     /// The names, with those of the file in place of a pattern such as `prod-*`. One that matches none stays, and is
     /// reported as unknown.
-    private static func matching(_ names: [String], _ environment: HostEnvironment) throws(SessionFailure) -> [String] {
+    private static func matching(_ names: [String], among known: [String]?, _ environment: HostEnvironment)
+        throws(SessionFailure) -> [String]
+    {
         guard names.contains(where: { $0.contains("*") || $0.contains("?") }) else { return names }
-        let known = try ContextFile(environment).names()
+        let known = if let known { known } else { try ContextFile(environment).names() }
         let all = names.flatMap { name in
             let found = known.contains(name) ? [] : known.filter { isName($0, matching: name) }
             return found.isEmpty ? [name] : found

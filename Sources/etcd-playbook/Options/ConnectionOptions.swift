@@ -115,13 +115,13 @@ struct ConnectionOptions: ParsableArguments {
     /// - Parameter readsOnly: whether the command changes nothing, or nothing without asking. It then uses the etcd of
     ///   this host if nothing names another cluster.
     func contexts(
-        _ environment: HostEnvironment, readsOnly: Bool = false
+        _ environment: HostEnvironment, readsOnly: Bool = false, among known: [String]? = nil
     ) throws(SessionFailure) -> [ContextChoice] {
         if let singleContext { return [ContextChoice(singleContext, isFixed: true)] }
         var flags = settings(environment)
         flags.login = user.map { .user($0, password: nil) }
         return try ContextChoice.all(
-            context, flags: flags, clusterFile: cluster, mayFindNode: readsOnly, environment)
+            context, flags: flags, clusterFile: cluster, mayFindNode: readsOnly, among: known, environment)
     }
 
     /// The context of a command that works on one cluster.

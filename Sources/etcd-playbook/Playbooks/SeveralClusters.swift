@@ -50,8 +50,10 @@ struct SeveralClusters: Sendable {
         let output = CommandOutput(outputs.output, quiet: outputs.quiet)
         let clusters: SeveralClusters
         do throws(SessionFailure) {
+            // A runner without access to the clusters has their recorded states, and no contexts file.
+            let recorded = ContextFile.exists(output.environment) ? nil : state.map(namesOfContexts(inPath:))
             let contexts = try connection.contexts(
-                output.environment, readsOnly: readsOnly || asks && output.environment.inputIsTerminal)
+                output.environment, readsOnly: readsOnly || asks && output.environment.inputIsTerminal, among: recorded)
             guard contexts.count > 1 else { return contexts.first }
             let written = outputs.reports.map(\.path) + (paths + [outputs.events]).compactMap { $0 }
             if let path = written.first(where: { !$0.contains(placeholder) }) { throw .onePath(path) }
@@ -59,7 +61,7 @@ struct SeveralClusters: Sendable {
             if inputs.contains("-") { throw .readsInput }
             if options.parallel > 1, asks, output.environment.inputIsTerminal { throw .cannotAsk }
             // A wrong name is found before anything is changed.
-            try ContextFile(output.environment).expect(contexts.map(\.name))
+            if recorded == nil { try ContextFile(output.environment).expect(contexts.map(\.name)) }
             clusters = SeveralClusters(
                 contexts: contexts, options: options, arguments: EtcdPlaybookCommand.arguments,
                 output: output)
@@ -177,6 +179,16 @@ extension RunOutputOptions {
         options.events = events.map { pathOfContext($0, name) }
         return options
     }
+}
+
+/// The names that make a path with `{context}` the path of a file.
+private func namesOfContexts(inPath path: String) -> [String] {
+    guard let place = path.firstRange(of: placeholder) else { return [] }
+    let start = path[..<place.lowerBound].lastIndex(of: "/").map(path.index(after:)) ?? path.startIndex
+    let (before, after) = (path[start..<place.lowerBound], path[place.upperBound...].prefix { $0 != "/" })
+    let entries = (try? namesInFolder(start == path.startIndex ? "." : String(path[..<start]))) ?? []
+    let names = Set(entries.map { String($0.dropFirst(before.count).dropLast(after.count)) })
+    return names.filter { !$0.isEmpty && isRegularFile(pathOfContext(path, $0)) }.sorted()
 }
 
 /// The path with the name of the context instead of `{context}`.

@@ -25,6 +25,17 @@ struct WithoutClusterTests {
         return try await folder.run(["plan", "p.yaml"] + flags)
     }
 
+    @Test("The recorded states of several clusters need no contexts file")
+    func fleet() async throws {
+        for name in ["prod-a", "prod-b", "staging"] { try folder.write(state, to: "states/\(name).yaml") }
+        let steps = "  - {action: put, with: {key: /config/a, value: b}}"
+        let planned = try await plan(steps, "--context", "prod-*", "--against", "states/{context}.yaml")
+        planned.expect(0, "prod-a", "prod-b")
+        #expect(!planned.description.contains("staging"))
+        (try await plan(steps, "--context", "prod-a,prod-c", "--against", "states/{context}.yaml")).expect(66, "prod-c")
+        (try await plan(steps, "--context", "test-*", "--against", "states/{context}.yaml")).expect(66, "test-*")
+    }
+
     @Test("The documented job of a pull request runs")
     func documented() async throws {
         let page = try DocumentedPage("ci.md")
