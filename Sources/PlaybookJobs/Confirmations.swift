@@ -29,6 +29,28 @@ package struct Confirmations: Sendable {
         plan.blocker == nil && plan.hasChanges && name == nil && (!yes || plan.mayDestroy)
     }
 
+    /// Stops a resumed run whose destructive steps were edited, unless the operator wants them as they were.
+    ///
+    /// `--confirm` is not enough: it may be part of a job that was written long before the edit.
+    static func expectAccepted(
+        _ edits: [String], of playbook: PlaybookIdentity, at terminal: Console?
+    ) throws(SessionFailure) {
+        guard !edits.isEmpty else { return }
+        let problem =
+            "a step that can destroy something was edited after the run began, and resume would run it as it was: "
+            + edits.joined(separator: "; ")
+        if let terminal {
+            terminal.say(VisibleText.of(problem))
+            let question = "Type the playbook's name, \(VisibleText.of(playbook.name)), to resume without the edit:"
+            if TerminalQuestion.ask(question, terminal) == playbook.name { return }
+        }
+        throw SessionFailure(
+            .refused, problem,
+            help:
+                "to use the edited playbook, start a new run. To resume without the edit, undo it, or resume at a terminal",
+            playbook: playbook)
+    }
+
     private func ask(_ terminal: Console) -> FailureRecord? {
         let answer = TerminalQuestion.ask(question, terminal)?.lowercased()
         return answer == "y" || answer == "yes" ? nil : .declined
@@ -44,7 +66,7 @@ private let question = "Apply this plan? [y/N]"
 private func nameQuestion(_ name: String, _ plan: Plan) -> String {
     let what =
         plan.strongestEffect == .destructive
-        ? "This cannot be undone" : "Some of these changes are known only at run time"
+        ? "This cannot be undone" : "Some changes are known only at run time, and may be irreversible"
     return "\(what). Type the playbook's name, \(VisibleText.of(name)), to apply this plan:"
 }
 
@@ -54,7 +76,8 @@ extension FailureRecord {
     fileprivate static func unconfirmed(_ name: String, _ plan: Plan) -> FailureRecord {
         let what =
             plan.strongestEffect == .destructive
-            ? "the plan has changes that cannot be undone" : "some of the changes are known only at run time"
+            ? "the plan has changes that cannot be undone"
+            : "some changes are known only at run time, and may be irreversible"
         return FailureRecord(kind: "refused", message: what, help: "confirm it with --confirm \(name)")
     }
 

@@ -59,7 +59,9 @@ package struct PlanFile: Sendable {
             throw SessionFailure(.outputUnwritable, "the plan \(path) cannot be saved: \(error)")
         }
         let flag = plan.steps.flatMap(\.effects).contains { !$0.change.command.isEmpty } ? " --allow-command" : ""
-        output.console.say("Saved to \(path). Valid until \(expires).\nTo apply it: etcd-playbook run \(path)\(flag)")
+        let confirmation = plan.confirmation == .name ? ["--confirm", plan.playbook.name] : []
+        let command = CommandWords.line(["etcd-playbook", "run", path] + confirmation) + flag
+        output.console.say("Saved to \(path). Valid until \(expires).\nTo apply it: \(command)")
     }
 }
 

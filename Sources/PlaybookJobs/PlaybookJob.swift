@@ -65,7 +65,7 @@ package struct PlaybookJob: Sendable {
             if let file { try file.check(session.inputs, in: session.setting.scope.version, output) }
             let isPending = detailed && plan.verdict == .done && plan.hasChanges
             var record = Runner.record(of: plan, session.setting, verdict: isPending ? .changesPending : nil)
-            if let stale = staleness(of: record) {
+            if let stale = staleness(of: plan, session.setting) {
                 record.verdict = .refused
                 record.exitCode = Verdict.refused.exitCode
                 record.error = stale
@@ -77,11 +77,10 @@ package struct PlaybookJob: Sendable {
     }
 
     /// Why a saved plan must not run any more; nil if it may, or if there is none.
-    private func staleness(of plan: RunRecord) -> FailureRecord? {
-        guard plan.error == nil, let differences = request.saved?.differences(from: plan), !differences.isEmpty else {
-            return nil
-        }
-        return .stale(differences)
+    private func staleness(of plan: Plan, _ setting: RunSetting) -> FailureRecord? {
+        guard let saved = request.saved, plan.blocker == nil else { return nil }
+        let differences = saved.differences(from: Runner.record(of: plan, setting))
+        return differences.isEmpty ? plan.unreviewed.map { FailureRecord($0) } : .stale(differences)
     }
 
     /// Rejects reports and event files that would replace a file of a step, and steps that would replace the playbook;
@@ -118,7 +117,7 @@ package struct PlaybookJob: Sendable {
     ) async throws(SessionFailure) -> Outcome {
         var plan = await progress.during { await Planner.plan(session.setting, waitingForLock: lockTimeout) }
         if let clash = clash(plan, session) { return clash }
-        if let stale = staleness(of: Runner.record(of: plan, session.setting)) {
+        if let stale = staleness(of: plan, session.setting) {
             return Outcome(record: Runner.refuse(plan, session.setting, because: stale))
         }
         // The changes of a rehearsal are temporary.
@@ -137,7 +136,12 @@ package struct PlaybookJob: Sendable {
         let objection = confirmations.objection(to: plan, of: session.setting.identity, at: terminal)
         let isUnconfirmed = objection != nil && terminal == nil && confirmations.name == nil
         if let objection, isUnconfirmed, plan.beginsWithFiles {
-            plan.refusal = plan.refusal ?? StepFailure(.refused, objection.message, help: objection.help)
+            // A new run would find the backups of this one, and may not be allowed to replace them.
+            let resume = state.resumption(of: session.setting.runID)
+            let name = CommandWords.quoted(session.setting.identity.name)
+            let help =
+                "add --confirm \(name) to later runs. To continue this run after its backups: \(resume) --confirm \(name)"
+            plan.refusal = plan.refusal ?? StepFailure(.refused, objection.message, help: help)
         } else if let objection {
             let record = Runner.refuse(plan, session.setting, because: objection)
             // The operator has just seen the plan.
@@ -181,6 +185,8 @@ package struct PlaybookJob: Sendable {
         await perform(.run) { session async throws(SessionFailure) in
             var setting = session.setting
             journal.hide(session.inputs.webhooks)
+            let terminal = output.environment.inputIsTerminal ? output.console : nil
+            try Confirmations.expectAccepted(session.edits, of: setting.identity, at: terminal)
             guard let origin = setting.history?.header.origin else {
                 return await journalled(setting, journal, Runner.resume)
             }

@@ -89,6 +89,15 @@ extension Command {
                   - action: put
                     with: {key: open, value: "${{ steps.first.outputs.revision }}"}
                 """)
+            // The second step is known only at run time, but a put cannot destroy anything.
+            (try await folder.run(["run", "open.yaml", "--yes"] + flags)).expect(0, "wrote 2 keys")
+            try folder.playbook(
+                "open",
+                """
+                  - {id: first, action: put, with: {key: first, value: y}}
+                  - {action: delete, with: {prefix: "open/${{ steps.first.outputs.revision }}"}}
+                """)
+            (try await folder.run(["plan", "open.yaml"] + flags)).expect(0, "A run may need --confirm open.")
             (try await folder.run(["run", "open.yaml", "--yes"] + flags)).expect(
                 3, "known only at run time", "--confirm open")
         }

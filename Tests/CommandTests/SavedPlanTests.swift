@@ -129,6 +129,40 @@ extension Command {
             }
         }
 
+        @Test("Whatever one key gets after the review is kept, and only a plan that would lose it is refused")
+        func atRandom() async throws {
+            var random = SeededGenerator(seed: 63)
+            var refusals = 0
+            try await withEtcdClient(TestCluster.of(.v34).clientConfiguration) { client in
+                for round in 0..<16 {
+                    let keys = ["a/1", "a/2", "b/1", "b/2"].map { "random-\(round)/\($0)" }
+                    for key in keys { try await client.put(key, "old") }
+                    var (steps, named) = ([String](), Set<String>())
+                    for _ in 0..<Int.random(in: 1...3, using: &random) {
+                        let key = keys[Int.random(in: keys.indices, using: &random)]
+                        let (prefix, kind) = (String(key.dropLast()), Int.random(in: 0..<4, using: &random))
+                        let choices = [
+                            "put, with: {key: \(key), value: new}", "delete, with: {key: \(key)}",
+                            "txn, with: {then: [{put: {key: \(key), value: txn}}]}",
+                            "delete, with: {prefix: \(prefix)}",
+                        ]
+                        steps.append("  - {action: \(choices[kind])}")
+                        named.formUnion(kind == 3 ? keys.filter { $0.hasPrefix(prefix) } : [key])
+                    }
+                    try folder.playbook("put", steps.joined(separator: "\n"))
+                    (try await plan()).expect(0)
+                    let key = keys[Int.random(in: keys.indices, using: &random)]
+                    let value = Int.random(in: 0..<4, using: &random) == 0 ? "old" : "own"
+                    try await client.put(key, value)
+                    let (ended, isAtRisk) = (try await run("--confirm", "put"), value == "own" && named.contains(key))
+                    #expect(ended.code == (isAtRisk ? 3 : 0), "\(key)=\(value) \(steps) \(ended)")
+                    if value == "own" { #expect(try await client.get(key)?.valueText == "own", "\(key) \(steps)") }
+                    if isAtRisk { refusals += 1 }
+                }
+            }
+            #expect((3...13).contains(refusals))
+        }
+
         @Test("A value that is written while the saved plan runs stops it, and the run's own writes do not")
         func duringRun() async throws {
             try folder.playbook(

@@ -11,6 +11,8 @@ package struct Plan: Sendable {
     package var refusal: StepFailure?
     /// Why the plan could not be made.
     package var failure: StepFailure?
+    /// For a saved plan: why it would lose a value that was written after the review; nil if it would not.
+    package var unreviewed: StepFailure?
     /// How much of the time for waiting for the run lock is used up.
     var waitedForLock = Duration.zero
 
@@ -152,9 +154,6 @@ package struct PlannedStep: Sendable {
 struct StepOutcome: Error {
     var status: StepRecord.Status
     var failure: FailureRecord
-    /// Whether only the condition of the step is open, so that the action still tells which kinds of change it can
-    /// make.
-    var isOnlyConditional = false
     /// Whether the step is unknown only because the plan does not contact the cluster.
     var lacksCluster = false
 
@@ -179,11 +178,6 @@ struct StepOutcome: Error {
 
     static func skipped(_ reason: String) -> Self { Self(.skipped, reason) }
     static func undetermined(_ reason: String) -> Self { Self(.undetermined, reason) }
-    static func notNow(_ reason: String) -> Self {
-        var outcome = undetermined(reason)
-        outcome.isOnlyConditional = true
-        return outcome
-    }
     static func withoutCluster(_ reason: String) -> Self {
         var outcome = undetermined(reason)
         outcome.lacksCluster = true

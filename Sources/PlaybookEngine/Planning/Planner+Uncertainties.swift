@@ -114,7 +114,7 @@ extension Planner {
             switch when.evaluate(in: scope.current) {
             case .value(.bool(let holds)) where mayChange(when):
                 let now = "\"\(when.source)\" is \(holds) now, and is evaluated again at run time"
-                guard holds else { throw .notNow(now) }
+                guard holds else { throw .undetermined(now) }
                 uncertainties.append(now)
             case .value(.bool(true)): break
             case .value: throw .skipped("\"\(when.source)\" is false")

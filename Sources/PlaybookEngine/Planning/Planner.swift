@@ -25,6 +25,8 @@ package struct Planner: PlaybookWalk {
     private(set) var view: ClusterView?
     // Why no step can change the cluster; nil if there is a leader.
     private var unled: StepFailure?
+    // Why the saved plan must not run although its effects are the same.
+    private var unreviewed: StepFailure?
     /// What the user may change; nil until the first step with changes.
     var rights: UserRights?
     /// The steps planned so far, in the order of the run.
@@ -59,7 +61,7 @@ package struct Planner: PlaybookWalk {
         } else {
             for step in setting.playbook.steps { addUnreached(step, .top) }
         }
-        plan.steps = planned
+        (plan.steps, plan.unreviewed) = (planned, unreviewed)
         let refused = planned.first { $0.record.status == .refused && $0.record.error != nil }
         plan.refusal = refused?.record.error.map { StepFailure(.refused, $0.message, help: $0.help) }
         plan.quorum = simulation?.lowestMargin
@@ -159,7 +161,7 @@ package struct Planner: PlaybookWalk {
             planned.mayFindOtherFile = writer != nil && changesCluster(step)
             if !recordExpectedFailure(outcome, in: &planned, uncertainties) {
                 let ready = try settled(outcome, uncertainties)
-                try await expectReviewed(ready.effects, of: step)
+                await compareWithReview(ready.effects, of: step)
                 if let expected = step.expectedError { uncertainties.append("\(expected.words) is expected") }
                 planned.action = ready
                 let isFixed = uncertainties.isEmpty && !step.arguments.readsTheRun
@@ -192,9 +194,8 @@ package struct Planner: PlaybookWalk {
             planned.record.notes.append(intent)
         }
         planned.mayChangeAnything = outcome.status == .undetermined && changesCluster(planned.step)
-        let isUnknown = !outcome.isOnlyConditional && !planned.isConditional
         guard planned.mayChangeAnything else { return }
-        planned.mayDestroyAnything = isUnknown || canDestroy(planned.step, in: setting.scope.version)
+        planned.mayDestroyAnything = canDestroy(planned.step, in: setting.scope.version)
         planned.needsMoreInVersion2 = !planned.mayDestroyAnything && canDestroy(planned.step, in: .two)
     }
 
@@ -302,11 +303,12 @@ package struct Planner: PlaybookWalk {
     }
 
     /// A saved plan is refused before its first change if it would lose a value that the reviewer has not seen.
-    private func expectReviewed(_ effects: [Effect], of step: PlaybookStep) async throws(StepOutcome) {
-        guard let approved = setting.approved, earlierRun == nil else { return }
-        let reader = ClusterReader(try context(of: step))
-        do { try await approved.keys.expectUnchanged(effects, hasBegun: false, reader) } catch {
-            throw StepOutcome(error)
+    private mutating func compareWithReview(_ effects: [Effect], of step: PlaybookStep) async {
+        guard let approved = setting.approved, earlierRun == nil, unreviewed == nil,
+            let context = try? context(of: step)
+        else { return }
+        do { try await approved.keys.expectUnchanged(effects, hasBegun: false, ClusterReader(context)) } catch {
+            unreviewed = error
         }
     }
 

@@ -24,6 +24,8 @@ package struct Session: Sendable {
     package fileprivate(set) var copy: PlaybookCopy?
     /// Says that the run uses the playbook as it was, and not as it is now; nil if there is no difference.
     package fileprivate(set) var changeWarning: String?
+    /// How the operator has edited steps that can destroy something and that a resumed run still has to do.
+    package fileprivate(set) var edits: [String] = []
     /// What to do if the cluster denies a call because the operator's login was held back; nil if it was not.
     package fileprivate(set) var loginHelp: String?
     /// Whether the client logs in with a password or a token.
@@ -161,6 +163,7 @@ private struct SessionOpening {
             session.inputs.webhooks.removeAll { redactor.redact($0) != $0 }
             session.copy = copy(bytes, checked, webhooks: session.inputs.webhooks)
             session.changeWarning = changeWarning
+            if session.changeWarning != nil { session.edits = edits(of: playbook, bytes) }
             session.loginHelp = client?.loginHelp
             session.rehearsal = request.rehearsal?.record
             session.announcement = client?.announcement
@@ -214,6 +217,20 @@ private struct SessionOpening {
         let event = request.history == nil ? "the plan was made" : "the run began"
         guard isRegularFile(file) else { return "\(file) is gone; the run uses it as it was when \(event)" }
         return "\(file) has changed since \(event), and is used as it was then; to use the new one, start a new run"
+    }
+
+    /// A file that is gone, or that a package has replaced, says nothing about what the operator wants.
+    private func edits(of playbook: Playbook, _ bytes: [UInt8]) -> [String] {
+        guard let history = request.history, PlaybookCopy.shipped(history.header.playbook) == nil,
+            let changed = request.original?.changedFiles(request.path), changed.contains(where: isRegularFile),
+            let now = try? YAMLFile.read(request.path)
+        else { return [] }
+        let checker = PlaybookChecker(
+            actions: catalog.declarations, allowsLiteralSecrets: true,
+            readInclude: IncludedFiles.reader(for: request.path))
+        let new = checker.check(now, name: PlaybookFiles.name(of: request.path)).playbook
+        return DestructiveSteps(playbook, bytes, catalog)
+            .edits(in: new.map { DestructiveSteps($0, now, catalog) }, after: history)
     }
 
     /// The words of the playbook and of paths remain in all output, even if one of them is a password.

@@ -106,7 +106,8 @@ enum PlanSummary {
             return "Plan: \(HumanValue.count(record.steps.count, "step")). \(confirmation(record)) "
                 + "For the changes themselves, use --against with a recorded state, or the cluster."
         }
-        let more = record.against == nil || record.changed != true ? "" : " " + confirmation(record)
+        let isTold = record.confirmation == .name || record.against != nil && record.changed == true
+        let more = isTold ? " " + confirmation(record) : ""
         return "Plan: \(changes(of: record)).\(more)\(source(record))"
     }
 
