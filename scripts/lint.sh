@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Checks how the files are written: Swift by swift-format, shell by bash itself. Generated files are left out. And
+# Checks how the files are written: Swift by swift-format, scripts by lint-scripts.sh. Generated files are left out. And
 # whether the planted faults still fit the sources, and pages and comments are in plain English.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -25,7 +25,13 @@ if [ "${#changed[@]}" -gt 0 ]; then swift format lint --strict --parallel "${cha
 printf '%s\n' "$digests" >"$clean"
 
 for script in scripts/*.sh .ci/run; do bash -n "$script"; done
+scripts/lint-scripts.sh
 scripts/planted-faults.sh --check
+
+if grep -rnE --include='*.swift' '^[^/]*\basync let\b' Sources; then
+    echo 'lint: async let can crash; use alongside or both from Sources/SystemTools/ChildTasks.swift' >&2
+    exit 1
+fi
 
 # Phrases that readers do not search for, and do not understand at once. Generated pages are left out.
 phrases='answers? nobody|gone on with|puts out|anew|nobody can tell|is wanted here|stands above|to go over|once more|mends?'
