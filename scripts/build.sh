@@ -2,10 +2,11 @@
 # Runs `swift build` for the demo, the tests and the checks, which share one build. Arguments go to `swift build`.
 #
 #   scripts/build.sh --product etcd-playbook
+#   scripts/build.sh --tests            the tests, with the command and all libraries
 #   scripts/build.sh --show-bin-path
 #
 # The build is in .build/quick. It compiles each module as a whole, without optimisation, debug information or an index,
-# which takes a third of the time of a debug build. After a change, it compiles the changed modules again.
+# which is much faster than a debug build. After a change, it compiles the changed modules again.
 #
 # ETCD_PLAYBOOK_BUILD=debug uses the usual debug build instead, which compiles single files again and suits a debugger.
 # ETCD_PLAYBOOK_BUILD_FLAGS has further flags, with spaces between them.
@@ -19,6 +20,9 @@ case "${ETCD_PLAYBOOK_BUILD:-quick}" in
             -Xswiftc -Onone -Xswiftc -enable-testing -Xswiftc -use-ld=lld
             # Otherwise a second process checks the declarations of each module again.
             -Xswiftc -no-emit-module-separately-wmo
+            -Xswiftc -Xfrontend -Xswiftc -disable-llvm-verify
+            # The tests start the command thousands of times, and it would search for its types by name each time.
+            -Xswiftc -Xfrontend -Xswiftc -disable-concrete-type-metadata-mangled-name-accessors
         )
         ;;
     debug) ;;
@@ -27,4 +31,7 @@ case "${ETCD_PLAYBOOK_BUILD:-quick}" in
         exit 2
         ;;
 esac
+# --build-tests can also compile the tools of the dependencies after a build of one product:
+# protoc alone takes over 10 minutes.
+if [ "${1:-}" = --tests ]; then set -- --product etcd-playbookPackageTests; fi
 exec swift build "${flags[@]}" "$@"

@@ -75,7 +75,7 @@ build_baseline() {
     mv "$baseline.part" "$baseline"
 }
 
-"$build" --build-tests
+"$build" --tests
 [ -d "$baseline" ] || build_baseline
 
 today=$(library_modules .)

@@ -26,6 +26,7 @@ cp scripts/demo.yaml "$folder"
     unset "${!ETCDCTL_@}" "${!ETCD_PLAYBOOK_@}"
     export XDG_CONFIG_HOME=$PWD/config XDG_STATE_HOME=$PWD/state SHOP_PASSWORD=$SRANDOM$SRANDOM
     echo "Starting three members of etcd $("$etcd" --version | sed -n 's/^etcd Version: //p')."
+    echo "Plans warn about the known bugs of your etcd version. Here they do no harm: the demo's data is temporary."
     # shellcheck disable=SC2016
     "$command" sandbox --etcd "$etcd" --members 3 --fill 20MiB -- bash -ec '
         show() { printf "\n$ etcd-playbook %s\n" "$*"; "$0" "$@"; }

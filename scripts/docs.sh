@@ -9,7 +9,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 output=${1:-$work}
 
-scripts/build.sh --build-tests
+scripts/build.sh --tests
 modules=$(scripts/build.sh --show-bin-path)/Modules
 triple="$(uname -m)-unknown-linux-gnu"
 includes=()

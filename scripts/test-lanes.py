@@ -34,10 +34,20 @@ LONG = "|".join([
     r"PlaybookActionsTests\.OnRealClusters/(Advice|GuardsAndTruth)/atLength",
     r"EtcdSnapshotTests\.DamagedFilesOnClusters/random",
 ])
+# These run a sample of their repetitions in their own lane, and all of them in the long lane; see Repetitions.swift.
+SAMPLED = "|".join([
+    r"CommandTests\.(KilledInCalls|Command/KilledInMemberCalls|Command/KilledAtLines)/",
+    r"CommandTests\.ShippedPlaybookRunTests/recoverQuorum\(",
+    r"EtcdClientTests\.GarbageAnswerTests/calls",
+    r"PlaybookActionsTests\.OnRealClusters/(CutOffMembers/|CutOffAuth/|Advice/briefly)",
+    r"PlaybookEngineTests\.ResumptionTests/everyLine",
+])
+# The tests of the libraries. Many of them renew short leases, so they get a process in which no other test computes.
+LIBRARIES = r"(?!EtcdSnapshotTests)(Etcd\w+|Documentation)Tests\."
 LANES = {
     "unit": f"(?!{SERVERS}|{LONG})",
     "servers": f"(?!{LONG})(?:{SERVERS})",
-    "long": f"(?:{LONG})",
+    "long": f"(?:{LONG}|{SAMPLED})",
 }
 # A process hangs if no test has started or ended for so many seconds.
 TIME_LIMITS = {"unit": 300, "servers": 600, "long": 1200}
@@ -49,19 +59,15 @@ PROGRESS = 30
 class Run:
     """One process of tests, and what it has reported so far."""
 
-    def __init__(self, lane, tests, command):
-        self.lane, self.tests, self.command = lane, tests, command
+    def __init__(self, lane, name, tests, command):
+        self.lane, self.name, self.tests, self.command = lane, name, tests, command
+        # The file with the output of the process.
+        self.log = f"{LOGS}/{lane}-{name}.log"
         self.problems = []
         self.ended, self.skipped, self.failed, self.parameterized = set(), set(), set(), set()
         # For each test: how many of its cases are running, and the sum of their times without those that they waited.
         self.running = collections.Counter()
         self.seconds = collections.Counter()
-
-    @property
-    def log(self):
-        """The file with the output of the process."""
-        target = f"-{min(self.tests).split('.')[0]}" if self.lane == "unit" else ""
-        return f"{LOGS}/{self.lane}{target}.log"
 
     def perform(self):
         limit = float(os.environ.get("ETCD_PLAYBOOK_TEST_LIMIT") or TIME_LIMITS[self.lane])
@@ -96,6 +102,10 @@ class Run:
 
     def environment(self, waits):
         environment = dict(os.environ, ETCD_PLAYBOOK_TEST_LANE=self.lane, ETCD_PLAYBOOK_TEST_WAITS=waits)
+        if self.lane != "long" and not os.environ.get("ETCD_PLAYBOOK_TEST_ETCD"):
+            environment["ETCD_PLAYBOOK_TEST_SAMPLED"] = "1"
+        if self.name == "libraries":
+            environment["ETCD_PLAYBOOK_TEST_SLOTS"] = str(len(os.sched_getaffinity(0)))
         if self.lane == "unit":
             for name in ("ETCD_SANDBOX_ETCD", "ETCD_SANDBOX_ETCD_35", "ETCD_SANDBOX_ETCD_351"):
                 environment[name] = os.path.abspath("scripts/no-etcd.sh")
@@ -182,16 +192,19 @@ def all_but(tests, everything):
 
 def runs_of(lane, tests, program, everything):
     """The processes of a lane."""
-    def run(tests, *arguments):
-        return Run(lane, tests, program + ["--skip", all_but(tests, everything), *arguments])
+    def run(name, tests, *arguments):
+        return Run(lane, name, tests, program + ["--skip", all_but(tests, everything), *arguments])
 
-    if lane != "unit":
-        return [run(tests)]
+    if lane == "long":
+        return [run("all", tests)]
+    if lane == "servers":
+        libraries = {test for test in tests if re.match(LIBRARIES, test)}
+        return [run(name, some) for name, some in [("command", tests - libraries), ("libraries", libraries)] if some]
     # Tests in one process share a few threads, so one that computes would make the deadlines of others pass.
     targets = collections.defaultdict(set)
     for test in tests:
         targets[test.split(".")[0]].add(test)
-    return [run(tests, "--no-parallel") for tests in sorted(targets.values(), key=len, reverse=True)]
+    return [run(name, targets[name], "--no-parallel") for name in sorted(targets, key=lambda name: -len(targets[name]))]
 
 
 def run_lane(lane, tests, program, everything):
@@ -253,6 +266,7 @@ def main():
     everything = set(map(name_of, ids))
     tests = {name_of(test) for test in ids if matches(test, options.filter or [""]) and not matches(test, options.skip)}
     chosen = {lane: {test for test in tests if re.match(LANES[lane], test)} for lane in options.lanes or LANES}
+    chosen = {lane: tests if lane == "long" else tests - chosen.get("long", set()) for lane, tests in chosen.items()}
     if not any(chosen.values()):
         sys.exit("No test was chosen.")
     if options.list:

@@ -8,7 +8,7 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-scripts/build.sh --build-tests >&2
+scripts/build.sh --tests >&2
 programs=("$(scripts/build.sh --show-bin-path)"/*PackageTests.xctest)
 
 etcd=${ETCD_SANDBOX_ETCD_35:-$PWD/.tools/etcd-3.5/etcd}

@@ -180,7 +180,7 @@ extension Command {
                 }
                 #expect(undisturbed.writes.count == 9 && undisturbed.leases == 1 && undisturbed.members == 1)
                 let whole = try lines("whole")
-                for (number, line) in zip(1..., whole) {
+                for (number, line) in zip(1..., whole) where Repetitions.includes(line: number) {
                     let isIntent = line.hasPrefix("{\"intent\"")
                     // What an intent announces is done before the next line, and nothing of it is written.
                     for side in isIntent ? [LineKiller.Side.after, .before] : [.after] {

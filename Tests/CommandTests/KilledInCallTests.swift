@@ -118,7 +118,7 @@ struct KilledInCalls {
 
     @Test(
         "F12: killed before or behind the server in each of its calls, a run ends as one that nobody disturbed",
-        arguments: CallKiller.Moment.allCases)
+        arguments: Repetitions.first(1, of: CallKiller.Moment.allCases))
     func everyCall(_ first: CallKiller.Moment) async throws {
         try await withEtcdCluster(.one) { cluster in
             let proxy = try FaultProxy(to: cluster.endpoints[0])
@@ -176,7 +176,7 @@ struct KilledInCalls {
 
     @Test(
         "F12: killed in each call that sets authentication up, a run goes on",
-        arguments: CallKiller.Moment.allCases)
+        arguments: Repetitions.first(1, of: CallKiller.Moment.allCases))
     func authentication(_ first: CallKiller.Moment) async throws {
         try await withEtcdCluster(.one) { cluster in
             let proxy = try FaultProxy(to: cluster.endpoints[0])

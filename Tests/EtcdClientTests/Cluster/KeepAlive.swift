@@ -25,7 +25,7 @@ extension LeasesOnClusters {
         @Test("A lease outlives its time, and ends by itself afterwards", arguments: EtcdRelease.allCases)
         func outlives(release: EtcdRelease) async throws {
             try await OnClusters.withClient(of: release) { client in
-                let lease = try await client.leaseGrant(ttl: 2)
+                let lease = try await client.leaseGrant(ttl: 4)
                 let key = OnClusters.uniquePrefix()
                 try await client.leaseKeepAlive(lease.id) { stream in
                     try await client.put(PutRequest(key: key, value: "x", lease: lease.id))

@@ -4,7 +4,9 @@ import Testing
 
 @Suite("F31: Servers whose answers mean nothing")
 struct GarbageAnswerTests {
-    @Test("Every call ends, in an answer or in an error of the client's own", arguments: (1...20).map(UInt64.init))
+    @Test(
+        "Every call ends, in an answer or in an error of the client's own",
+        arguments: Repetitions.first(5, of: UInt64(1)...20))
     func calls(seed: UInt64) async throws {
         let server = try GarbageAnswers(seed: seed)
         var configuration = EtcdConfiguration(endpoints: [server.url])

@@ -38,7 +38,7 @@ extension OnRealClusters {
 
         @Test("Killed at any line, it goes on as the user that it had made")
         func everyLine() async throws {
-            for limit in 1...200 {
+            for limit in 1...200 where Repetitions.includes(line: limit) {
                 for (number, death) in DyingJournal.Death.allCases.enumerated() {
                     let dying = DyingJournal(limit: limit, death)
                     _ = try await run(limit * 2 + number, dying)

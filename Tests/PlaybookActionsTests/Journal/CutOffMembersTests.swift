@@ -19,7 +19,7 @@ extension OnRealClusters {
             try await OnRealClusters.onCluster(of: .v34) { session in
                 let record = try await session.run(steps(0), with: DyingJournal())
                 #expect(record.verdict == .done, "\(record.problems)")
-                for limit in 1...200 {
+                for limit in 1...200 where Repetitions.includes(line: limit) {
                     for (number, death) in DyingJournal.Death.allCases.enumerated() {
                         let steps = steps(limit * 2 + number)
                         let dying = DyingJournal(limit: limit, death)

@@ -11,7 +11,9 @@ extension OnRealClusters {
     /// Stops random playbooks at every call, and does what the last line says. etcd's history is the judge.
     @Suite("Following the advice after any interruption", .startsProcesses)
     struct Advice {
-        @Test("It leads to the result of an undisturbed run, or says to start a new one", arguments: 0..<6)
+        @Test(
+            "It leads to the result of an undisturbed run, or says to start a new one",
+            arguments: Repetitions.first(3, of: UInt64(0)..<6))
         func briefly(number: UInt64) async throws {
             try await stopEverywhere(standingSeed &* 1_002 &+ number, oneIn: 3)
         }

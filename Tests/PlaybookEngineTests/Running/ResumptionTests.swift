@@ -98,6 +98,7 @@ struct ResumptionTests {
         let intents = try whole.records.map(\.isIntent)
         // After the last line, nothing can be interrupted.
         for (index, isIntent) in intents.dropLast().enumerated() where isIntent || death == .afterTheCall {
+            guard Repetitions.includes(line: index + 1) else { continue }
             try await onQuietCluster(members: 3) { session in
                 let dying = DyingJournal(limit: index + 1, death)
                 _ = try await session.run(Self.steps, with: dying)
