@@ -6,7 +6,9 @@ import TestSupport
 import Testing
 
 extension ShippedPlaybookRunTests {
-    @Test("recover-quorum and add-member bring a cluster back whose majority is gone for good", arguments: [3, 5])
+    @Test(
+        "recover-quorum and add-member bring a cluster back whose majority is gone for good",
+        arguments: Repetitions.first(1, of: [3, 5]))
     func recoverQuorum(size: Int) async throws {
         var options = ClusterOptions.three(.v35)
         options.members = size

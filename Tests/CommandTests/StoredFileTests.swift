@@ -133,6 +133,20 @@ extension Command {
             #expect(try await stored.keys(in: "place", "--revision", "6")["/followed/c"] == "during the upgrade")
         }
 
+        @Test("A recorded state is planned against, with its keys and roles", arguments: ["version-4"])
+        func recorded(version: String) async throws {
+            let stored = try StoredCopy(version)
+            for (value, role, code) in [("green", "reader", 0), ("brown", "reader", 2), ("green", "writer", 2)] {
+                try stored.folder.playbook(
+                    "state",
+                    "  - {action: put, with: {key: /recorded/mode, value: \(value)}}\n"
+                        + "  - {action: role-add, with: {role: \(role)}}")
+                let plan = try await stored.run(
+                    "plan", "state.yaml", "--against", "recorded.yaml", "--detailed-exitcode")
+                plan.expect(Int32(code))
+            }
+        }
+
         private static let backup = "backup.db.zst.age"
     }
 }

@@ -22,6 +22,16 @@ class Accepted:
 
 ACCEPTED = [
     Accepted(
+        r"--out",
+        r"\.savedPlan: was 1, is 2",
+        "version 2 of saved plans has the revisions at which the keys were reviewed; version 1 still runs",
+    ),
+    Accepted(
+        r"^921aa1c .*(under-a-lease|add-member)",
+        r'\.confirmation: was "name", is "yes"',
+        "only a step that can destroy something needs --confirm, which these jobs may still pass",
+    ),
+    Accepted(
         r"^a4e2f9e",
         r"\.steps\[\d+\]\.(effects \(length\): was 3, is 4|effects\[2\]\.|outputs\.members\[\d\]\.leader: was true)",
         "since 4b2da17, `defragment` moves the leadership before the leader's turn, which is one more effect",

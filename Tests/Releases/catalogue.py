@@ -37,7 +37,7 @@ class Catalogue:
         for page in pages.values():
             files |= manuals.files(page)
 
-        scripts = {script: name for name, page in pages.items() for script in manuals.scripts(page)}
+        scripts = {script: name for name, page in pages.items() for script in _scripts(name, page)}
         written = [(name, text) for name, page in pages.items() for text in manuals.playbooks(page)]
         examples = manuals.yaml_blocks(pages["docs/actions.md"])
         if not (scripts and written and examples and starters):
@@ -47,7 +47,8 @@ class Catalogue:
         jobs += [self._playbook(release, f"{page}: playbook {manuals.name_of(text)}", text) for page, text in written]
         jobs += [self._playbook(release, f"init {name}", text) for name, text in starters.items()]
         jobs += [self._example(release, steps) for steps in examples]
-        for name, text in shipped.items():
+        # The playbooks in .earlier are jobs of the releases that shipped them.
+        for name, text in (item for item in shipped.items() if "/.earlier/" not in item[0]):
             jobs += self._shipped(release, name, text)
         for job in filter(None, [*jobs, *typical_jobs(release)]):
             # `init` replaces no file.
@@ -116,6 +117,12 @@ def subcommands_with_json(command: Path) -> str:
             yield from search([*words, subcommand["commandName"]], subcommand)
 
     return "|".join(search([], _description(command)))
+
+
+def _scripts(name: str, page: str) -> Iterator[str]:
+    """The scripts of a page. The examples in the reference of the commands do not build on each other."""
+    for script in manuals.scripts(page):
+        yield from script.splitlines() if name == "docs/commands.md" else [script]
 
 
 def _starters(command: Path) -> Iterator[tuple[str, str]]:

@@ -27,7 +27,8 @@ SHOWN_DIFFERENCES = 8
 
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="scripts/test-releases.sh", description=__doc__)
-    parser.add_argument("--today", type=Path, metavar="COMMAND", help="today's command; by default a debug build")
+    parser.add_argument("--today", type=Path, metavar="COMMAND", help="today's command; by default it is built")
+    parser.add_argument("--last", action="store_true", help="run only the jobs of the last release")
     parser.add_argument("--only", default="", metavar="PATTERN", help="run only the jobs whose names match")
     parser.add_argument("--list", action="store_true", help="list the jobs, and those that are left out; run none")
     # Jobs mostly wait, for elections and for each other's members.
@@ -37,8 +38,9 @@ def parse_arguments() -> argparse.Namespace:
 
 def todays_installation(command: Path | None) -> Installation:
     if command is None:
-        subprocess.run(["swift", "build", "--product", "etcd-playbook"], cwd=REPOSITORY, check=True)
-        command = REPOSITORY / ".build/debug/etcd-playbook"
+        subprocess.run(["scripts/build.sh", "--product", "etcd-playbook"], cwd=REPOSITORY, check=True)
+        folder = subprocess.check_output(["scripts/build.sh", "--show-bin-path"], cwd=REPOSITORY, text=True)
+        command = Path(folder.strip(), "etcd-playbook")
     files = (path for path in (REPOSITORY / "playbooks").rglob("*") if path.is_file())
     playbooks = {str(path.relative_to(REPOSITORY)): path.read_text() for path in files}
     return Installation(command.resolve(strict=True), playbooks, subcommands_with_json(command.resolve()))
@@ -92,11 +94,11 @@ def judge(found: Iterable[tuple[Job, list[Difference] | Exception]], is_complete
 
 def run(arguments: argparse.Namespace, scratch: Path) -> bool:
     catalogue, earlier = Catalogue(), {}
-    for release in all_releases():
+    for release in all_releases()[-1:] if arguments.last else all_releases():
         command = release.command(scratch)
         earlier[release] = Installation(command, release.files("playbooks"), subcommands_with_json(command))
         catalogue.add(release, command)
-    if catalogue.unused_patterns:
+    if catalogue.unused_patterns and not arguments.last:
         raise Problem(f"these patterns of scenes.py apply to no job: {sorted(catalogue.unused_patterns)}")
     jobs = [job for job in catalogue.distinct_jobs() if re.search(arguments.only, job.name)]
     if arguments.list:
@@ -105,8 +107,8 @@ def run(arguments: argparse.Namespace, scratch: Path) -> bool:
         return True
     today = todays_installation(arguments.today)
     print(f"Comparing {len(jobs)} jobs. {len(catalogue.left_out)} are left out; --list says why.", flush=True)
-    started = time.monotonic()
-    is_good = judge(results(jobs, earlier, today, scratch, arguments.parallel), is_complete=not arguments.only)
+    started, is_complete = time.monotonic(), not (arguments.only or arguments.last)
+    is_good = judge(results(jobs, earlier, today, scratch, arguments.parallel), is_complete)
     print(f"{'Passed' if is_good else 'FAILED'} after {time.monotonic() - started:.0f} seconds.")
     return is_good
 

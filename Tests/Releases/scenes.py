@@ -72,19 +72,91 @@ for id in 0x694d71ddacfda227, 0x694d71ddacfda228:
     r.urlopen("http://10.0.0.1:2379/v3/lease/grant", b"{\\"ID\\": \\"%d\\", \\"TTL\\": 3600}" % id)'"""
 NEW_M4 = "--set name=m4 --set peer_url=http://10.0.0.4:2380"
 
+# A continuous backup in a folder, with revisions 3 and 4.
+FOLLOWED_FOLDER = f"""
+etcd-playbook follow --to /var/backups/etcd --interval 1s &
+await has_snapshot /var/backups/etcd
+etcdctl put {SECRET} encrypted
+etcdctl del --prefix /config/
+await has_deletion /var/backups/etcd /config/mode
+interrupt
+"""
+IN_BUCKET = """
+etcd-playbook snapshot save s3://backups/etcd.db
+etcd-playbook snapshot save s3://backups/nightly/etcd.db
+etcd-playbook snapshot save s3://backups/etcd.db.age encrypt-for="$PUBLIC_KEY"
+"""
+RECORDED = "etcd-playbook do record-state to=states/production.yaml prefixes=/config/"
+STOPPED_MEMBER = """ETCD_NAME=m3
+ETCD_DATA_DIR=../members/m3
+ETCD_INITIAL_ADVERTISE_PEER_URLS=http://10.0.0.3:2380
+ETCD_LISTEN_PEER_URLS=http://10.0.0.3:2380
+ETCD_LISTEN_CLIENT_URLS=http://10.0.0.3:2379
+"""
+
 OFFLINE = Scene(members=0)
 ONE = Scene(members=1)
 RESTARTS = LeftOut("it waits until an operator has restarted each member with another release or certificate")
 
 SCENES: dict[str, Scene | LeftOut] = {
     # What cannot be run.
-    r"(upgrade|downgrade|replace-ca)\.yaml": RESTARTS,
+    r"(upgrade|downgrade|replace-ca)\.yaml|init (upgrade|downgrade|replace-ca)$": RESTARTS,
     r"check-control-plane": LeftOut("it waits for the writes of a Kubernetes control plane"),
     r"etcd-playbook sandbox": LeftOut("it runs until Ctrl-C, and prints only text for people"),
     r"--context this-node|--kubernetes": LeftOut("it reads the files of a Kubernetes node"),
     r"action: downgrade": LeftOut("etcd 3.5 begins a downgrade only on its newest patch releases"),
     r"`etcd-playbook plan`": LeftOut("the sentence names the subcommand, and no playbook"),
     r"lock break ID": LeftOut("the ID is that of a lock; a typical job breaks one"),
+    r"etcd-playbook diagnose( --for 5m.*)?`": LeftOut("its findings depend on the load of the machine"),
+    r"lock break 2026": LeftOut("the ID is that of a lock; a typical job breaks one"),
+    r"action: restart with: where": RESTARTS,
+    r"do restart -- ssh|action: restart with: command": LeftOut(
+        "it logs in to the members' hosts; CommandTests restart members with a command"
+    ),
+    # Jobs that release 0.2.0 is the first to document.
+    r"run auth-bootstrap.yaml --yes; etcd-playbook do auth-list": Scene(
+        members=1, replace={"etcd-playbook do": "ETCDCTL_USER=root ETCDCTL_PASSWORD=$ETCD_ROOT_PASSWORD etcd-playbook do"}
+    ),
+    r"resume 20261121T030405Z": Scene(
+        members=1, files={"waiting.yaml": WAITING}, before=INTERRUPTED_RUN, replace={"20261121T030405Z-8f3a": "20"}
+    ),
+    r"health .* --cacert ca.pem": Scene(members=1, tls=True, replace={"ca.pem": "/etc/etcd/ca.pem"}),
+    r"commands.md: `etcd-playbook context show`": Scene(members=0, before="etcd-playbook context use production"),
+    r"encrypt-for=.\$\(age-keygen -y age.key": Scene(members=1, replace={"$(age-keygen -y age.key)": PUBLIC_KEY}),
+    r"m1=https://a:2380": Scene(
+        before=BACKUP, replace={"//a:": "//10.0.0.1:", "//b:": "//10.0.0.2:", "//c:": "//10.0.0.3:"}
+    ),
+    r"commands.md: .*(export|changes|undelete|diff) .*s3://backups/etcd/prod": Scene(
+        members=1,
+        before=FOLLOWED.replace(' --encrypt-for "$PUBLIC_KEY"', ""),
+        replace={"48212": "3", "undelete ": "undelete --yes "},
+    ),
+    r"replace-member .*--set name=m3": Scene(
+        down=(3,), starts_added_members=True, replace={"--set name=m3 --set peer_url=https://10.0.0.3:2380": NEW_M4}
+    ),
+    r"rehearse weekly.yaml --down": Scene(codes=(3,)),
+    r"diagnose .*--etcd-config": Scene(down=(3,), files={"/etc/default/etcd": STOPPED_MEMBER}, codes=(1,)),
+    r"explain (CAUSE|ACTION)": Scene(members=0, replace={"CAUSE": "slow-disk", "ACTION": "snapshot"}),
+    r"--against one-down": Scene(before=f"{RECORDED}\nsed '0,/state: up/s//state: down/' states/* >one-down.yaml"),
+    r"`etcd-playbook plan --against": Scene(before=RECORDED),
+    r"`etcd-playbook run reviewed.plan`": Scene(members=1, before="etcd-playbook plan backup.yaml --out reviewed.plan"),
+    r"commands.md: `etcd-playbook plan --detailed": Scene(codes=(0, 2)),
+    r"run weekly.yaml|rehearse weekly.yaml": Scene(),
+    r"history (2026|--since)": Scene(members=1, before=FINISHED_RUN, replace={"20261121T030405Z-8f3a": "20"}),
+    r"history last; etcd-playbook resume": Scene(members=1, files={"waiting.yaml": WAITING}, before=INTERRUPTED_RUN),
+    r"s3://backups/(etcd\.db|nightly/)": Scene(members=1, before=IN_BUCKET),
+    r"follow --to /var/backups/etcd": Scene(
+        members=1,
+        replace={"--keep-daily 14": "--keep-daily 14 &", ":2379": ":2379 &"},
+        after="await has_snapshot /var/backups/etcd\ninterrupt",
+    ),
+    r"changes /var/backups/etcd|/var/backups/etcd --revision": Scene(
+        members=1, before=FOLLOWED_FOLDER, replace={"48212": "3"}
+    ),
+    r"monday.db": Scene(members=1, before=f"{BACKUP}mv backup.db monday.db\n{SAVE}\nmv backup.db tuesday.db"),
+    r"'password=\{env: NEW_PASSWORD": Scene(
+        members=1, before="etcdctl role add reports", replace={"NEW_PASSWORD": "ETCD_APP_PASSWORD"}
+    ),
     # Commands without a cluster.
     r"validate - \|\|": Scene(members=0, codes=(65,)),
     r"validate FILE|actions NAME|explain (CODE|NAME)": Scene(
@@ -112,7 +184,7 @@ SCENES: dict[str, Scene | LeftOut] = {
         login=True,
         other_cluster=True,
         files={".config/etcd-playbook/archive.yaml": "endpoints: [10.0.0.1:2379]\n", "backup.yaml": BACKUP_OF_EACH},
-        replace={"etcd-playbook ": "ETCDCTL_USER= ETCDCTL_PASSWORD= ETCDCTL_CACERT= etcd-playbook "},
+        replace={"etcd-playbook ": "ETCDCTL_USER= ETCDCTL_PASSWORD= ETCDCTL_CACERT= etcd-playbook ", "prod-*": "prod*"},
     ),
     r"playbook weekly-defragmentation": Scene(tls=True, login=True),
     r"kubeadm-weekly(\.yaml)?( |$)": Scene(tls=True, inputs="--set endpoints=https://10.0.0.1:2379"),
@@ -138,7 +210,8 @@ SCENES: dict[str, Scene | LeftOut] = {
     r"check-upgrade --to": Scene(members=1, codes=(0, 1)),
     # Backups.
     r"etcd-playbook follow": Scene(
-        members=1, replace={"--keep-daily 14": "--keep-daily 14 &"},
+        members=1,
+        replace={"--keep-daily 14": "--keep-daily 14 &", "age1…": PUBLIC_KEY},
         after="await has_snapshot s3://backups/etcd/prod\ninterrupt",
     ),
     r"s3://backups/etcd/prod": Scene(

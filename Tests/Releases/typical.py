@@ -173,7 +173,7 @@ JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
     ),
     (
         "a weekly backup is rehearsed three days later",
-        FIRST + THIRD,
+        (*FIRST, *THIRD, "921aa1c"),
         "etcd-playbook rehearse playbooks/rehearse-backup.yaml --snapshot weekly",
         Scene(
             members=1,

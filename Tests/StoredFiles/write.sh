@@ -56,11 +56,18 @@ if has context; then
     cp -r "$XDG_CONFIG_HOME/etcd-playbook" contexts
 fi
 
+if "$tool" actions | grep record-state >/dev/null; then
+    new_cluster
+    etcdctl put /recorded/mode green
+    etcdctl role add reader
+    "$tool" do record-state to=recorded.yaml prefixes=/recorded/
+fi
+
 if has follow; then
     new_cluster
     etcdctl put /followed/a 1
     "$tool" follow --to place --interval 1s --state-dir "$work/follower" --metrics follow.prom &
-    await prints 'any moment' snapshot list place
+    await prints '\(any\|one\) moment' snapshot list place
     etcdctl put /followed/b precious
     etcdctl put /followed/a 2
     etcdctl del /followed/b
