@@ -36,6 +36,7 @@ struct Notify: Action {
     ]
     static let isRehearsed = false
     static let changesCluster = false
+    static let standIns = Pause.standIns
 
     @ArgumentGroup var webhook: WebhookFields
     @Argument("The message; a summary of the run by default.") var message: ChatMessage?

@@ -66,7 +66,7 @@ private let question = "Apply this plan? [y/N]"
 private func nameQuestion(_ name: String, _ plan: Plan) -> String {
     let what =
         plan.strongestEffect == .destructive
-        ? "This cannot be undone" : "Some changes are known only at run time, and may be irreversible"
+        ? "This cannot be undone" : "A step is unknown, and may make changes that cannot be undone"
     return "\(what). Type the playbook's name, \(VisibleText.of(name)), to apply this plan:"
 }
 
@@ -77,8 +77,8 @@ extension FailureRecord {
         let what =
             plan.strongestEffect == .destructive
             ? "the plan has changes that cannot be undone"
-            : "some changes are known only at run time, and may be irreversible"
-        return FailureRecord(kind: "refused", message: what, help: "confirm it with --confirm \(name)")
+            : "a step is unknown, and may make changes that cannot be undone"
+        return FailureRecord(kind: "refused", message: what, help: "confirm it with --confirm \(name)", next: .confirm)
     }
 
     fileprivate static func wrongName(_ given: String, _ name: String) -> FailureRecord {

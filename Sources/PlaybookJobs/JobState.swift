@@ -75,6 +75,8 @@ extension RunOrigin {
         self.isConfirmed = isConfirmed
         self.mayDestroy = mayDestroy
         saved = request.saved
+        // A journal keeps no values, and the run has its own copy of the playbook.
+        saved?.files = []
         saved?.inputs = self.inputs
     }
 }

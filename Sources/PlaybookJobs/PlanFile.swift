@@ -25,7 +25,7 @@ package struct PlanFile: Sendable {
     /// Refuses to save a plan with a secret input, which would be redacted and therefore useless.
     func check(_ inputs: GivenInputs, in version: LanguageVersion, _ output: CommandOutput) throws(SessionFailure) {
         guard inputs.haveSecret(of: output.redactor) else { return }
-        if version == .one, !inputs.haveSecret(of: output.redactor.keepingAgeKeys) {
+        if !version.has(.keyInSavedPlan), !inputs.haveSecret(of: output.redactor.keepingAgeKeys) {
             return output.warn(
                 "an input holds a secret key of age, so \(path) will have it. Keep that file secret; "
                     + "version 2 of the language refuses to save it")
@@ -36,7 +36,9 @@ package struct PlanFile: Sendable {
     }
 
     /// Saves a plan, and shows how to run it.
-    func save(_ plan: RunRecord, _ inputs: GivenInputs, _ output: CommandOutput) async throws(SessionFailure) {
+    func save(_ plan: RunRecord, _ inputs: GivenInputs, _ copy: PlaybookCopy?, _ output: CommandOutput)
+        async throws(SessionFailure)
+    {
         var plan = plan
         // The file goes into journals, which keep no values.
         for step in plan.steps.indices {
@@ -45,10 +47,12 @@ package struct PlanFile: Sendable {
         let milliseconds = validFor.nanoseconds / 1_000_000
         let expires = Timestamp(
             milliseconds: plan.run.started.milliseconds.addingReportingOverflow(milliseconds).partialValue)
+        var saved = SavedPlan(
+            expires: expires, inputs: inputs, inputsDigest: SavedPlanFile.digest(of: inputs), plan: plan)
+        saved.files = copy?.files(of: plan.playbook) ?? []
         do {
             let text = try JSONReport.render(
-                SavedPlan(
-                    expires: expires, inputs: inputs, inputsDigest: SavedPlanFile.digest(of: inputs), plan: plan),
+                saved,
                 inputs.haveSecret(of: output.redactor) ? output.redactor.keepingAgeKeys : output.redactor)
             let file = try await AtomicFile.create(path, replacing: true)
             try await file.write(Array(text.utf8))

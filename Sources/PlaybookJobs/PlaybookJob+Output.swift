@@ -29,6 +29,7 @@ extension PlaybookJob {
     struct Saving: Sendable {
         var file: PlanFile
         var inputs: GivenInputs
+        var playbook: PlaybookCopy?
     }
 
     /// Opens the reports and the events, runs `body`, and writes the results everywhere.
@@ -78,13 +79,14 @@ extension PlaybookJob {
         do throws(SessionFailure) {
             if let failure = outcome.failure { output.show(failure) }
             var unshown: SessionFailure?
-            if outcome.failure == nil || output.format != .text, output.shows(resultWith: record.exitCode) {
+            if outcome.failure == nil || output.format != .text, output.shows(resultWith: record.exitCode), showsResult
+            {
                 unshown = failure { () throws(SessionFailure) in try output.show(record, after: outcome.shownPlan) }
             }
             ContinuousIntegration(options.ci, output).tell(record)
             try await kept.write { try await $0.render(record, output.redactor) }
             for line in outcome.next?.lines ?? [] { output.console.say(line) }
-            if let saves = outcome.saves { try await saves.file.save(record, saves.inputs, output) }
+            if let saves = outcome.saves { try await saves.file.save(record, saves.inputs, saves.playbook, output) }
             if let missing = unshown ?? missingEvents { throw missing }
             if let place = dropped.first, outcome.failure == nil { throw .replacesStepFile(place) }
         } catch {
@@ -92,6 +94,7 @@ extension PlaybookJob {
             code = Self.exitCode(of: record, unwritten: error)
         }
         if kind == .run { await outcome.notice?.tell(record, output) }
+        collect?(record)
         return code
     }
 
@@ -117,6 +120,7 @@ extension PlaybookJob {
     ) async -> Outcome {
         var request = request
         request.isOnlyPlanned = kind == .plan
+        if request.saved != nil || request.history != nil { request.shipped = Starter.shipped.map(\.text) }
         guard let copied else { return await attempt(kind, request, events, body) }
         let copy: ClusterCopy
         let started = await progress.during { [request, output, progress] in

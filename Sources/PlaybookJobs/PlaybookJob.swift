@@ -33,6 +33,10 @@ package struct PlaybookJob: Sendable {
     let copied: CopySource?
     /// Says why a run whose steps have succeeded has not done what was asked for.
     var shortcoming: (@Sendable () async -> FailureRecord?)?
+    /// Gets the result of a job that is one of several.
+    var collect: (@Sendable (RunRecord) -> Void)?
+    /// False if standard output gets one document for all of them.
+    var showsResult = true
 
     package init(
         _ request: SessionRequest, _ options: Outputs, _ output: CommandOutput,
@@ -72,7 +76,9 @@ package struct PlaybookJob: Sendable {
                 return Outcome(record: record)
             }
             let isSaved = plan.blocker == nil
-            return Outcome(record: record, saves: isSaved ? file.map { Saving(file: $0, inputs: session.inputs) } : nil)
+            return Outcome(
+                record: record,
+                saves: isSaved ? file.map { Saving(file: $0, inputs: session.inputs, playbook: session.copy) } : nil)
         }
     }
 
@@ -124,6 +130,7 @@ package struct PlaybookJob: Sendable {
         let confirmations =
             copied != nil ? Confirmations(yes: true, name: session.setting.identity.name) : confirmations
         let terminal = operatorTerminal()
+        if terminal != nil, !confirmations.yes { plan.postponeOnlyDoubtfulConfirmations() }
         let isShown = terminal != nil && confirmations.asks(about: plan)
         if isShown {
             let record = output.forText(Runner.record(of: plan, session.setting))
@@ -141,7 +148,7 @@ package struct PlaybookJob: Sendable {
             let name = CommandWords.quoted(session.setting.identity.name)
             let help =
                 "add --confirm \(name) to later runs. To continue this run after its backups: \(resume) --confirm \(name)"
-            plan.refusal = plan.refusal ?? StepFailure(.refused, objection.message, help: help)
+            plan.refusal = plan.refusal ?? StepFailure(.refused, objection.message, help: help, next: .confirm)
         } else if let objection {
             let record = Runner.refuse(plan, session.setting, because: objection)
             // The operator has just seen the plan.
@@ -200,6 +207,7 @@ package struct PlaybookJob: Sendable {
                 setting.approved = .allThatCanBeUndone(setting.identity.name)
             }
             setting.isConfirmed = origin.isConfirmed || isConfirmed
+            setting.acceptsChangedFiles = isConfirmed
             if output.environment.inputIsTerminal { setting.operatorPrompt = TerminalPrompt(output.console) }
             return await journalled(setting, journal) { setting in
                 await progress.during { await Runner.resume(setting) }

@@ -9,7 +9,7 @@ package struct ChangeFacts: Sendable {
     package var work: String
     /// The guards that are checked immediately before the change.
     package var guards: [Guard]
-    /// What it changes, so that later steps that read it become uncertain.
+    /// What it changes, so that a plan knows which later steps depend on it.
     package var touches: [Subject]
     package var rights = Rights.root
     /// The member whose membership changes. The plan fixes it; other members, such as the next leader, are chosen when
@@ -69,7 +69,7 @@ extension Change {
         case .keysWritten(let key, let end):
             ChangeFacts(
                 .write, "writing keys", KeyText.range(key, end), "keys from \(key)",
-                touches: [.keys(key.bytes, end: end.bytes), .revision]
+                touches: [.keys(key.bytes, end: end.bytes), .revision, .storage]
             ).with { $0.rights = .keys }
         case .v2Data(let path):
             ChangeFacts(
@@ -136,14 +136,15 @@ extension Change {
         case .memberStart(let name, let command):
             ChangeFacts(
                 .write, "starting a member", "start of \(name): \(CommandWords.line(command))", "starting \(name)",
-                touches: [.members]
+                touches: [.members, .memberList]
             ).with { $0.rights = .everyone }
         case .memberAdd(let urls, let learner):
             ChangeFacts(
                 .write, "changing the members",
                 "\(learner ? "learner" : "voting member") with peer URL \(urls.joined(separator: ", "))",
                 "adding \(urls.joined(separator: ", "))",
-                guards: Self.usual + [.mayAddMember, learner ? .onlyLearner : .notSecondVoter], touches: [.members]
+                guards: Self.usual + [.mayAddMember, learner ? .onlyLearner : .notSecondVoter],
+                touches: [.members, .memberList]
             ).with { $0.countsVotes = true }
         case .memberPromote(let member):
             ChangeFacts(
@@ -158,7 +159,7 @@ extension Change {
             ChangeFacts(
                 .destructive, "changing the members", "member \(member)", "removing \(member)",
                 guards: [.leaderAndQuorum, .noCorruption(except: member), .removable(member)],
-                touches: [.members, .leader]
+                touches: [.members, .memberList, .leader]
             ).with {
                 $0.pinned = member
                 $0.faults = .removal
@@ -167,7 +168,7 @@ extension Change {
         case .memberUpdate(let member, _):
             ChangeFacts(
                 .write, "changing the members", "peer URLs of \(member)", "updating \(member)", guards: Self.usual,
-                touches: [.members]
+                touches: [.members, .memberList]
             ).with { $0.pinned = member }
         case .auth(let subject):
             ChangeFacts(

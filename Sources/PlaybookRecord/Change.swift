@@ -77,7 +77,13 @@ package struct MemberReference: Sendable, Hashable, Codable, CustomStringConvert
         self.name = name
     }
 
-    package var description: String { name.isEmpty ? "member \(id)" : "\(name) (\(id))" }
+    /// Whether an earlier step of a plan adds the member. etcd has not chosen its id yet, so that has only zeros.
+    package var isPlanned: Bool { !id.isEmpty && id.utf8.allSatisfy { $0 == UInt8(ascii: "0") } }
+
+    package var description: String {
+        guard !isPlanned else { return name.isEmpty ? "the new member" : "\(name) (ID known after the run)" }
+        return name.isEmpty ? "member \(id)" : "\(name) (\(id))"
+    }
     /// The name, or the id of a member that has none.
     package var shortName: String { name.isEmpty ? id : name }
 }

@@ -14,6 +14,8 @@ package struct ClustersRecord: Sendable, Codable {
         package var exitCode: Int32?
         /// The plan or the run; nil if nothing was started, or if its process ended without a report.
         package var report: RunRecord?
+        /// The plans of a folder of playbooks.
+        package var plans: PlansRecord?
         /// The result of `health`, `diagnose` or `check-upgrade`.
         package var health: HealthRecord?
         package var diagnosis: DiagnosisRecord?
@@ -33,7 +35,7 @@ package struct ClustersRecord: Sendable, Codable {
 
     package init(_ clusters: [Cluster]) {
         self.clusters = clusters
-        let changes = clusters.compactMap(\.report?.changed)
+        let changes = clusters.compactMap { $0.report?.changed ?? $0.plans?.changed }
         changed = changes.isEmpty ? nil : changes.contains(true)
         exitCode = clusters.first(where: \.hasFailed)?.exitCode ?? clusters.compactMap(\.exitCode).max() ?? 0
     }

@@ -17,16 +17,21 @@ package struct Effect: Sendable, Hashable, Codable {
     /// Whether it deletes a user or a role, or disables authentication.
     package var dropsAccessRule = false
 
-    /// Two values; nil for a key that does not exist. They are not part of the identity of an effect.
+    /// What a plan knows of the data that an effect concerns. It is not part of the identity of an effect.
     package struct Contents: Sendable, Hashable {
+        /// The values of a key; nil for a key that does not exist.
         package var old: [UInt8]?
         package var new: [UInt8]?
         /// None of the keys that the effect overwrites or deletes was written after this revision. Nil if it loses no
         /// value of a key.
         package var oldRevision: Int64?
 
-        package init(old: [UInt8]? = nil, new: [UInt8]? = nil, oldRevision: Int64? = nil) {
-            (self.old, self.new, self.oldRevision) = (old, new, oldRevision)
+        /// The facts that `before` and `after` put into words, such as sizes, leases or permissions, but never a value.
+        /// A saved plan is bound to them, so that the words can change.
+        package var facts: [String]
+
+        package init(old: [UInt8]? = nil, new: [UInt8]? = nil, oldRevision: Int64? = nil, facts: [String] = []) {
+            (self.old, self.new, self.oldRevision, self.facts) = (old, new, oldRevision, facts)
         }
 
         package static func == (left: Self, right: Self) -> Bool { true }
@@ -111,8 +116,7 @@ package enum EffectKind: String, Sendable, Hashable, Codable, Comparable {
     }
 }
 
-/// A part of the cluster that a step reads or changes. If one step changes what a later one reads, the later one is
-/// uncertain in a plan.
+/// A part of the cluster that a step reads or changes.
 package enum Subject: Sendable, Hashable {
     /// The keys from the first up to, but not including, the second. An empty end means only the first key; a single
     /// zero byte means all keys from the first onwards.
@@ -125,7 +129,10 @@ package enum Subject: Sendable, Hashable {
     case leases
     /// Whether this lease exists.
     case lease(String)
+    /// The members and their state.
     case members
+    /// Only which members there are, and their peer URLs.
+    case memberList
     case leader
     case alarms
     /// The sizes of the members' databases.
@@ -136,8 +143,6 @@ package enum Subject: Sendable, Hashable {
     /// What the v2 API holds.
     case v2Data
     case file(String)
-    /// Everything, for steps whose expressions can read any part of the cluster.
-    case anything
 
     package var isFile: Bool { if case .file = self { true } else { false } }
 }

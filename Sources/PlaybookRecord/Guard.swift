@@ -34,6 +34,9 @@ package enum Guard: Sendable, Hashable {
     /// The target is a healthy voter, reaches every working voter, and has no much slower disk than the leader.
     case canLead(MemberReference)
 
+    /// The name of the guard that judges users and roles. Their actions check it, once for all changes of a step.
+    package static let noLockout = "no-lockout"
+
     package var name: String {
         switch self {
         case .sourceAnswers: "source-answers"

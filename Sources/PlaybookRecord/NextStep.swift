@@ -2,8 +2,8 @@
 ///
 /// Doing what they say must not lead to the same lines again.
 package struct NextStep: Sendable {
-    /// The command that resumes the run.
-    package let resume: String
+    /// The command that resumes the run; nil if only a new run can do the work.
+    package let resume: String?
     package private(set) var lines: [String]
 
     /// - Parameters:
@@ -13,17 +13,16 @@ package struct NextStep: Sendable {
     /// - Returns: nil if the run has come to its end, also if its playbook continued after failures.
     package init?(after record: RunRecord, _ command: String, _ before: JournalEnd?) {
         guard record.verdict.mayBeResumed, record.verdict != .failed || record.error != nil else { return nil }
-        func mentions(_ flag: String, _ failure: FailureRecord?) -> Bool { failure?.help?.contains(flag) == true }
         let confirmation =
-            mentions("--confirm", record.error) ? " --confirm \(CommandWords.quoted(record.playbook.name))" : ""
+            record.error?.next == .confirm ? " --confirm \(CommandWords.quoted(record.playbook.name))" : ""
         // Programs run this command, so only the line for people confirms anything.
-        resume = command
+        resume = record.needsNewRun ? nil : command
         guard !record.needsNewRun else {
-            lines = ["This run cannot be resumed. To \(FailureRecord.newRun), run the playbook again."]
+            lines = ["This run cannot be resumed. To start a new run, run the playbook again."]
             return
         }
         lines = ["To resume: \(command)\(confirmation)"]
-        if record.steps.contains(where: { mentions("--assume", $0.error) }) {
+        if record.steps.contains(where: { $0.error?.next == .assume }) {
             lines.append("Check the cluster first. Add --assume done if the change was applied, or --assume undone.")
         } else if record.error?.kind == Verdict.failed.rawValue, record.error == before?.error {
             lines.append("It has failed in the same way before. If you cannot fix the cause, run the playbook again.")
@@ -33,7 +32,7 @@ package struct NextStep: Sendable {
 
 extension RunRecord {
     /// Whether `resume` would only end in the same way.
-    package var needsNewRun: Bool { verdict != .unknown && error?.advisesNewRun == true }
+    package var needsNewRun: Bool { verdict != .unknown && error?.next == .newRun }
 
     /// The command that resumes the run, if that is worth doing.
     package var advisedResume: String? { needsNewRun ? nil : resume }

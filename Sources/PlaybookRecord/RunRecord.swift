@@ -172,22 +172,42 @@ package struct FailureRecord: Sendable, Hashable, Codable, Error {
     package var message: String
     /// How to fix it.
     package var help: String?
+    /// What the help advises about the run; nil if it says nothing about that.
+    package var next: Next?
+    /// Why a run cannot go back; nil for other failures.
+    package var cause: Cause?
 
-    package init(kind: String, message: String, help: String? = nil) {
+    package init(kind: String, message: String, help: String? = nil, next: Next? = nil, cause: Cause? = nil) {
         self.kind = kind
         self.message = message
         self.help = help
+        self.next = next
+        self.cause = cause
+    }
+
+    /// What to do about a run. Decisions read this, and never the help.
+    package enum Next: String, Sendable, Codable {
+        case resume
+        /// Resume or run it with `--confirm NAME`.
+        case confirm
+        /// Resume it with `--assume`.
+        case assume
+        /// `resume` would only end in the same way.
+        case newRun = "new-run"
+    }
+
+    /// Why only a new run can do the remaining steps.
+    package enum Cause: String, Sendable, Codable {
+        /// The `always` section of the block has run.
+        case cleanedUp = "cleaned-up"
+        /// The run has continued as after a failure, because a response was lost.
+        case leftBehind = "left-behind"
     }
 
     /// The kinds of errors for runs without an end in their journal: one that is still in progress, and one whose
     /// process died.
     package static let running = "running"
     package static let cutOff = "cut-off"
-
-    /// The last words of the help if `resume` would only end in the same way.
-    package static let newRun = "start a new run"
-    /// Whether `resume` would only end in the same way.
-    package var advisesNewRun: Bool { help?.hasSuffix(Self.newRun) == true }
 }
 
 extension RunRecord {

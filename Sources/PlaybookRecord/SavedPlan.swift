@@ -14,8 +14,23 @@ package struct SavedPlan: Sendable {
     /// Whether the plan has these digests. Plans of earlier releases have only the sizes of values.
     package let hasDigests: Bool
 
-    /// Version 2 adds the revisions at which the keys were reviewed.
+    /// The playbook and the files that it includes; empty in version 1, and if the playbook has a secret.
+    package var files: [File] = []
+
+    /// Version 2 plans each step on the result of the earlier ones. It adds the playbook, the digests of the effects'
+    /// facts, and the revisions at which the keys were reviewed.
     package static let version = 2
+
+    /// A file of the playbook.
+    package struct File: Sendable, Codable {
+        package var name: String
+        @Exact package var base64: String
+
+        package init(name: String, base64: String) {
+            self.name = name
+            self.base64 = base64
+        }
+    }
 
     package init(expires: Timestamp, inputs: GivenInputs, inputsDigest: String? = nil, plan: RunRecord) {
         self.expires = expires
@@ -28,7 +43,7 @@ package struct SavedPlan: Sendable {
 
 extension SavedPlan: Codable {
     private enum Key: String, CodingKey {
-        case savedPlan, expires, inputs, inputsDigest, plan, valueDigests, reviewedRevisions
+        case savedPlan, expires, inputs, inputsDigest, plan, valueDigests, reviewedRevisions, factDigests, files
     }
 
     /// The digests are a list of their own, in the order of the effects, with an empty text for an effect without a
@@ -44,8 +59,11 @@ extension SavedPlan: Codable {
         let digests = plan.steps.flatMap(\.effects).map { $0.value?.text ?? "" }
         try object.encode(Exact(wrappedValue: digests), forKey: .valueDigests)
         // In the same order, with 0 for an effect that loses no value. Unlike a digest, a revision reveals nothing.
-        let revisions = plan.steps.flatMap(\.effects).map { $0.reviewedRevision ?? 0 }
-        if savedPlan > 1 { try object.encode(revisions, forKey: .reviewedRevisions) }
+        guard savedPlan > 1 else { return }
+        try object.encode(plan.steps.flatMap(\.effects).map { $0.reviewedRevision ?? 0 }, forKey: .reviewedRevisions)
+        let facts = plan.steps.flatMap(\.effects).map { $0.facts?.text ?? "" }
+        try object.encode(Exact(wrappedValue: facts), forKey: .factDigests)
+        try object.encode(files, forKey: .files)
     }
 
     package init(from decoder: any Decoder) throws {
@@ -59,8 +77,11 @@ extension SavedPlan: Codable {
         hasDigests = digests != nil
         var rest = (digests ?? [])[...]
         var revisions = (savedPlan > 1 ? try object.decode([Int64].self, forKey: .reviewedRevisions) : [])[...]
+        var facts = (savedPlan > 1 ? try object.decode([String].self, forKey: .factDigests) : [])[...]
+        files = try object.decodeIfPresent([File].self, forKey: .files) ?? []
         for step in plan.steps.indices {
             for effect in plan.steps[step].effects.indices {
+                plan.steps[step].effects[effect].facts = facts.popFirst().map { text in ValueDigest { text } }
                 plan.steps[step].effects[effect].reviewedRevision = revisions.popFirst().flatMap { $0 > 0 ? $0 : nil }
                 guard let digest = rest.popFirst(), !digest.isEmpty else { continue }
                 // Release 0.1.0 wrote these for a large import from a folder or a bucket, whatever its keys were.
@@ -163,7 +184,7 @@ extension SavedPlan {
         let places = Set(now.map(\.place))
         let found: [Difference] = now.compactMap { one in
             guard let old = byPlace[one.place] else { return .effectNew(one.step, one.effect) }
-            if one.effect.change.facts.settled == nil, one.effect.ends != old.effect.ends {
+            if one.effect.change.facts.settled == nil, !one.effect.hasFacts(of: old.effect) {
                 return .effectDiffers(one.step, was: old.effect, is: one.effect)
             }
             guard let was = old.effect.value, let now = one.effect.value, was.text != now.text else { return nil }
@@ -224,5 +245,8 @@ extension Change {
 }
 
 extension EffectRecord {
-    fileprivate var ends: [String?] { [before, after] }
+    /// Whether it finds and leaves the same state as an effect of a saved plan. Version 1 has only the words for that.
+    fileprivate func hasFacts(of saved: EffectRecord) -> Bool {
+        saved.facts.map { $0.text == facts?.text } ?? (before == saved.before && after == saved.after)
+    }
 }

@@ -29,6 +29,8 @@ package struct StepRecord: Sendable {
     package var guards: [GuardVerdict]
     /// Notes, such as why something stays unchanged, what to expect, or how the outcome differs from the plan.
     package var notes: [String]
+    /// Only in a plan: why a step with the status `may` may differ.
+    package var doubt: String?
     /// Why the step was skipped, cannot be planned, or failed.
     package var error: FailureRecord?
     package var started: Timestamp?
@@ -66,7 +68,7 @@ package struct StepRecord: Sendable {
     package enum Status: String, Sendable, Codable {
         /// A plan: the step's effects are known.
         case planned
-        /// A plan: the step may run, or its effects may differ; the notes say why.
+        /// A plan: the step may run, or its effects may differ; `doubt` says why.
         case may
         /// A plan: the effects are unknown; `error` says why.
         case undetermined
@@ -99,6 +101,8 @@ package struct EffectRecord: Sendable {
     package var value: ValueDigest?
     /// A revision at which the keys that it overwrites or deletes were as the plan saw them; only saved plans keep it.
     package var reviewedRevision: Int64?
+    /// The digest of the facts behind `before` and `after`; only saved plans keep it.
+    package var facts: ValueDigest?
     /// Only in a run, for a member that was away and for a transfer of leadership.
     package var time: EffectTime?
     /// Only in a plan: lines of the value, each after `+ `, `- ` or two spaces; nil if it is not shown.
@@ -166,7 +170,7 @@ extension StepRecord: Codable {
     private enum Key: String, CodingKey {
         case number, id, title, action, parent, section, iteration, item, file, place, status, changed, effects,
             outputs,
-            guards, notes, error, started, seconds
+            guards, notes, doubt, error, started, seconds
     }
 
     /// The outputs are an object, `{"reclaimed": 4096}`.
@@ -195,6 +199,7 @@ extension StepRecord: Codable {
         }
         try object.encode(guards, forKey: .guards)
         try object.encode(notes, forKey: .notes)
+        try object.encodeIfPresent(doubt, forKey: .doubt)
         try object.encodeIfPresent(error, forKey: .error)
     }
 
@@ -216,6 +221,7 @@ extension StepRecord: Codable {
             guards: try object.decode([GuardVerdict].self, forKey: .guards),
             notes: try object.decode([String].self, forKey: .notes),
             error: try object.decodeIfPresent(FailureRecord.self, forKey: .error))
+        doubt = try object.decodeIfPresent(String.self, forKey: .doubt)
         parent = try object.decodeIfPresent(Int.self, forKey: .parent)
         section = try object.decodeIfPresent(Section.self, forKey: .section)
         iteration = try object.decodeIfPresent(Int.self, forKey: .iteration)

@@ -2,7 +2,7 @@ package import BackupPlaces
 package import EtcdClient
 package import PlaybookEngine
 package import PlaybookLanguage
-import PlaybookRecord
+package import PlaybookRecord
 
 /// Gives pairs in the order of their keys: those of a cluster at one revision, of a backup, or of files of keys.
 package struct KeySource: Sendable {
@@ -31,6 +31,9 @@ package struct KeySource: Sendable {
 
     /// Whether a file says that the cluster had more keys than it has; known after the last pair.
     package var isCut: Bool { if case .file(let file, _) = origin { file.isCut } else { false } }
+
+    /// The digest of a file; known after the last pair. Nil for other sources.
+    package var digest: ValueDigest? { if case .file(let file, _) = origin { file.digest } else { nil } }
 
     /// The next pair; nil after the last one.
     package mutating func next() async throws(StepFailure) -> KeyValue? {

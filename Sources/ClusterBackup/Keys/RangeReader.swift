@@ -4,7 +4,8 @@ package import PlaybookEngine
 /// Reads a range in pages of a few megabytes, all at the same revision.
 package struct RangeReader: Sendable {
     private var pages: RangePages
-    private let keysOnly: Bool
+    /// Whether the next pages are read without values.
+    package var keysOnly: Bool
     /// How many keys the range has; nil before the first page.
     package private(set) var count: Int64?
     /// The response header of the last page.

@@ -25,9 +25,14 @@ struct AuthBootstrap: Action {
         The step enables authentication only after it has set root's password and confirmed that root holds the \
         role root. It then logs in as root, and later steps run as root. While authentication is off, the \
         credentials in the cluster's settings are not used, so a playbook that logs in as root can be run again \
-        later. enable: false leaves authentication unchanged. If Kubernetes stores its objects in the cluster, the \
-        step refuses to enable authentication unless a user without a password is declared for the name in the API \
-        server's certificate.
+        later. enable: false leaves authentication unchanged.
+
+        If root has no-password: true, run the step with the client certificate of a user who gets the role root. \
+        The members must run with --client-cert-auth. Otherwise etcd ignores the name in a certificate, and rejects \
+        every client until they are restarted with that flag.
+
+        The guard no-lockout judges the resulting permissions. If Kubernetes stores its objects in the cluster, \
+        declare a user with no-password: true and the role root for the common name of the API server's certificate.
         """
     static let examples = [
         ActionExample(
@@ -66,6 +71,7 @@ struct AuthBootstrap: Action {
     @Argument("The users, each with all their roles.") var users: [UserFields] = []
     @Argument("Enable authentication if it is off.") var enable = true
     @Argument("Delete the users and roles that are not declared.") var prune = false
+    @ArgumentGroup var override: LockoutOverride
 
     struct Outputs: OutputSet {
         @Output("The roles and users that were created, as \"role orders\".") var created: [String]?
@@ -81,42 +87,30 @@ struct AuthBootstrap: Action {
         var problems = [
             Self.repeated("roles", roles.map(\.name)), Self.repeated("users", users.map(\.name)),
         ].compactMap { $0 }
-        if enable, rootPassword == nil { problems.append(Self.noRoot) }
+        if enable, !users.contains(where: { $0.name == rootName }) { problems.append(Self.noRoot) }
         return problems
     }
 
     // MARK: The four phases
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> AuthSeen {
-        let isOn = try await cluster.authIsOn()
         // First, because a plan of a user who may not read users needs no passwords.
-        var seen = try await AuthSeen.read(cluster, isOn: isOn, permissionsOf: roles.map(\.name))
-        let passwords = try await passwords(cluster)
-        if isOn {
-            for (user, password) in passwords where seen.users[user] != nil && !seen.expected.contains(user) {
-                if try await cluster.canLogIn(user, password: password) { seen.accepted.insert(user) }
-            }
-        } else if enable {
-            seen.servesKubernetes = try await cluster.servesKubernetes()
-        }
+        var seen = try await AuthSeen.read(cluster, permissionsOf: prune ? nil : roles.map(\.name))
+        for (user, password) in try await passwords(cluster) { try await seen.tryLogin(of: user, password, cluster) }
+        if seen.isOn || enable { try await seen.addKubernetes(cluster) }
         return seen
-    }
-
-    var observationIfDenied: AuthSeen? {
-        let declared = Set(roles.map(\.name))
-        return AuthSeen(roles: users.flatMap(\.roles).filter { !declared.contains($0) })
     }
 
     func predict(_ seen: AuthSeen) throws(StepFailure) -> Prediction<Outputs> {
         try expectRolesExist(seen)
-        try expectToStayInCharge(seen)
-        if enable, !seen.isOn, seen.servesKubernetes, !users.contains(where: \.noPassword) {
-            throw .kubernetesWouldBeLockedOut
-        }
         let changes = AuthDifference(declared: self, seen: seen).changes
         var notes = changes.filter(\.endsSessions).compactMap(\.subject).map { "the sessions of \($0) end" }
         if !seen.isOn, changes.contains(where: \.setsPassword) { notes.append(Self.passwordsUnread) }
-        return Prediction(effects: changes.map(\.effect), outputs: outputs(changes, seen), notes: notes)
+        var lockout = LockoutGuard(seen: seen, override: override, continuesAsRoot: rootPassword != nil)
+        if !seen.isOn { lockout.mayBeAPIServer = mayHaveCertificate }
+        notes += try lockout.judge(changes)
+        if changes.contains(.enable), rootPassword == nil { notes.append(Self.onlyCertificates) }
+        return Prediction(changes, seen, outputs: outputs(changes, seen), notes: notes)
     }
 
     func act(
@@ -124,7 +118,8 @@ struct AuthBootstrap: Action {
     ) async throws(StepFailure) -> Outputs {
         for change in AuthDifference(declared: self, seen: seen).changes {
             if change == .enable {
-                try await performer.enableAuth(rootPassword: rootPassword)
+                try await performer.enableAuth(
+                    rootPassword: rootPassword, staysInCharge: rootPassword != nil || !override.evenIfLockedOut)
             } else {
                 try await performer.make(change, ownUser: seen.ownUser)
             }
@@ -171,11 +166,9 @@ struct AuthBootstrap: Action {
         }
     }
 
-    private func expectToStayInCharge(_ seen: AuthSeen) throws(StepFailure) {
-        guard seen.isOn, let own = seen.ownUser, own != rootName, let user = users.first(where: { $0.name == own }),
-            seen.users[own]?.contains(rootName) == true, !user.roles.contains(rootName)
-        else { return }
-        throw .losesOwnRights(own)
+    /// etcd does not show how a user logs in. One that is not declared counts only if certificates are used at all.
+    private func mayHaveCertificate(_ name: String) -> Bool {
+        users.first { $0.name == name }?.noPassword ?? users.contains(where: \.noPassword)
     }
 
     private func outputs(_ changes: [AuthChange], _ seen: AuthSeen) -> Outputs {
@@ -201,8 +194,11 @@ struct AuthBootstrap: Action {
     }
 
     private static let noRoot = FieldProblem(
-        "users", with: ["enable"], "enabling authentication requires the user root with a password",
-        help: "declare {name: root, password: {env: NAME}, roles: [root]}, or write enable: false")
+        "users", with: ["enable"], "enabling authentication requires the user root",
+        help: "declare {name: root, password: {env: NAME}, roles: [root]}, with no-password: true if root has a client "
+            + "certificate, or write enable: false")
+    private static let onlyCertificates =
+        "warning: root gets no password, so the members must run with --client-cert-auth"
     private static let passwordsUnread =
         "authentication is off, so existing passwords cannot be checked: the declared ones are set"
 }
@@ -231,16 +227,6 @@ extension StepFailure {
             .failed, "user \(user) should get role \(role), which is not declared and does not exist",
             help: "declare the role with its permissions")
     }
-
-    fileprivate static func losesOwnRights(_ user: String) -> StepFailure {
-        StepFailure(
-            .refused, "the run is logged in as \(user), and the declaration revokes the role root from that user",
-            help: "log in as root, or declare root among the roles of \(user)")
-    }
-
-    fileprivate static let kubernetesWouldBeLockedOut = StepFailure(
-        .refused, "Kubernetes stores its objects in this cluster, and authentication would lock its API server out",
-        help: "declare a user with no-password: true for the common name of its certificate")
 }
 
 /// One user of `auth-bootstrap`: its name, its authentication, and all its roles.

@@ -3,21 +3,7 @@ import PlaybookEngine
 import PlaybookLanguage
 import PlaybookRecord
 
-/// One change of users, roles or authentication, made with one call.
-enum AuthChange: Sendable, Hashable {
-    case addRole(String)
-    /// `found` is the permission that the role has on the same range so far.
-    case grant(Permission, role: String, found: Permission?)
-    case addUser(String, password: SecretReference?)
-    case setPassword(user: String, SecretReference)
-    case grantRole(String, user: String)
-    case revokeRole(String, user: String)
-    case revoke(Permission, role: String)
-    case deleteUser(String)
-    case deleteRole(String)
-    case enable
-    case disable
-
+extension AuthChange {
     /// The subject of the change, such as `role orders`; nil for authentication as a whole.
     var subject: String? {
         switch self {
@@ -37,13 +23,35 @@ enum AuthChange: Sendable, Hashable {
         }
     }
 
-    var effect: Effect {
+    var effect: Effect { effect(on: AccessRules(isOn: false)) }
+
+    /// The effect, bound to the users and roles that it replaces or removes.
+    func effect(on rules: AccessRules) -> Effect {
         var effect = described
+        effect.contents.facts = facts(on: rules)
         switch self {
         case .deleteUser, .deleteRole, .disable: effect.dropsAccessRule = true
         default: break
         }
         return effect
+    }
+
+    private func facts(on rules: AccessRules) -> [String] {
+        switch self {
+        case .addRole: ["add"]
+        case .grant(let permission, _, let found): ["grant", permission.fact, found?.fact ?? ""]
+        case .revoke(let permission, _): ["revoke", permission.fact]
+        case .deleteRole(let role):
+            ["delete"] + (rules.roles[role] ?? []).map(\.fact).sorted()
+                + rules.users.filter { $0.value.contains(role) }.keys.sorted()
+        case .addUser(_, let password): ["add", "\(password != nil)"]
+        case .setPassword: ["password"]
+        case .grantRole(let role, _): ["grant", role]
+        case .revokeRole(let role, _): ["revoke", role]
+        case .deleteUser(let user): ["delete"] + (rules.users[user] ?? []).sorted()
+        case .enable: ["enable"]
+        case .disable: ["disable"]
+        }
     }
 
     private var described: Effect {
@@ -60,13 +68,14 @@ enum AuthChange: Sendable, Hashable {
             Effect("user:\(user)", .auth(.user(user)), after: password == nil ? "a user without a password" : "a user")
         case .setPassword(let user, _):
             Effect(
-                "user:\(user):password", .auth(.user(user)), before: "another password", after: "the declared password")
+                Self.passwordID(of: user), .auth(.user(user)), before: "another password",
+                after: "the declared password")
         case .grantRole(let role, let user):
             Effect("user:\(user):grant:\(role)", .auth(.user(user)), after: "role \(role)")
         case .revokeRole(let role, let user):
             Effect("user:\(user):revoke:\(role)", .auth(.user(user)), before: "role \(role)")
         case .deleteUser(let user): Effect("user:\(user):delete", .auth(.user(user)), before: "a user")
-        case .enable: Effect("enable", .auth(.enabled), before: "off", after: "on")
+        case .enable: Effect(Self.enablingID, .auth(.enabled), before: "off", after: "on")
         case .disable: Effect("disable", .auth(.enabled), before: "on", after: "off")
         }
     }
@@ -92,18 +101,14 @@ enum AuthChange: Sendable, Hashable {
         case .disable: try await client.authDisable()
         }
     }
-
-    /// The secret that the change needs.
-    var password: SecretReference? {
-        switch self {
-        case .addUser(_, let password): password
-        case .setPassword(_, let password): password
-        default: nil
-        }
-    }
 }
 
 extension Permission {
+    /// For saved plans.
+    fileprivate var fact: String {
+        "\([.read, .write, .readWrite].firstIndex(of: kind) ?? -1) \(range.key) \(range.rangeEnd)"
+    }
+
     var keys: String { KeyWords.range(range) }
 
     var words: String {
@@ -133,8 +138,10 @@ extension Performer {
 
     /// Enables authentication after checking that root has the role root, and logs in as root for the rest of the run.
     ///
-    /// - Parameter reference: root's password if this step has set it; nil to keep the run's own credentials.
-    func enableAuth(rootPassword reference: SecretReference?) async throws(StepFailure) {
+    /// - Parameters:
+    ///   - reference: root's password if this step has set it; nil to keep the run's own credentials.
+    ///   - staysInCharge: whether the run must have the role root afterwards.
+    func enableAuth(rootPassword reference: SecretReference?, staysInCharge: Bool) async throws(StepFailure) {
         guard try await reader.roles(ofUser: rootName)?.contains(rootName) == true else { throw .rootIsNoRoot }
         var password: String?
         if let reference { password = try await reader.password(reference, of: "user \(rootName)") }
@@ -142,16 +149,19 @@ extension Performer {
             try await client.authEnable()
             if let password { client.setCredentials { .user(name: rootName, password: password) } }
         }
-        guard password != nil else { return }
-        do throws(StepFailure) { _ = try await reader.users() } catch { throw .lockedOut(error) }
+        guard staysInCharge else { return }
+        let certificate = password == nil ? reader.ownCertificateName : nil
+        do throws(StepFailure) { _ = try await reader.users() } catch {
+            throw certificate.map { .certificateIsNoLogin($0, error) } ?? .lockedOut(error)
+        }
     }
 }
 
 extension ClusterReader {
     /// The password behind a reference. It is never empty, because etcd rejects logins with an empty password.
     func password(_ reference: SecretReference, of user: String?) async throws(StepFailure) -> String {
-        // Such a plan tries no login, and needs no secret.
-        guard !isRecorded else { return "unknown" }
+        // Such a plan tries no login, and needs no secret. It only tells references apart.
+        guard !isRecorded else { return "\(reference)" }
         let secret = try await secret(reference)
         guard !secret.isEmpty else { throw .emptyPassword(reference, user) }
         guard let text = secret.revealText(), !text.utf8.contains(0) else { throw .passwordIsNoText(reference, user) }
@@ -169,6 +179,15 @@ extension StepFailure {
         StepFailure(
             failure.kind, "authentication is on now, and root's first login failed: \(failure.message)",
             help: failure.help)
+    }
+
+    fileprivate static func certificateIsNoLogin(_ name: String, _ failure: StepFailure) -> StepFailure {
+        StepFailure(
+            failure.kind,
+            "authentication is on now, and etcd does not accept the certificate of \(name): \(failure.message)",
+            help:
+                "etcd takes the user from a certificate only with --client-cert-auth, and not through its JSON gateway: "
+                + "restart the members with that flag")
     }
 
     fileprivate static func emptyPassword(_ reference: SecretReference, _ user: String?) -> StepFailure {

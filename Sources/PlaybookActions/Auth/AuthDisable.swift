@@ -27,17 +27,13 @@ struct AuthDisable: Action {
     var reads: [Subject] { [.auth] }
 
     /// Whether authentication is enabled.
-    func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Bool {
-        var seen = AuthSeen(isOn: try await cluster.authIsOn())
-        for effect in cluster.expected { seen.expect(effect) }
-        return seen.isOn
-    }
+    func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Bool { try await cluster.authIsOn() }
 
     func predict(_ isOn: Bool) -> Prediction<Outputs> {
         var outputs = Outputs()
         outputs.changed = isOn
         guard isOn else { return Prediction(outputs: outputs, notes: ["authentication is already off"]) }
-        return Prediction(effects: [AuthChange.disable.effect], outputs: outputs)
+        return Prediction([.disable], AuthSeen(isOn: true), outputs: outputs)
     }
 
     func act(

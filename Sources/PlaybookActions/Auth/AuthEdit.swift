@@ -8,8 +8,8 @@ import PlaybookRecord
 protocol AuthEdit: Action where Observation == AuthSeen, Outputs == AuthEditOutputs {
     /// The roles whose permissions are needed.
     var rolesInQuestion: [String] { get }
-    /// The users and roles with which the step has most to change.
-    var furthest: AuthSeen { get }
+    /// The override of the guard; nil if the action takes no permission away.
+    var lockout: LockoutOverride? { get }
     /// The changes that make the observed users and roles match the arguments.
     func changes(_ seen: AuthSeen) throws(StepFailure) -> [AuthChange]
     /// What the plan says about these changes.
@@ -35,19 +35,26 @@ extension FieldProblem {
 
 extension AuthEdit {
     var rolesInQuestion: [String] { [] }
-    var furthest: AuthSeen { AuthSeen() }
-    var observationIfDenied: AuthSeen? { furthest }
+    var lockout: LockoutOverride? { nil }
     var reads: [Subject] { [.auth] }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> AuthSeen {
-        try await AuthSeen.read(cluster, isOn: try await cluster.authIsOn(), permissionsOf: rolesInQuestion)
+        try await usersAndRoles(cluster)
+    }
+
+    func usersAndRoles(_ cluster: ClusterReader) async throws(StepFailure) -> AuthSeen {
+        var seen = try await AuthSeen.read(cluster, permissionsOf: rolesInQuestion)
+        if seen.isOn, lockout != nil { try await seen.addKubernetes(cluster) }
+        return seen
     }
 
     func predict(_ seen: AuthSeen) throws(StepFailure) -> Prediction<AuthEditOutputs> {
         let changes = try changes(seen)
         var outputs = AuthEditOutputs()
         outputs.changed = !changes.isEmpty
-        return Prediction(effects: changes.map(\.effect), outputs: outputs, notes: notes(on: changes, seen))
+        let lockouts = try LockoutGuard(seen: seen, override: lockout ?? LockoutOverride(), keepsUnusedLogin: true)
+            .judge(changes)
+        return Prediction(changes, seen, outputs: outputs, notes: notes(on: changes, seen) + lockouts)
     }
 
     func notes(on changes: [AuthChange], _ seen: AuthSeen) -> [String] {

@@ -11,7 +11,7 @@ struct AuthEnable: Action {
         exist, sets its password, grants it the role root, and later steps run as root. An existing password of \
         root cannot be checked while authentication is off, and a lost one cannot be recovered. To keep it, set \
         i-know-the-root-password: true; root must then exist and hold the role root. If Kubernetes stores its \
-        objects in the cluster, the step is refused while root is the only user.
+        objects in the cluster, the guard no-lockout refuses the step until a user other than root may write them.
         """
     static let examples = [
         ActionExample(
@@ -25,6 +25,7 @@ struct AuthEnable: Action {
 
     @Argument("The password to set for root.") var rootPassword: SecretReference?
     @Argument("Keep root's current password.") var iKnowTheRootPassword = false
+    @ArgumentGroup var override: LockoutOverride
 
     static let constraints: [FieldConstraint] = [.exactlyOne(["root-password", "i-know-the-root-password"])]
 
@@ -49,8 +50,8 @@ struct AuthEnable: Action {
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> AuthSeen {
         if let rootPassword { _ = try await cluster.password(rootPassword, of: "user \(rootName)") }
         guard try await !cluster.authIsOn() else { return AuthSeen(isOn: true) }
-        var seen = try await AuthSeen.read(cluster, isOn: false, permissionsOf: [])
-        seen.servesKubernetes = try await cluster.servesKubernetes()
+        var seen = try await AuthSeen.read(cluster, permissionsOf: [])
+        try await seen.addKubernetes(cluster)
         return seen
     }
 
@@ -58,9 +59,9 @@ struct AuthEnable: Action {
         var outputs = Outputs()
         outputs.changed = !seen.isOn
         guard !seen.isOn else { return Prediction(outputs: outputs, notes: ["authentication is already on"]) }
-        if seen.servesKubernetes, seen.users.keys.allSatisfy({ $0 == rootName }) { throw .kubernetesWouldBeLockedOut }
+        let notes = try LockoutGuard(seen: seen, override: override, continuesAsRoot: true).judge(changes(seen))
         if iKnowTheRootPassword, seen.users[rootName]?.contains(rootName) != true { throw .noRootThere }
-        return Prediction(effects: changes(seen).map(\.effect), outputs: outputs)
+        return Prediction(changes(seen), seen, outputs: outputs, notes: notes)
     }
 
     func act(
@@ -70,7 +71,7 @@ struct AuthEnable: Action {
         for change in changes(seen) where change != .enable {
             try await performer.make(change, ownUser: seen.ownUser)
         }
-        try await performer.enableAuth(rootPassword: rootPassword)
+        try await performer.enableAuth(rootPassword: rootPassword, staysInCharge: rootPassword != nil)
         return prediction.outputs
     }
 
@@ -100,10 +101,4 @@ extension StepFailure {
     fileprivate static let noRootThere = StepFailure(
         .failed, "there is no user root with the role root",
         help: "set root-password: the step then creates root")
-
-    fileprivate static let kubernetesWouldBeLockedOut = StepFailure(
-        .refused,
-        "Kubernetes stores its objects in this cluster, and without a user its API server would be locked out",
-        help: "create a user without a password for the common name of its certificate, for example with auth-bootstrap"
-    )
 }

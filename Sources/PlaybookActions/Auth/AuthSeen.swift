@@ -11,116 +11,79 @@ struct AuthSeen: Sendable {
     var isOn: Bool
     /// The user that the run is logged in as; nil if there is none or if it is unknown.
     var ownUser: String?
-    /// The permissions of the declared roles that exist.
+    /// The common name of the run's client certificate; nil if it has none, or has logged in.
+    var ownCertificate: String?
+    /// The permissions of the roles that were asked for, and of all roles on a cluster of Kubernetes.
     var permissions: [String: [Permission]] = [:]
     /// All roles.
     var roles: [String] = []
     /// All users with their roles.
     var users: [String: [String]] = [:]
-    /// The permissions that earlier steps of a plan will grant: by role and by the text for the keys.
-    var granted: [String: [String: Permission.Kind]] = [:]
-    /// Users that earlier steps of a plan will add or give a password, so that a login cannot verify it yet.
-    var expected: Set<String> = []
     /// Declared users who can log in with the declared password.
     var accepted: Set<String> = []
+    /// Whether an API server of Kubernetes uses the cluster; false if that was not asked.
     var servesKubernetes = false
+    /// The keys that it must be able to write.
+    var kubernetesKeys = KeyRange.prefix("/registry/")
 
     init(isOn: Bool, ownUser: String? = nil) {
         self.isOn = isOn
         self.ownUser = ownUser
     }
 
-    /// Some users and roles, to predict from if the real ones may not be read.
-    init(users: [String: [String]] = [:], roles: [String] = [], permissions: [String: [Permission]] = [:]) {
-        isOn = true
-        (self.users, self.roles, self.permissions) = (users, roles, permissions)
-    }
-
-    /// Reads the current state and applies the expected effects of earlier steps. Permissions are read only for the
-    /// given roles.
-    static func read(
-        _ cluster: ClusterReader, isOn: Bool, permissionsOf declared: [String]
-    ) async throws(StepFailure) -> AuthSeen {
-        var seen = AuthSeen(isOn: isOn, ownUser: await cluster.ownUser())
+    /// Reads the users, and the permissions of the given roles; nil for all.
+    static func read(_ cluster: ClusterReader, permissionsOf wanted: [String]?) async throws(StepFailure) -> AuthSeen {
+        var seen = AuthSeen(isOn: try await cluster.authIsOn(), ownUser: await cluster.ownUser())
         seen.roles = try await cluster.roles().sorted()
+        seen.ownCertificate = cluster.ownCertificateName
         for name in try await cluster.users() { seen.users[name] = try await cluster.roles(ofUser: name) }
-        let existing = Set(seen.roles)
-        for name in declared where existing.contains(name) {
-            seen.permissions[name] = try await cluster.permissions(ofRole: name)
-        }
-        for effect in cluster.expected { seen.expect(effect) }
+        try await seen.readPermissions(of: wanted ?? seen.roles, cluster)
         return seen
     }
-}
 
-/// Users and roles as the earlier steps of a plan will leave them, so that one step can add a user and another can
-/// grant it a role.
-extension AuthSeen {
-    /// Applies a predicted effect of an earlier step, if it concerns users or roles.
-    mutating func expect(_ effect: Effect) {
-        guard case .auth(let subject) = effect.change else { return }
-        switch subject {
-        case .enabled: isOn = effect.after == "on"
-        case .role(let role): expect(role: role, effect.id.dropFirst("role:\(role)".count), effect)
-        case .user(let user): expect(user: user, effect.id.dropFirst("user:\(user)".count))
+    /// Adds what ``LockoutGuard`` needs to know about Kubernetes.
+    mutating func addKubernetes(_ cluster: ClusterReader) async throws(StepFailure) {
+        servesKubernetes = try await cluster.servesKubernetes()
+        guard servesKubernetes else { return }
+        try await readPermissions(of: roles, cluster)
+        guard !cluster.isRecorded, try await !cluster.hasKeys(below: "/registry/") else { return }
+        // OpenShift has its own prefix. Of any other, only the key for compactions is known.
+        let isOpenShift = try await cluster.hasKeys(below: "/kubernetes.io/")
+        kubernetesKeys = isOpenShift ? .prefix("/kubernetes.io/") : .key("compact_rev_key")
+    }
+
+    private mutating func readPermissions(of wanted: [String], _ cluster: ClusterReader) async throws(StepFailure) {
+        for name in Set(wanted).intersection(roles).sorted() where permissions[name] == nil {
+            permissions[name] = try await cluster.permissions(ofRole: name)
         }
     }
 
-    private mutating func expect(role: String, _ change: Substring, _ effect: Effect) {
-        if change.isEmpty {
-            if !roles.contains(role) { roles.append(role) }
-        } else if change == ":delete" {
-            roles.removeAll { $0 == role }
-            permissions[role] = nil
-            granted[role] = nil
-            for user in users.keys { users[user]?.removeAll { $0 == role } }
-        } else if let keys = change.behind(":grant:") {
-            permissions[role]?.removeAll { $0.keys == keys }
-            granted[role, default: [:]][keys] = effect.after.flatMap(Permission.Kind.init(words:))
-        } else if let keys = change.behind(":revoke:") {
-            permissions[role]?.removeAll { $0.keys == keys }
-            granted[role]?[keys] = nil
-        }
+    /// Tries whether a user that exists can log in with this password.
+    mutating func tryLogin(of user: String, _ password: String, _ cluster: ClusterReader) async throws(StepFailure) {
+        guard isOn, users[user] != nil, try await cluster.canTryPassword(of: user) else { return }
+        if try await cluster.canLogIn(user, password: password) { accepted.insert(user) }
     }
 
-    private mutating func expect(user: String, _ change: Substring) {
-        if change.isEmpty {
-            users[user] = []
-            expected.insert(user)
-        } else if change == ":delete" {
-            users[user] = nil
-            accepted.remove(user)
-        } else if change == ":password" {
-            accepted.remove(user)
-            expected.insert(user)
-        } else if let role = change.behind(":grant:") {
-            if users[user]?.contains(role) == false { users[user]?.append(role) }
-        } else if let role = change.behind(":revoke:") {
-            users[user]?.removeAll { $0 == role }
-        }
+    /// The users and roles; a role whose permissions were not read has none.
+    var rules: AccessRules {
+        var rules = AccessRules(isOn: isOn)
+        rules.users = users
+        for role in roles { rules.roles[role] = permissions[role] ?? [] }
+        return rules
     }
 
-    /// The permission of a role on exactly this range, as observed or expected.
+    /// The permission of a role on exactly this range.
     func permission(of role: String, on range: KeyRange) -> Permission? {
-        if let found = permissions[role]?.first(where: { $0.range == range }) { return found }
-        return granted[role]?[KeyWords.range(range)].map { Permission($0, range) }
+        permissions[role]?.first { $0.range == range }
     }
 }
 
-extension Permission.Kind {
-    /// The text of the permission in an effect, such as `readwrite on prefix /orders/`.
-    fileprivate init?(words: String) {
-        switch words.split(separator: " ").first {
-        case "read": self = .read
-        case "write": self = .write
-        case "readwrite": self = .readWrite
-        default: return nil
-        }
-    }
-}
-
-extension Substring {
-    fileprivate func behind(_ prefix: String) -> String? {
-        hasPrefix(prefix) ? String(dropFirst(prefix.count)) : nil
+extension Prediction {
+    /// The prediction of a step that makes these changes.
+    init(_ changes: [AuthChange], _ seen: AuthSeen, outputs: Outputs, notes: [String] = []) {
+        let rules = seen.rules
+        self.init(
+            effects: changes.map { $0.effect(on: rules) }, outputs: outputs, notes: notes,
+            edits: ModelEdits(changes.map { .access($0) }))
     }
 }

@@ -20,6 +20,7 @@ struct RoleDelete: AuthEdit {
     static let canDropAccessRules = true
 
     @Argument("The role's name.") var role: String
+    @ArgumentGroup var override: LockoutOverride
 
     func validate() -> [FieldProblem] { FieldProblem.ofRole(role) }
 
@@ -28,17 +29,8 @@ struct RoleDelete: AuthEdit {
         return changes.isEmpty || holders.isEmpty ? [] : ["\(holders.joined(separator: ", ")) will lose the role"]
     }
 
-    var furthest: AuthSeen { AuthSeen(roles: [role]) }
+    var rolesInQuestion: [String] { [role] }
+    var lockout: LockoutOverride? { override }
 
-    func changes(_ seen: AuthSeen) throws(StepFailure) -> [AuthChange] {
-        guard seen.roles.contains(role) else { return [] }
-        guard role != rootName || !seen.isOn else { throw .rootIsNeeded }
-        return [.deleteRole(role)]
-    }
-}
-
-extension StepFailure {
-    fileprivate static let rootIsNeeded = StepFailure(
-        .refused, "authentication is on, and without the role root no user could change users or roles",
-        help: "disable authentication first, with auth-disable")
+    func changes(_ seen: AuthSeen) -> [AuthChange] { seen.roles.contains(role) ? [.deleteRole(role)] : [] }
 }

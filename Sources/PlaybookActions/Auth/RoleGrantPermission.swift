@@ -21,6 +21,7 @@ struct RoleGrantPermission: AuthEdit {
 
     @Argument("The role's name.") var role: String
     @ArgumentGroup var permission: PermissionFields
+    @ArgumentGroup var override: LockoutOverride
 
     func validate() -> [FieldProblem] {
         role == rootName
@@ -30,7 +31,7 @@ struct RoleGrantPermission: AuthEdit {
 
     var rolesInQuestion: [String] { [role] }
 
-    var furthest: AuthSeen { AuthSeen(roles: [role]) }
+    var lockout: LockoutOverride? { override }
 
     func changes(_ seen: AuthSeen) throws(StepFailure) -> [AuthChange] {
         try seen.expectRole(role)

@@ -22,6 +22,7 @@ struct RoleRevokePermission: AuthEdit {
 
     @Argument("The role's name.") var role: String
     @ArgumentGroup var range: KeyRangeArgument
+    @ArgumentGroup var override: LockoutOverride
 
     func validate() -> [FieldProblem] {
         FieldProblem.ofRole(role) + [range.shortened(accepting: .setToDefault)].compactMap(\.self)
@@ -30,7 +31,7 @@ struct RoleRevokePermission: AuthEdit {
     var rolesInQuestion: [String] { [role] }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> AuthSeen {
-        var seen = try await AuthSeen.read(cluster, isOn: try await cluster.authIsOn(), permissionsOf: [role])
+        var seen = try await usersAndRoles(cluster)
         for other in Set(seen.users.values.filter { $0.contains(role) }.joined()) where other != role {
             seen.permissions[other] = try await cluster.permissions(ofRole: other)
         }
@@ -43,8 +44,10 @@ struct RoleRevokePermission: AuthEdit {
         let own = (seen.permissions[role] ?? []).filter { $0.range != revoked && $0.range.overlaps(revoked) }
         var notes = own.map { "role \(role) keeps \($0.words), which \($0.range.words(on: revoked))" }
         for (other, permissions) in seen.permissions.sorted(by: { $0.key < $1.key }) where other != role {
-            guard let permission = permissions.first(where: { $0.range.overlaps(revoked) }) else { continue }
             let users = seen.users.filter { $0.value.contains(role) && $0.value.contains(other) }.keys.sorted()
+            guard !users.isEmpty, let permission = permissions.first(where: { $0.range.overlaps(revoked) }) else {
+                continue
+            }
             notes.append(
                 "\(users.joined(separator: ", ")) still has \(permission.words) through role \(other), which "
                     + permission.range.words(on: revoked))
@@ -52,7 +55,7 @@ struct RoleRevokePermission: AuthEdit {
         return notes
     }
 
-    var furthest: AuthSeen { AuthSeen(roles: [role], permissions: [role: [Permission(.readWrite, range.range)]]) }
+    var lockout: LockoutOverride? { override }
 
     func changes(_ seen: AuthSeen) throws(StepFailure) -> [AuthChange] {
         try seen.expectRole(role)

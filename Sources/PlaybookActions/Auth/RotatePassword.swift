@@ -59,8 +59,7 @@ struct RotatePassword: Action {
         var missing: [String] = []
         var withCurrent: [String] = []
         var withNew: [String] = []
-        /// Users that cannot be checked with a login yet, because an earlier step of the plan adds them, sets their
-        /// password, or enables authentication.
+        /// Users that cannot be checked with a login yet, because only an earlier step of the plan enables authentication.
         var untold: [String] = []
 
         init(isOn: Bool, ownUser: String? = nil, withCurrent: [String] = [], withNew: [String] = []) {
@@ -75,8 +74,7 @@ struct RotatePassword: Action {
         let old = try await cluster.password(current, of: "the user in use")
         let new = try await cluster.password(password, of: "the other user")
         guard old != new else { throw .samePasswords }
-        let isOn = try await cluster.authIsOn()
-        let there = try await AuthSeen.read(cluster, isOn: isOn, permissionsOf: [])
+        let there = try await AuthSeen.read(cluster, permissionsOf: [])
         var seen = Observation(isOn: there.isOn, ownUser: there.ownUser)
         guard seen.isOn else { return seen }
         for user in users {
@@ -84,7 +82,7 @@ struct RotatePassword: Action {
                 seen.missing.append(user)
                 continue
             }
-            guard isOn, !there.expected.contains(user) else {
+            guard try await cluster.canTryPassword(of: user) else {
                 seen.untold.append(user)
                 continue
             }
@@ -111,7 +109,9 @@ struct RotatePassword: Action {
         outputs.user = other
         guard seen.withCurrent.count == 1 else { throw .bothAreInUse(users) }
         let note = "the sessions of \(inUse) continue; those of \(other) end, if there are any"
-        return Prediction(effects: [change(of: other).effect], outputs: outputs, notes: [note])
+        return Prediction(
+            effects: [change(of: other).effect], outputs: outputs, notes: [note],
+            edits: ModelEdits([.access(change(of: other))]))
     }
 
     func act(

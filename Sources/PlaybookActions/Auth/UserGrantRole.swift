@@ -21,8 +21,6 @@ struct UserGrantRole: AuthEdit {
 
     @ArgumentGroup var holding: RoleHolding
 
-    var furthest: AuthSeen { AuthSeen(users: [holding.user: []], roles: [holding.role]) }
-
     func changes(_ seen: AuthSeen) throws(StepFailure) -> [AuthChange] {
         let (user, role) = (holding.user, holding.role)
         let held = try seen.held(by: user)

@@ -37,12 +37,8 @@ struct UserPasswd: AuthEdit {
     func newPassword(of name: String) -> SecretReference? { name == user ? password : nil }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> AuthSeen {
-        let isOn = try await cluster.authIsOn()
-        var seen = try await AuthSeen.read(cluster, isOn: isOn, permissionsOf: [])
-        let text = try await cluster.password(password, of: "user \(user)")
-        // A login cannot verify a password that an earlier step of the plan will set.
-        guard isOn, seen.users[user] != nil, !seen.expected.contains(user) else { return seen }
-        if try await cluster.canLogIn(user, password: text) { seen.accepted.insert(user) }
+        var seen = try await usersAndRoles(cluster)
+        try await seen.tryLogin(of: user, try await cluster.password(password, of: "user \(user)"), cluster)
         return seen
     }
 
@@ -57,8 +53,6 @@ struct UserPasswd: AuthEdit {
         performer.skipReadingBack()
         return prediction.outputs
     }
-
-    var furthest: AuthSeen { AuthSeen(users: [user: []]) }
 
     func changes(_ seen: AuthSeen) throws(StepFailure) -> [AuthChange] {
         _ = try seen.held(by: user)

@@ -23,11 +23,15 @@ struct Assert: Action {
     ]
     static let changesCluster = false
     static let isCheck = true
+    static let standIns = Pause.standIns
 
     @Argument("The conditions that must be true.") var that: [BareExpression]
     @Argument("The message if one of them is false.") var message: String?
 
-    var reads: [Subject] { [.anything] }
+    var reads: [Subject] {
+        that.contains { $0.mentionsCluster || $0.mentionsMember }
+            ? [.members, .leader, .alarms, .storage, .revision] : []
+    }
 
     /// The results of the conditions, and the values of their operands.
     struct Observation: Sendable {

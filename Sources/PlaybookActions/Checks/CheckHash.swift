@@ -74,7 +74,8 @@ struct CheckHash: Action {
     private func hashes(
         of view: ClusterView, _ revision: Int64, _ cluster: ClusterReader
     ) async throws(StepFailure) -> [MemberHash] {
-        let results = await concurrently(view.voters) { member -> Result<MemberHash, StepFailure> in
+        let results = await concurrently(view.voters.filter { !$0.isPlanned }) {
+            member -> Result<MemberHash, StepFailure> in
             do throws(StepFailure) { return .success(try await hash(of: member, revision, cluster)) } catch {
                 return .failure(error)
             }

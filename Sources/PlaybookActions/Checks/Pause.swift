@@ -29,6 +29,7 @@ struct Pause: Action {
     ]
     static let waitsForOthers = true
     static let changesCluster = false
+    static let standIns = ["message": "a message \(StandIn.words)"]
 
     @Argument("What the operator should do. Put a command on a line of its own, so that it can be pasted.")
     var message: String

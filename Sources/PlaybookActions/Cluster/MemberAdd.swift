@@ -77,7 +77,7 @@ struct MemberAdd: Action {
         if let same = existing(in: seen.view) {
             return Prediction(
                 effects: same.isStarted ? [] : start, outputs: outputs(same.id, seen.view),
-                notes: ["\(same.reference) already has these peer URLs"])
+                notes: ["\(same.reference) already has these peer URLs"], restsOn: [])
         }
         try seen.view.expectFree(peerUrls)
         if let name, let taken = seen.view.members.first(where: { $0.name == name || $0.intendedName == name }) {
@@ -85,8 +85,9 @@ struct MemberAdd: Action {
         }
         let add = Effect(
             "add", .memberAdd(peerURLs: peerUrls, learner: learner),
-            after: "\(name.map { "\($0), " } ?? "")\(promised)")
-        return Prediction(effects: [add] + start, notes: seen.notes)
+            after: "\(name.map { "\($0), " } ?? "")\(promised)", contents: .init(facts: [name ?? ""]))
+        return Prediction(
+            effects: [add] + start, notes: seen.notes, edits: ModelEdits([.member(name: name)]), restsOn: [])
     }
 
     func act(
@@ -212,6 +213,6 @@ extension StepFailure {
             .failed, "\(member.reference) already has this name, at \(member.peerURLs.joined(separator: ", "))",
             help:
                 "choose another name, or remove that member first: etcd distinguishes members by name when "
-                + "they start")
+                + "they start", restsOn: [.memberList])
     }
 }

@@ -56,10 +56,10 @@ struct MemberPromote: Action {
     func predict(_ seen: ClusterView) throws(StepFailure) -> Prediction<Outputs> {
         let target = try target(in: seen)
         var outputs = Outputs()
-        outputs.id = target.hexID
+        outputs.id = MemberID.format(target.id)
         guard target.isLearner else {
             outputs.endpoints = Self.endpoints(in: seen, with: target)
-            return Prediction(outputs: outputs, notes: ["\(target.reference) is already a voter"])
+            return Prediction(outputs: outputs, notes: ["\(target.reference) is already a voter"], restsOn: [])
         }
         guard !target.isMislisted else {
             throw StepFailure(
@@ -73,7 +73,8 @@ struct MemberPromote: Action {
         if !wait, let late = Self.lateness(of: target, in: seen) { throw .late(late) }
         let effect = Effect("promote", .memberPromote(target.reference), before: "learner", after: "voter")
         let fragile = "warning: a cluster of two voters stops if either of them fails: add a third one soon"
-        return Prediction(effects: [effect], outputs: outputs, notes: seen.voters.count == 1 ? [fragile] : [])
+        return Prediction(
+            effects: [effect], outputs: outputs, notes: seen.voters.count == 1 ? [fragile] : [], restsOn: [])
     }
 
     func act(

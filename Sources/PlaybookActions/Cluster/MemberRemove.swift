@@ -62,7 +62,8 @@ struct MemberRemove: Action {
         if evenIfMissing, case .none = seen.find(member) {
             outputs.changed = false
             outputs.id = ""
-            return Prediction(outputs: outputs, notes: ["no member matches \(member.text): nothing to remove"])
+            return Prediction(
+                outputs: outputs, notes: ["no member matches \(member.text): nothing to remove"], restsOn: [])
         }
         let target = try expected(in: seen)
         // An earlier run may have replaced the member by one with the same name or URL.
@@ -70,7 +71,7 @@ struct MemberRemove: Action {
             throw .notTheFailedOne(target.reference)
         }
         outputs.changed = true
-        outputs.id = target.hexID
+        outputs.id = MemberID.format(target.id)
         if onlyIf == .learner, !target.isLearner {
             throw StepFailure(.failed, "\(target.reference) is a voter, but only-if: learner is set")
         }
@@ -81,8 +82,8 @@ struct MemberRemove: Action {
         }
         let effect = Effect(
             "remove", .memberRemove(target.reference), before: description(of: target),
-            overrides: overrides)
-        return Prediction(effects: [effect], outputs: outputs)
+            overrides: overrides, contents: .init(facts: ["\(target.isLearner)", "\(target.isHealthy)"]))
+        return Prediction(effects: [effect], outputs: outputs, restsOn: [])
     }
 
     func act(

@@ -37,7 +37,7 @@ struct MemberStart: Sendable {
             guard ContinuousClock.now < end, !Task.isCancelled else {
                 throw StepFailure(
                     .unknown, "\(name) has not started yet: \(await command.words())",
-                    help: help + ". To run the command again, resume with --assume undone")
+                    help: help + ". To run the command again, resume with --assume undone", next: .assume)
             }
             performer.reader.wait(for: "\(name) to start")
             try? await performer.reader.sleep(.milliseconds(250))

@@ -42,7 +42,7 @@ struct MemberUpdate: Action {
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> ClusterView {
         var view = try await cluster.namedView()
         await cluster.tryPeerURLs(in: &view)
-        if cluster.version >= .two, let danger = danger(in: view) { throw danger }
+        if cluster.version.has(.updateBesideSilentVoter), let danger = danger(in: view) { throw danger }
         return view
     }
 
@@ -58,9 +58,9 @@ struct MemberUpdate: Action {
     func predict(_ seen: ClusterView) throws(StepFailure) -> Prediction<Outputs> {
         let target = try seen.require(member)
         var outputs = Outputs()
-        outputs.id = target.hexID
+        outputs.id = MemberID.format(target.id)
         guard Set(target.peerURLs) != Set(peerUrls) else {
-            return Prediction(outputs: outputs, notes: ["\(target.reference) already has these peer URLs"])
+            return Prediction(outputs: outputs, notes: ["\(target.reference) already has these peer URLs"], restsOn: [])
         }
         try seen.expectFree(peerUrls, besides: target)
         if target.isLearner, let version = seen.version, !ServerVersion.updatesLearners(version) {
@@ -69,9 +69,11 @@ struct MemberUpdate: Action {
         let effect = Effect(
             "update", .memberUpdate(target.reference, peerURLs: peerUrls),
             before: Member.words(isLearner: target.isLearner, peerURLs: target.peerURLs),
-            after: Member.words(isLearner: target.isLearner, peerURLs: peerUrls))
+            after: Member.words(isLearner: target.isLearner, peerURLs: peerUrls),
+            contents: .init(facts: target.peerURLs.sorted()))
         let warning = danger(in: seen).map { ["warning: \($0.message); a playbook with version: 2 refuses this"] } ?? []
-        return Prediction(effects: [effect], outputs: outputs, notes: warning + [Self.restart(target, peerUrls)])
+        return Prediction(
+            effects: [effect], outputs: outputs, notes: warning + [Self.restart(target, peerUrls)], restsOn: [])
     }
 
     private static func restart(_ member: MemberView, _ urls: [String]) -> String {

@@ -124,7 +124,7 @@ extension ClusterView {
         throw StepFailure(
             .failed,
             "\(taken.reference) already uses one of these peer URLs: \(taken.peerURLs.joined(separator: ", "))",
-            help: "a peer URL belongs to one member; remove that member first, or update it")
+            help: "a peer URL belongs to one member; remove that member first, or update it", restsOn: [.memberList])
     }
 }
 

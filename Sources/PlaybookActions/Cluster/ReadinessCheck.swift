@@ -86,7 +86,8 @@ struct ReadinessCheck {
             .timedOut,
             "\(PlaybookDuration(timeout)) after \(member.reference) was \(work), "
                 + "still waiting for \(missing)",
-            help: "check the members with etcd-playbook health, then resume; finished members are skipped")
+            help: "check the members with etcd-playbook health, then resume; finished members are skipped",
+            next: .resume)
     }
 }
 

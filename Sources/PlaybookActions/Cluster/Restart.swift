@@ -113,7 +113,7 @@ struct Restart: Action {
     }
 
     func predict(_ seen: Observation) throws(StepFailure) -> Prediction<Outputs> {
-        var prediction = Prediction<Outputs>(notes: seen.notes)
+        var prediction = Prediction<Outputs>(notes: seen.notes, restsOn: `where` == nil ? [] : nil)
         for member in seen.targets {
             if member.id == seen.view.leader?.id, let move = handover(from: member, seen.view, seen, waiting: []) {
                 prediction.effects.append(move)
@@ -147,7 +147,8 @@ struct Restart: Action {
             if next.id == view.leader?.id { try await handOver(from: next, seen, waiting: rest, performer) }
             view = try await cluster.view(quotas: true)
             guard let member = view.member(next.id) else {
-                throw StepFailure(.failed, "\(next.reference) is no longer a member", help: "resume to skip it")
+                throw StepFailure(
+                    .failed, "\(next.reference) is no longer a member", help: "resume to skip it", next: .resume)
             }
             try expectProof(for: member, view, cluster)
             try await watch(member, view, performer).restart(effect(on: member, seen))

@@ -165,7 +165,7 @@ struct RestartWatch: Sendable {
                 let late = "\(member.reference) \(isOld ? "was not restarted" : "did not come back")"
                 throw StepFailure(
                     .timedOut, unmet ?? "\(late) within \(PlaybookDuration(limit))",
-                    help: "resume the run, and follow its instruction; member-timeout sets the time")
+                    help: "resume the run, and follow its instruction; member-timeout sets the time", next: .resume)
             }
             try await instruction.see(view, about: [member.id])
             cluster.wait(for: unmet ?? waiting(isOld: isOld))
@@ -179,7 +179,8 @@ struct RestartWatch: Sendable {
         let end = ContinuousClock.now + conditionLimit
         while let unmet = unmet(in: try await cluster.viewIfReachable(quotas: true)) {
             guard ContinuousClock.now < end else {
-                throw StepFailure(.timedOut, unmet, help: "correct that on its host, restart it there, and resume")
+                throw StepFailure(
+                    .timedOut, unmet, help: "correct that on its host, restart it there, and resume", next: .resume)
             }
             cluster.wait(for: unmet)
             try await cluster.sleep(.milliseconds(500))
@@ -219,11 +220,12 @@ struct RestartWatch: Sendable {
         let words = await command.words()
         guard case .exited(let code)? = command.status, code != 255 else {
             return StepFailure(
-                .unknown, "\(member.reference) has not restarted so far: \(words)", help: Self.helpIfOpen)
+                .unknown, "\(member.reference) has not restarted so far: \(words)", help: Self.helpIfOpen, next: .assume
+            )
         }
         return StepFailure(
             .failed, "\(member.reference) was not restarted: \(words)",
-            help: "correct the cause, then resume. To use another command, start a new run instead")
+            help: "correct the cause, then resume. To use another command, start a new run instead", next: .resume)
     }
 
     private static let helpIfOpen =
@@ -239,7 +241,7 @@ struct RestartWatch: Sendable {
         if let trouble {
             return StepFailure(
                 .unknown, "the restart of \(member.reference) cannot be checked: \(trouble); \(await command.words())",
-                help: "correct that, then resume")
+                help: "correct that, then resume", next: .resume)
         }
         let time = Task.isCancelled ? "in time" : "within \(PlaybookDuration(limit))"
         let down = (view?.members ?? []).filter {
@@ -253,11 +255,11 @@ struct RestartWatch: Sendable {
         guard isOld else {
             return StepFailure(
                 .unknown, "\(member.reference) did not come back \(time)\(rest); \(words)",
-                help: "on its host, run etcd-playbook diagnose. Start it there, then resume")
+                help: "on its host, run etcd-playbook diagnose. Start it there, then resume", next: .resume)
         }
         let first = down.map { "start \($0.name) first; " }.joined()
         return StepFailure(
             .unknown, "\(member.reference) was not restarted \(time)\(rest); \(words)",
-            help: first + Self.helpIfOpen)
+            help: first + Self.helpIfOpen, next: .assume)
     }
 }

@@ -51,6 +51,7 @@ struct Compact: Action {
         false
 
     static let canDestroy = true
+    static let standIns = ["revision": "\(StandIn.revision)"]
     static let constraints: [FieldConstraint] = [
         .exactlyOne(["revision", "keep-revisions"]), .excludes("below", ["revision"]),
     ]
@@ -65,6 +66,8 @@ struct Compact: Action {
         var newest: Int64
         /// Whether the latest revision is yet to be created, by the run lock.
         var countsLock = false
+        /// Whether earlier steps of the plan create revisions, so that there may be more.
+        var followsWrites = false
         /// The revision to compact to; nil if there is nothing to discard yet.
         var target: Int64?
         /// Whether this revision is already compacted.
@@ -85,6 +88,7 @@ struct Compact: Action {
     }
 
     var reads: [Subject] { [.revision, .compaction] }
+    private var hasStandIn: Bool { revision == StandIn.revision }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
         do throws(StepFailure) { return try await look(cluster) } catch {
@@ -94,8 +98,11 @@ struct Compact: Action {
 
     private func look(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
         let newest = try await cluster.newestRevision() &+ cluster.lockRevisions
-        let target = revision ?? keepRevisions.flatMap { Self.oldest(keeping: $0, of: newest) }
+        let target =
+            revision.map { hasStandIn && cluster.isPlanning ? newest : $0 }
+            ?? keepRevisions.flatMap { Self.oldest(keeping: $0, of: newest) }
         var seen = Observation(newest: newest, target: target)
+        seen.followsWrites = cluster.followsChange(of: [.revision])
         seen.countsLock = cluster.lockRevisions > 0
         seen.further = try await further(than: target, newest, cluster)
         guard target != nil || !seen.further.isEmpty, target ?? 0 <= newest else { return seen }
@@ -132,12 +139,19 @@ struct Compact: Action {
         var outputs = Outputs()
         outputs.changed = true
         outputs.revision = target
-        var notes = seen.countsLock && revision == nil ? [Self.newestIsLock(seen.newest)] : []
+        var notes = seen.countsLock && revision == nil && !seen.followsWrites ? [Self.newestIsLock(seen.newest)] : []
         if let below, let keepRevisions, !seen.further.isEmpty {
             notes.append(
                 "keeps fewer than \(keepRevisions) revisions if the data still fills \(below) of a quota, or more")
         }
-        return Prediction(effects: [Self.effect("compact", target, seen.newest)], outputs: outputs, notes: notes)
+        var effect = Self.effect("compact", target, seen.newest)
+        if hasStandIn {
+            (effect.after, outputs.revision) = ("history starts at a revision \(StandIn.words)", nil)
+        } else if seen.followsWrites, let keepRevisions {
+            effect.after = "the last \(keepRevisions) revisions remain"
+        }
+        // More revisions than the plan knows of leave only more to discard.
+        return Prediction(effects: [effect], outputs: outputs, notes: notes, restsOn: [])
     }
 
     func possibleEffects(_ seen: Observation, isTouched: (Subject) -> Bool) -> [Effect] {

@@ -111,7 +111,7 @@ struct Delete: Action {
         if case .integer(let deleted)? = cluster.totals["deleted"] { found.deletedBefore = deleted }
         found.wasBegun = cluster.wasBegun(Self.effectID)
         // Playbooks of version 1 rely on all or nothing, as far as a server can do that in time.
-        found.isDivided = listedIn == nil && found.count > (cluster.version == .one ? 500_000 : 100_000)
+        found.isDivided = listedIn == nil && found.count > (cluster.version.has(.dividedDeletion) ? 100_000 : 500_000)
         if let listedIn {
             let listed = try await ListedKeys(in: listedIn, keys, cluster)
             (found.listed, found.count, found.pair) = (listed, listed.count, nil)
@@ -120,6 +120,12 @@ struct Delete: Action {
     }
 
     func predict(_ found: Found) throws(StepFailure) -> Prediction<Outputs> {
+        var prediction = try deletion(of: found)
+        prediction.source = found.listed?.digest
+        return prediction
+    }
+
+    private func deletion(of found: Found) throws(StepFailure) -> Prediction<Outputs> {
         if let expectCount, expectCount != found.count + found.deletedBefore {
             throw .unexpected(found, expectCount, keys)
         }
@@ -131,14 +137,17 @@ struct Delete: Action {
             return Prediction(outputs: outputs, notes: notes)
         }
         if let listed = found.listed, !listed.effects.isEmpty {
-            return Prediction(effects: listed.effects, outputs: outputs, notes: listed.notes)
+            return Prediction(effects: listed.effects, outputs: outputs, notes: listed.notes, edits: listed.edits)
         }
         let before = found.pair.map(KeyWords.size) ?? KeyWords.count(found.count)
         let revision = found.pair?.modRevision ?? found.listed?.newestRevision ?? found.revision
-        let contents = Effect.Contents(old: found.pair?.value, oldRevision: revision)
+        let contents =
+            found.pair.map { Effect.Contents(replacing: $0, with: nil) }
+            ?? .init(oldRevision: revision, counts: [found.count])
         return Prediction(
             effects: [Effect(Self.effectID, keys.deletion, before: before, contents: contents)], outputs: outputs,
-            notes: found.listed?.notes ?? (found.isDivided ? [Self.inParts] : []))
+            notes: found.listed?.notes ?? (found.isDivided ? [Self.inParts] : []),
+            edits: found.listed?.edits ?? ModelEdits([.delete(keys)]))
     }
 
     func predictAttempt(_ found: Found) throws(StepFailure) -> Prediction<Outputs> {

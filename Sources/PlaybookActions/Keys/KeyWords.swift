@@ -1,4 +1,5 @@
 import EtcdClient
+import PlaybookEngine
 import PlaybookLanguage
 import PlaybookRecord
 
@@ -6,15 +7,16 @@ import PlaybookRecord
 enum KeyWords {
     /// `5B`, `5B, lease 694d71ddacfda227`.
     static func size(_ pair: KeyValue) -> String {
-        let size = ByteSize(Int64(pair.value.count)).description
-        return pair.lease == 0 ? size : "\(size), lease \(LeaseID(pair.lease).text)"
+        let size = pair.value == StandIn.value ? "a value \(StandIn.words)" : "\(ByteSize(Int64(pair.value.count)))"
+        guard pair.lease != 0 else { return size }
+        return "\(size), lease \(StandIn.isID(pair.lease) ? StandIn.words : LeaseID(pair.lease).text)"
     }
 
     /// The text for a pair before and after a write. The two texts differ if the pairs do.
     static func change(from found: KeyValue?, to written: KeyValue) -> (before: String?, after: String) {
         guard let found else { return (nil, size(written)) }
         let (before, after) = (size(found), size(written))
-        guard before == after else { return (before, after) }
+        guard before == after, written.value != StandIn.value else { return (before, after) }
         return (before, found.value == written.value ? "\(after), written again" : "\(after), another value")
     }
 
@@ -60,8 +62,15 @@ extension Effect.Contents {
     /// - Parameters:
     ///   - found: the current pair; nil if the key does not exist.
     ///   - value: the new value; nil for a deletion.
-    init(replacing found: KeyValue?, with value: [UInt8]?) {
-        self.init(old: found?.value, new: value, oldRevision: found?.modRevision ?? 0)
+    ///   - lease: the new lease.
+    init(replacing found: KeyValue?, with value: [UInt8]?, lease: Int64 = 0) {
+        let numbers: [Int64] = [Int64(found?.value.count ?? 0), found?.lease ?? 0, Int64(value?.count ?? 0), lease]
+        self.init(old: found?.value, new: value, oldRevision: found?.modRevision ?? 0, counts: numbers)
+    }
+
+    /// For a change whose facts are numbers.
+    init(old: [UInt8]? = nil, new: [UInt8]? = nil, oldRevision: Int64? = nil, counts: [Int64]) {
+        self.init(old: old, new: new, oldRevision: oldRevision, facts: counts.map { String($0) })
     }
 }
 

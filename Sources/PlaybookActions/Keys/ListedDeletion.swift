@@ -1,3 +1,4 @@
+import BackupPlaces
 import ClusterBackup
 import EtcdClient
 import PlaybookEngine
@@ -12,6 +13,9 @@ struct ListedKeys: Sendable, Equatable {
     private var revisions: [Int64] = []
     /// One for each key; empty if there are too many.
     private(set) var effects: [Effect] = []
+    private(set) var edits = ModelEdits.unknown
+    /// The digest of the file.
+    private(set) var digest: ValueDigest?
     /// How many keys do not exist, and the first of them.
     private var missing: (count: Int64, first: [UInt8]?) = (0, nil)
 
@@ -22,6 +26,7 @@ struct ListedKeys: Sendable, Equatable {
     /// Looks for the keys of a file, which must all be in the range.
     init(in file: String, _ range: KeyRange, _ cluster: ClusterReader) async throws(StepFailure) {
         let listed = try await Self.names(in: file, range)
+        (edits, digest) = (cluster.edits, ValueDigest(ofFile: LocalBackup(path: file)))
         let pairs = KeyPairs(listed.lazy.map { KeyFile.Pair(key: $0, value: []) })
         // A key that was created after the step began to delete is not the one that the file means.
         let begun = cluster.earlierCalls.first { $0.isOpen || $0.isMade }?.intent.seen ?? .max
@@ -54,6 +59,7 @@ struct ListedKeys: Sendable, Equatable {
             return
         }
         names.append(name)
+        edits.add(.delete(.key(name)))
         revisions.append(pair.modRevision)
         if count <= Self.mostEffects { effects.append(.deletion(of: pair)) }
     }

@@ -101,24 +101,34 @@ struct Mirror: Action {
     }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> MirrorDifference {
-        try await difference(at: nil, cluster)
+        // Later changes and the leases of another cluster are unknown, and a recorded state has no values to copy.
+        let isKnown = follow == nil && !(keepLeases && from != nil) && !cluster.isRecorded
+        var edits = isKnown ? cluster.edits : .unknown
+        var seen = try await difference(at: nil, cluster) { writes in
+            for write in writes where edits.isKept && (prune || write.value != nil) {
+                edits.add(write.edit(keepingLease: keepLeases))
+            }
+        }
+        seen.edits = edits
+        return seen
     }
 
     func predict(_ seen: MirrorDifference) throws(StepFailure) -> Prediction<Outputs> {
-        var prediction = Prediction<Outputs>()
+        var prediction = Prediction<Outputs>(edits: seen.edits)
         if keepLeases, from != nil, seen.leased > 0 { prediction.effects.append(MirrorLeases.effect) }
         if seen.writes > 0 {
             prediction.effects.append(
                 Effect(
                     Self.copying, .keysWritten(KeyText(target.key), end: KeyText(target.rangeEnd)),
                     before: seen.replaced == 0 ? nil : "\(KeyWords.count(seen.replaced)) with another value",
-                    after: KeyWords.count(seen.writes), contents: .init(oldRevision: seen.newestReplaced)))
+                    after: KeyWords.count(seen.writes),
+                    contents: .init(oldRevision: seen.newestReplaced, counts: [seen.replaced, seen.writes])))
         }
         if prune, seen.surplus > 0 {
             prediction.effects.append(
                 Effect(
                     Self.pruning, target.deletion, before: KeyWords.count(seen.surplus),
-                    contents: .init(oldRevision: seen.newestSurplus)))
+                    contents: .init(oldRevision: seen.newestSurplus, counts: [seen.surplus])))
         }
         if let follow {
             prediction.effects.append(

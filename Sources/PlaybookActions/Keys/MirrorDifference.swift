@@ -2,6 +2,7 @@ import ClusterBackup
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
+import PlaybookRecord
 
 /// How a copy differs from its source, in numbers.
 struct MirrorDifference: Sendable, Equatable {
@@ -21,6 +22,9 @@ struct MirrorDifference: Sendable, Equatable {
     var leased: Int64 = 0
     /// The revision of the source.
     var revision: Int64
+    /// The digest of the source, if it is a file.
+    var source: ValueDigest?
+    var edits = ModelEdits.unknown
 
     init(revision: Int64) { self.revision = revision }
 }
@@ -40,6 +44,11 @@ struct MirrorWrite: Sendable {
         let revision = found?.modRevision ?? 0
         return value.map { .put(key, $0, lease: keepingLease ? lease : 0, found: revision) }
             ?? .delete(key, found: revision)
+    }
+
+    func edit(keepingLease: Bool) -> ModelEdits.Edit {
+        value.map { .put(KeyValue(key: key, value: $0, lease: keepingLease ? lease : 0), replacing: found) }
+            ?? .delete(.key(key))
     }
 
     var bytes: Int { key.count + (value?.count ?? 0) + (found?.value.count ?? 0) + 64 }
@@ -110,6 +119,7 @@ struct MirrorComparison {
             (part, bytes) = ([], 0)
         }
         if !part.isEmpty { try await take(part) }
+        difference.source = keys.first.digest
         return difference
     }
 

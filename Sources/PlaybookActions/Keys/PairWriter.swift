@@ -32,6 +32,8 @@ struct PairWriter: Sendable {
     var isParallel = true
     /// The lease that a key is written with; 0 for none.
     var lease: @Sendable (_ key: [UInt8]) -> Int64 = { _ in 0 }
+    /// Whether a key that has its value, but another lease, is written.
+    var comparesLeases = false
 
     /// What is known of a source after its last pair.
     struct Whole: Sendable, Equatable {
@@ -49,13 +51,19 @@ struct PairWriter: Sendable {
         var summary = ImportSummary()
         /// Keys that the step has written before, and that have changed since.
         var changedSince: Int64 = 0
+        var edits = ModelEdits.unknown
     }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
-        var (seen, parts) = (Observation(), 0)
+        var (seen, parts) = (Observation(edits: cluster.edits), 0)
         let whole = try await eachComparedPart(cluster) { part in
             parts += 1
             seen.add(part)
+            for index in part.writes.indices {
+                guard seen.edits.isKept else { break }
+                let write = part.writes[index]
+                seen.edits.add(.put(written(write.pair), replacing: write.found))
+            }
             (seen.writes, seen.kept) = parts == 1 ? (part.writes, part.kept) : (nil, [])
         }
         seen.whole = whole
@@ -78,7 +86,8 @@ struct PairWriter: Sendable {
         into part: inout ImportPart
     ) {
         for (place, found) in zip(places, found) {
-            if found.map({ $0.value == pairs[place].value }) == true || written.contains(place) {
+            let isEqual = found.map { $0.value == pairs[place].value && (!comparesLeases || $0.lease == lease($0.key)) }
+            if isEqual == true || written.contains(place) {
                 part.equal += 1
             } else if found != nil, existing == .keep {
                 part.kept.append(pairs[place].key)
@@ -102,7 +111,9 @@ struct PairWriter: Sendable {
                 "not written again: \(KeyWords.count(seen.changedSince)) that changed after this step wrote them")
         }
         let effects = effect(of: seen).map { [$0] } ?? seen.writes?.map(effect) ?? []
-        var prediction = Prediction(effects: effects, outputs: outputs, notes: seen.whole.notes + notes)
+        var prediction = Prediction(
+            effects: effects, outputs: outputs, notes: seen.whole.notes + notes, edits: seen.edits)
+        prediction.source = seen.whole.digest
         // Another client may change the other keys before the writes.
         prediction.isCompared = summary.equal == 0 && kept == 0
         // Another client has written the key, so an earlier call may or may not have written it before.
@@ -201,7 +212,8 @@ struct PairWriter: Sendable {
             "import", .keysWritten(KeyText(range.key), end: KeyText(range.rangeEnd)),
             before: summary.replaced == 0 ? nil : "\(KeyWords.count(Int64(summary.replaced))) with another value",
             after: KeyWords.count(Int64(summary.count)), value: seen.whole.digest,
-            contents: .init(oldRevision: summary.newestReplaced))
+            contents: .init(
+                oldRevision: summary.newestReplaced, counts: [Int64(summary.replaced), Int64(summary.count)]))
     }
 
     private func change(_ write: ImportWrite) -> KeyChange {
@@ -209,13 +221,17 @@ struct PairWriter: Sendable {
         return .put(pair.key, pair.value, lease: lease(pair.key), found: write.found?.modRevision ?? 0)
     }
 
+    private func written(_ pair: KeyFile.Pair) -> KeyValue {
+        KeyValue(key: pair.key, value: pair.value, lease: lease(pair.key))
+    }
+
     private func effect(_ write: ImportWrite) -> Effect {
-        let pair = write.pair
-        let words = KeyWords.change(
-            from: write.found, to: KeyValue(key: pair.key, value: pair.value, lease: lease(pair.key)))
+        let pair = written(write.pair)
+        let words = KeyWords.change(from: write.found, to: pair)
         return Effect(
             Self.name(of: pair.key), .key(KeyText(pair.key)), before: words.before, after: words.after,
-            value: ValueDigest(of: pair.value), contents: .init(replacing: write.found, with: pair.value))
+            value: ValueDigest(of: pair.value),
+            contents: .init(replacing: write.found, with: pair.value, lease: pair.lease))
     }
 
     private static func name(of key: [UInt8]) -> String { "put:\(KeyText(key))" }

@@ -18,6 +18,11 @@ struct Put: Action {
         only-if: absent or only-if: present, the key stays unchanged if the condition is false. With only-if: \
         revision N, the step fails if the key holds another value and was last written at another revision. \
         Because the key is read first, the user needs permission to read it.
+
+        In a step with for-each, batch writes the keys in shared transactions, as import does. That is much faster. The \
+        loop then runs as one step, whose outputs are changed, written and unchanged. Only the arguments can use item, \
+        and only key, value, lease and only-if: absent are allowed. If two items name the same key, only the value \
+        that would remain is written.
         """
     static let examples = [
         ActionExample(
@@ -40,12 +45,40 @@ struct Put: Action {
                 key: {hex: 00ff01}
                 value: {base64: AAECAw==}
             """),
+        ActionExample(
+            "Write the keys of a loop in shared transactions.",
+            """
+            - for-each: [eu, us, asia]
+              action: put
+              with: {key: "/regions/${{ item }}", value: open, batch: 100}
+            """),
     ]
     static let comparesBeforeWriting = true
+    static let standIns = ["value": String(decoding: StandIn.value, as: UTF8.self)]
+    static var batchOutputs: (any OutputSet.Type)? { WrittenKeys.self }
+    static func batch(of items: [Put]) -> (any Action)? { PutBatch(puts: items) }
 
     @ArgumentGroup var fields: PutFields
     @Argument("Write only if the key is absent, present, or was last written at revision N.") var onlyIf: PutCondition?
     @Argument("Write the key even if it already holds this value with this lease.") var always = false
+    @Argument(
+        "With for-each: the number of keys in one transaction; fewer if the server accepts fewer.", in: 1...10_000)
+    var batch: Int64?
+
+    static let constraints: [FieldConstraint] = [.excludes("batch", ["always"])]
+
+    func validate() -> [FieldProblem] {
+        guard batch != nil else { return [] }
+        let others = [
+            "ignore-value": fields.ignoreValue, "ignore-lease": fields.ignoreLease,
+            "only-if": onlyIf != nil && onlyIf != .isAbsent,
+        ]
+        return others.filter(\.value).keys.sorted().map { name in
+            FieldProblem(
+                name, with: ["batch"], "a batch cannot have this \(name)",
+                help: "with batch, use only key, value, lease and only-if: absent")
+        }
+    }
 
     struct Outputs: OutputSet {
         @Output("Whether the key was written.") var changed: Bool?
@@ -71,7 +104,10 @@ struct Put: Action {
             if let reason = try reasonToLeave(found) { return unchanged(found, because: reason) }
             throw .nothingToKeep(key)
         }
-        if let found, !always, written.value == found.value, written.lease == found.lease { return unchanged(found) }
+        let isKnown = fields.ignoreValue || written.value != StandIn.value
+        if let found, !always, isKnown, written.value == found.value, written.lease == found.lease {
+            return unchanged(found)
+        }
         if let reason = try reasonToLeave(found) { return unchanged(found, because: reason) }
         var outputs = Outputs()
         outputs.changed = true
@@ -81,8 +117,8 @@ struct Put: Action {
             effects: [
                 Effect(
                     "put", .key(key), before: words.before, after: words.after, value: ValueDigest(of: written.value),
-                    contents: .init(replacing: found, with: written.value))
-            ], outputs: outputs)
+                    contents: .init(replacing: found, with: written.value, lease: written.lease))
+            ], outputs: outputs, edits: ModelEdits([.put(written, replacing: found)]))
     }
 
     func predictAttempt(_ found: KeyValue?) throws(StepFailure) -> Prediction<Outputs> {
@@ -163,6 +199,11 @@ extension StepFailure {
     }
 
     fileprivate static func otherRevision(_ key: KeyText, _ found: KeyValue?, _ wanted: Int64) -> StepFailure {
+        guard found?.modRevision != StandIn.revision else {
+            var failure = StepFailure(.failed, "an earlier step writes \(key), and only-if requires revision \(wanted)")
+            failure.isOpen = true
+            return failure
+        }
         let state = found.map { "was last written at revision \($0.modRevision)" } ?? "does not exist"
         return StepFailure(.failed, "\(key) \(state), but only-if requires revision \(wanted)")
     }

@@ -57,6 +57,9 @@ struct Rename: Action {
         var takenCount: Int64 = 0
         /// The first key whose new name would have to be renamed again.
         var twice: [UInt8]?
+        /// The newest revision at which one of the keys was written.
+        var newest: Int64 = 0
+        var edits = ModelEdits.unknown
     }
 
     var reads: [Subject] { [.keys(old.key, end: old.rangeEnd), .keys(new.key, end: new.rangeEnd)] }
@@ -85,9 +88,12 @@ struct Rename: Action {
         return !Character(Unicode.Scalar(last)).isLetter && !Character(Unicode.Scalar(last)).isNumber
     }
 
+    func needsValues(_ cluster: ClusterReader) -> Bool { false }
+
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Found {
-        var found = Found()
-        var pages = RangeReader(old, revision: 0, keysOnly: true)
+        // Only the model of a plan needs the values, and a recorded state has none.
+        var found = Found(edits: cluster.isRecorded ? .unknown : cluster.edits)
+        var pages = RangeReader(old, revision: 0, keysOnly: !found.edits.isKept)
         while let page = try await pages.next(cluster) {
             var names = KeyPairs()
             for pair in page where isMeant(pair.key, cluster) {
@@ -95,7 +101,11 @@ struct Rename: Action {
                 if old.contains(name), !isBelowItself { found.twice = found.twice ?? pair.key }
                 if name == cluster.lockKey { found.add(taken: name) }
                 names.append(KeyFile.Pair(key: name, value: []))
+                found.newest = max(found.newest, pair.modRevision)
+                found.edits.add(.put(KeyValue(key: name, value: pair.value, lease: pair.lease), replacing: nil))
+                found.edits.add(.delete(.key(pair.key)))
             }
+            pages.keysOnly = !found.edits.isKept
             found.count += Int64(names.count)
             try await cluster.look(for: names, most: 128) { _, pairs in
                 for case let pair? in pairs { found.add(taken: pair.key) }
@@ -113,13 +123,15 @@ struct Rename: Action {
             return Prediction(outputs: outputs, notes: ["there are no keys to rename in \(KeyWords.range(old))"])
         }
         let (from, to, count) = (KeyText(old.key), KeyText(new.key), KeyWords.count(seen.count))
-        let effects =
+        var effects =
             key == nil
             ? [
                 Effect("write", .keysWritten(to, end: KeyText(new.rangeEnd)), after: count),
                 Effect("delete", old.deletion, before: count),
             ] : [Effect("write", .key(to), after: "was \(from)"), Effect("delete", .key(from), before: "now \(to)")]
-        return Prediction(effects: effects, outputs: outputs)
+        // A later step may overwrite a key under its new name, so a saved plan is bound to the old values.
+        effects[1].contents = .init(oldRevision: seen.newest, counts: [seen.count])
+        return Prediction(effects: effects, outputs: outputs, edits: seen.edits)
     }
 
     func possibleEffects(_ seen: Found, isTouched: (Subject) -> Bool) -> [Effect] {

@@ -161,6 +161,7 @@ struct RestoreKeys: Action {
             Effect(Self.grant(lease), .lease(LeaseID(lease.id).text), after: "\(lease.timeToLive)s to live")
         }
         prediction.effects = grants + prediction.effects
+        for lease in seen.missingLeases { prediction.edits.add(.grant(lease: lease.id, seconds: lease.timeToLive)) }
         let count = KeyWords.count(Int64(seen.withLease))
         prediction.notes.append(
             leases ? "\(count) had a lease, which is given back" : "\(count) had a lease, which is left out")

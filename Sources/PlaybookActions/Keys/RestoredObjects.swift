@@ -16,8 +16,6 @@ struct RestoredObjects: Sendable {
 
     private var objects: [Object] = []
     private var encrypted = 0
-    /// The keys that earlier steps of the same plan will write.
-    private var coming: Set<[UInt8]> = []
     /// The keys that must not be written, and why.
     private(set) var refused: [(key: [UInt8], reason: String)] = []
     /// What the operator must know.
@@ -39,8 +37,6 @@ struct RestoredObjects: Sendable {
 
     /// Compares all of them with the cluster.
     mutating func check(_ cluster: ClusterReader) async throws(StepFailure) {
-        coming = Set(
-            cluster.expected.compactMap { effect in if case .key(let key) = effect.change { key.bytes } else { nil } })
         refuse { object in
             if object.facts.isBeingDeleted { return "it was being deleted then; use an earlier revision or backup" }
             // A node does not start a pod again that it has ended.
@@ -96,8 +92,7 @@ struct RestoredObjects: Sendable {
         for start in stride(from: 0, to: owners.count, by: 100) {
             let some = owners[start..<min(start + 100, owners.count)]
             for (owner, pair) in zip(some, try await cluster.pairs(of: some.map(\.value.key))) {
-                let isComing = coming.contains(owner.value.key)
-                live[owner.key] = isComing ? .exists : Self.presence(of: owner.key, named: owner.value, pair)
+                live[owner.key] = Self.presence(of: owner.key, named: owner.value, pair)
             }
         }
         // If an object is left out, the objects that it owns must be, too.
@@ -168,7 +163,7 @@ struct RestoredObjects: Sendable {
         for name in names {
             let key = "\(root)namespaces/\(name)"
             let found = try await cluster.get(GetRequest(key: key)).keyValues.first
-            if found == nil, !coming.contains(Array(key.utf8)) {
+            if found == nil {
                 notes.append("the namespace \(name) does not exist; bring it back, too")
             } else if let found, KubernetesObject(found.value)?.isBeingDeleted == true {
                 ending.insert(name)

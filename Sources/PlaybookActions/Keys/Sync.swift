@@ -74,7 +74,12 @@ struct Sync: Action {
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> SyncChanges {
         var changes = SyncChanges(below: prefix.bytes, showsValues: cluster.showsValues)
-        changes.difference = try await compare(at: 0, cluster) { changes.add($0) }
+        var edits = cluster.edits
+        changes.difference = try await compare(at: 0, cluster) { writes in
+            changes.add(writes)
+            for write in writes where edits.isKept { edits.add(write.edit(keepingLease: false)) }
+        }
+        changes.difference.edits = edits
         return changes
     }
 
@@ -85,7 +90,10 @@ struct Sync: Action {
         (outputs.written, outputs.deleted) = (difference.writes, difference.surplus)
         outputs.unchanged = difference.equal
         outputs.changed = difference.writes + difference.surplus > 0
-        return Prediction(effects: seen.effects(in: range), outputs: outputs, notes: seen.notes)
+        var prediction = Prediction(
+            effects: seen.effects(in: range), outputs: outputs, notes: seen.notes, edits: difference.edits)
+        prediction.source = difference.source
+        return prediction
     }
 
     func act(

@@ -66,13 +66,15 @@ struct SyncChanges: Sendable {
                     before: difference.replaced == 0
                         ? nil : "\(KeyWords.count(difference.replaced)) with another value",
                     after: KeyWords.count(difference.writes), value: ValueDigest(digests.written),
-                    contents: .init(oldRevision: difference.newestReplaced)))
+                    contents: .init(
+                        oldRevision: difference.newestReplaced, counts: [difference.replaced, difference.writes])))
         }
         if difference.surplus > 0 {
             effects.append(
                 Effect(
                     Self.deleting, range.deletion, before: KeyWords.count(difference.surplus),
-                    value: ValueDigest(digests.deleted), contents: .init(oldRevision: difference.newestSurplus)))
+                    value: ValueDigest(digests.deleted),
+                    contents: .init(oldRevision: difference.newestSurplus, counts: [difference.surplus])))
         }
         return effects
     }

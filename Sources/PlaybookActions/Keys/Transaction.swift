@@ -58,6 +58,7 @@ struct Transaction: Action {
     ]
     static let canDestroy = true
     static let isIdempotent = false
+    static let standIns = Put.standIns
 
     @ArgumentGroup var fields: TransactionFields
 
@@ -132,14 +133,16 @@ struct Transaction: Action {
     }
 
     func predict(_ seen: Observation) throws(StepFailure) -> Prediction<Outputs> {
-        var effects: [Effect] = []
+        var (effects, edits) = ([Effect](), [ModelEdits.Edit]())
         var wake = TransactionWake()
         for step in seen.steps {
-            if let effect = try Self.effect(of: step, at: seen.revision, behind: &wake) { effects.append(effect) }
+            guard let effect = try Self.effect(of: step, at: seen.revision, behind: &wake) else { continue }
+            effects.append(effect)
+            edits += step.edit.map { [$0] } ?? []
         }
         var outputs = Outputs()
         outputs.succeeded = seen.succeeded
-        guard effects.isEmpty else { return Prediction(effects: effects, outputs: outputs) }
+        guard effects.isEmpty else { return Prediction(effects: effects, outputs: outputs, edits: ModelEdits(edits)) }
         outputs.revision = seen.revision
         outputs.responses = seen.steps.map { OperationOutcome($0) }
         return Prediction(outputs: outputs, notes: [Self.nothingToWrite(seen.succeeded)])
@@ -215,14 +218,16 @@ struct Transaction: Action {
             let words = KeyWords.change(from: pairs.first, to: written)
             return Effect(
                 step.path, .key(KeyText(request.key)), before: words.before, after: words.after,
-                value: ValueDigest(of: written.value), contents: .init(replacing: pairs.first, with: written.value))
+                value: ValueDigest(of: written.value),
+                contents: .init(replacing: pairs.first, with: written.value, lease: written.lease))
         case .delete(let request):
             let (left, certainty) = wake.delete(request.range, at: step.path, count: count)
             guard left > 0 else { return nil }
             let before = pairs.first.map(KeyWords.size) ?? KeyWords.count(left)
             return Effect(
                 step.path, request.range.deletion, before: before, certainty: certainty,
-                contents: .init(old: pairs.first?.value, oldRevision: pairs.first?.modRevision ?? revision))
+                contents: pairs.first.map { .init(replacing: $0, with: nil) }
+                    ?? .init(oldRevision: revision, counts: [left]))
         case .get, .txn: return nil
         }
     }

@@ -15,6 +15,16 @@ struct TransactionStep: Sendable, Equatable {
         self.answer = answer
     }
 
+    /// What the operation does, given the read of its probe; nil if it writes nothing.
+    var edit: ModelEdits.Edit? {
+        guard case .read(let pairs, _) = answer else { return nil }
+        return switch operation {
+        case .put(let request): request.result(on: pairs.first).map { .put($0, replacing: pairs.first) }
+        case .delete(let request): .delete(request.range)
+        case .get, .txn: nil
+        }
+    }
+
     enum Answer: Sendable, Equatable {
         /// The pairs that were read, and the number of keys.
         case read([KeyValue], count: Int64)

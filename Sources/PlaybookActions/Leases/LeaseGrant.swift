@@ -62,8 +62,10 @@ struct LeaseGrant: Action {
             return Prediction(outputs: outputs, notes: ["the lease exists, with \(left) s left"])
         }
         return Prediction(
-            effects: [Effect("grant", .lease(id?.text), after: "\(ttl) to live")], outputs: outputs,
-            notes: id == nil ? ["every run grants a new lease; set id to grant only one"] : [])
+            effects: [Effect("grant", .lease(id?.text), after: "\(ttl) to live", contents: .init(counts: [seconds]))],
+            outputs: outputs,
+            notes: id == nil ? ["every run grants a new lease; set id to grant only one"] : [],
+            edits: ModelEdits([.grant(lease: id?.id, seconds: seconds)]))
     }
 
     func act(

@@ -48,10 +48,14 @@ struct LeaseRevoke: Action {
         outputs.deleted = Int64(keys?.count ?? 0)
         guard let keys else { return Prediction(outputs: outputs, notes: ["the lease does not exist"]) }
         if let maxKeys, keys.count > maxKeys { throw .tooManyKeys(id, keys.count, maxKeys) }
-        let deletions = keys.map { Effect("key:\(KeyText($0))", .key(KeyText($0)), before: "a key of the lease") }
+        // The revisions of the keys are not read, so a saved plan always compares them with the history.
+        let contents = Effect.Contents(oldRevision: StandIn.revision)
+        let deletions = keys.map {
+            Effect("key:\(KeyText($0))", .key(KeyText($0)), before: "a key of the lease", contents: contents)
+        }
         return Prediction(
             effects: [Effect("revoke", .lease(id.text), before: KeyWords.count(Int64(keys.count)))] + deletions,
-            outputs: outputs)
+            outputs: outputs, edits: ModelEdits([.revoke(lease: id.id)] + keys.map { .delete(.key($0)) }))
     }
 
     func act(

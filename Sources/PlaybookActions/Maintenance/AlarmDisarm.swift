@@ -48,6 +48,8 @@ struct AlarmDisarm: Action {
         var view: ClusterView
         /// The bytes that the current keys need; nil if unknown, or if there is enough space.
         var keyBytes: Int64?
+        /// Whether an earlier step of the plan defragments, so that only the run knows the sizes.
+        var mayShrink = false
 
         init(_ view: ClusterView, keyBytes: Int64? = nil) {
             self.view = view
@@ -57,8 +59,11 @@ struct AlarmDisarm: Action {
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
         let view = try await cluster.view(quotas: true)
-        guard view.hasAlarm(.noSpace), let limit = view.excessLimit(below) else { return Observation(view) }
-        return Observation(view, keyBytes: await cluster.keyBytes(upTo: limit))
+        var seen = Observation(view)
+        seen.mayShrink = cluster.followsDefragmentation
+        guard view.hasAlarm(.noSpace), !seen.mayShrink, let limit = view.excessLimit(below) else { return seen }
+        seen.keyBytes = await cluster.keyBytes(upTo: limit)
+        return seen
     }
 
     func predict(_ observation: Observation) throws(StepFailure) -> Prediction<Outputs> {
@@ -67,7 +72,9 @@ struct AlarmDisarm: Action {
         // No other alarm is disarmed while CORRUPT is raised.
         let raised = try matching(seen).filter { $0.name == .corrupt } + matching(seen).filter { $0.name != .corrupt }
         outputs.disarmed = raised.map { label($0, seen) }
-        guard !raised.isEmpty else { return Prediction(outputs: outputs, notes: ["no such alarm is raised"]) }
+        guard !raised.isEmpty else {
+            return Prediction(outputs: outputs, notes: ["no such alarm is raised"], restsOn: [])
+        }
         if raised.contains(where: { $0.name == .corrupt }), !allowCorrupt { throw Self.corruptNotAllowed }
         let notes = raised.contains { $0.name == .noSpace } ? try expectSpace(observation) : []
         let effects = raised.map { alarm in
@@ -76,7 +83,8 @@ struct AlarmDisarm: Action {
             return Effect(
                 "\(alarm.name):\(member.id)", .alarm(name: "\(alarm.name)", member: member), before: "raised")
         }
-        return Prediction(effects: effects, outputs: outputs, notes: notes)
+        let needsSpace = raised.contains { $0.name == .noSpace }
+        return Prediction(effects: effects, outputs: outputs, notes: notes, restsOn: needsSpace ? [.storage] : [])
     }
 
     func act(
@@ -121,7 +129,7 @@ struct AlarmDisarm: Action {
                 continue
             }
             guard let quota = status.dbQuota ?? quota?.bytes else { throw Self.unknownQuota(member) }
-            guard quota > 0 else { continue }
+            guard quota > 0, !seen.mayShrink else { continue }
             let share = Percent(Double(status.dbSize) / Double(quota) * 100)
             guard share < below else {
                 let advice = SpaceAdvice(view: seen.view, keyBytes: seen.keyBytes, below: below)

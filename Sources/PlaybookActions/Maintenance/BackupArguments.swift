@@ -84,7 +84,7 @@ struct OldBackupArguments: ArgumentSet {
         let backup = try await StepFailure.wrapping { () async throws(BackupProblem) in
             try await OpenedBackup.open(source)
         }
-        guard cluster.version != .one, let choice = backup.choice, let doubt = choice.doubts.first else {
+        guard cluster.version.has(.doubtfulBackup), let choice = backup.choice, let doubt = choice.doubts.first else {
             return backup
         }
         let name = choice.moment.map { "from: \(choice.path) and revision: \($0.revision)" } ?? "from: \(choice.path)"

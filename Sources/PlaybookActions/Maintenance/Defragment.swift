@@ -98,6 +98,10 @@ struct Defragment: Action {
         var candidates: [MemberView] = []
         /// The share of the data that remains after the compactions of earlier steps; nil if the plan has none.
         var remainingShare: Double?
+        /// Whether a small gain is a reason to skip a member, although the step sets no limit.
+        var skipsSmallGains = false
+        /// Whether the observation is for a plan, which also says what the step needs.
+        var isForPlan = true
     }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
@@ -109,6 +113,7 @@ struct Defragment: Action {
         }
         let isPlain = minReclaim == nil && `where` == nil && !view.hasAlarm(.noSpace)
         let hasFreedNothing = isPlain ? await Self.wasNeverCompacted(view, cluster) : false
+        (seen.skipsSmallGains, seen.isForPlan) = (hasFreedNothing, cluster.isPlanning)
         for member in try view.members(members) {
             // Releases differ in which of the small gains they skip, so a saved plan decides.
             let maySkip = isPlain && (cluster.isInSavedPlan(effect(on: member)).map { !$0 } ?? hasFreedNothing)
@@ -128,6 +133,10 @@ struct Defragment: Action {
 
     func predict(_ seen: Observation) throws(StepFailure) -> Prediction<Outputs> {
         var prediction = Prediction<Outputs>(notes: seen.leftAlone.map { "skipped: \($0)" })
+        if `where` == nil {
+            let sizes = reads(in: seen.view).filter { $0 != .members && $0 != .leader }
+            prediction.restsOn = minReclaim != nil || seen.skipsSmallGains ? sizes : []
+        }
         if seen.remainingShare != nil {
             prediction.notes.append(
                 "the sizes are estimates for after the compaction; the leader hands over before its turn, if it can")
@@ -222,8 +231,8 @@ struct Defragment: Action {
     /// Whether an earlier step of the run or plan compacts.
     private static func runCompacts(_ cluster: ClusterReader) -> Bool {
         let made = cluster.stepsSoFar.flatMap(\.effects).filter { $0.outcome == .done || $0.outcome == .unknown }
-        for case .revision in made.map(\.change) + cluster.expected.map(\.change) { return true }
-        return false
+        for case .revision in made.map(\.change) { return true }
+        return cluster.plannedCompaction != nil
     }
 
     /// Why a member is not worth its downtime; nil if it is.
@@ -384,7 +393,7 @@ extension Defragment {
     static func notes(of seen: Observation) -> [String] {
         let largest = seen.targets.compactMap(\.status?.dbSizeInUse).max() ?? 0
         let disk = "each member needs free disk space for a second copy of its data, up to \(ByteSize(largest))"
-        return [disk] + clientsNote(seen) + historyNote(seen)
+        return (seen.isForPlan ? [disk] : []) + clientsNote(seen) + historyNote(seen)
     }
 
     /// How clients could avoid a member while it is blocked, if that takes long enough to be felt.

@@ -99,11 +99,7 @@ extension ClusterReader {
     ///
     /// It assumes values of equal size, and one of them in each revision.
     func shareAfterCompaction(in view: ClusterView) async -> Double? {
-        let targets = expected.compactMap { effect -> Int64? in
-            guard case .revision(let target) = effect.change else { return nil }
-            return target
-        }
-        guard let target = targets.max() else { return nil }
+        guard let target = plannedCompaction else { return nil }
         guard let history = await history(in: view) else { return 1 }
         let keys = Double(max(history.keys, 1))
         let stored = history.isCompacted ? keys + Double(history.revisions) : max(keys, Double(history.revisions))

@@ -82,17 +82,24 @@ struct DeleteV2: Action {
         if keys + directories > 0 {
             let words =
                 "\(KeyWords.count(Int64(keys))), \(directories == 1 ? "1 directory" : "\(directories) directories")"
-            prediction.effects.append(Effect(Self.deletion, .v2Data(path: scope.path.value), before: words))
+            prediction.effects.append(
+                Effect(
+                    Self.deletion, .v2Data(path: scope.path.value), before: words,
+                    contents: .init(counts: [Int64(keys), Int64(directories)])))
         }
         if let access = seen.access {
-            prediction.effects.append(Effect(Self.access, .v2Data(path: nil), before: access.words))
+            prediction.effects.append(
+                Effect(
+                    Self.access, .v2Data(path: nil), before: access.words,
+                    contents: .init(counts: [Int64(access.users.count), Int64(access.roles.count)])))
         }
         if seen.marks > 0 {
             let own = KeyText(Array((MigrationMark.prefix + "/").utf8))
             prediction.effects.append(
                 Effect(
                     "marks", .keys(own, end: own.prefixEnd),
-                    before: seen.marks == 1 ? "the mark of 1 copy" : "the marks of \(seen.marks) copies"))
+                    before: seen.marks == 1 ? "the mark of 1 copy" : "the marks of \(seen.marks) copies",
+                    contents: .init(counts: [Int64(seen.marks)])))
         }
         prediction.outputs.deleted = Int64(keys)
         if directories == 0 { prediction.outputs.directoriesLeft = 0 }

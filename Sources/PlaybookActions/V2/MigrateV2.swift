@@ -109,12 +109,17 @@ struct MigrateV2: Action {
         if removals > 0, seen.contents.keys.isEmpty { throw .emptySource(removals) }
         var prediction = Prediction<Outputs>(notes: MigrationNotes(self, seen).lines)
         if writes > 0 || follow != nil {
-            prediction.effects.append(Effect(Self.copying, copies(seen.contents), after: words(writes)))
+            prediction.effects.append(
+                Effect(
+                    Self.copying, copies(seen.contents), after: words(writes), contents: .init(counts: [Int64(writes)]))
+            )
         }
         if removals > 0 {
             let range = KeyRange.prefix("/")
             prediction.effects.append(
-                Effect(Self.pruning, range.deletion, before: "\(KeyWords.count(Int64(removals))) gone from v2"))
+                Effect(
+                    Self.pruning, range.deletion, before: "\(KeyWords.count(Int64(removals))) gone from v2",
+                    contents: .init(counts: [Int64(removals)])))
         }
         if !prediction.effects.isEmpty { prediction.effects.append(Self.marks) }
         prediction.outputs.count = Int64(seen.contents.keys.count)

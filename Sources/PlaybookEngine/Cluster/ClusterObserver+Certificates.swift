@@ -21,7 +21,7 @@ extension ClusterObserver {
         view.authorities = Self.certificates(in: client.authoritiesFile)
     }
 
-    private static func certificates(in path: String?) -> [Certificate] {
+    static func certificates(in path: String?) -> [Certificate] {
         guard let path, let bytes = try? YAMLFile.read(path, limit: 1 << 20) else { return [] }
         return Certificate.all(pem: String(decoding: bytes, as: UTF8.self))
     }

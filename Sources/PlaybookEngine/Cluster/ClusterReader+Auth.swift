@@ -8,6 +8,7 @@ extension ClusterReader {
     /// Tries a login with an empty user name, which never succeeds; the error shows whether authentication is enabled.
     /// The call AuthStatus would crash 3.4 members in a cluster that is being upgraded.
     package func authIsOn() async throws(StepFailure) -> Bool {
+        if let model = changedAccess { return model.rules(over: AccessRules(isOn: try await base.authIsOn())).isOn }
         if let recorded = context.recorded { return try recorded.access.isOn }
         do {
             _ = try await client.authenticate(name: "", password: "")
@@ -21,13 +22,26 @@ extension ClusterReader {
         }
     }
 
+    /// The model of the plan, if earlier steps change users or roles.
+    private var changedAccess: ClusterModel? { context.model.flatMap { $0.model.access.isEmpty ? nil : $0.model } }
+
     package func users() async throws(StepFailure) -> [String] {
+        if let model = changedAccess {
+            var rules = AccessRules(isOn: false)
+            for name in try await base.users() { rules.users[name] = [] }
+            return model.rules(over: rules).users.keys.sorted()
+        }
         if let recorded = context.recorded { return try recorded.access.users.keys.sorted() }
         return try await asRoot { () async throws(EtcdError) in try await client.userList().users } ?? []
     }
 
     /// The roles of a user; nil if the user does not exist.
     package func roles(ofUser name: String) async throws(StepFailure) -> [String]? {
+        if let model = changedAccess {
+            var rules = AccessRules(isOn: false)
+            rules.users[name] = try await base.roles(ofUser: name)
+            return model.rules(over: rules).users[name]
+        }
         if let recorded = context.recorded { return try recorded.access.users[name] }
         return try await asRoot(unless: .userNotFound) { () async throws(EtcdError) in
             try await client.userGet(name).roles
@@ -35,12 +49,22 @@ extension ClusterReader {
     }
 
     package func roles() async throws(StepFailure) -> [String] {
+        if let model = changedAccess {
+            var rules = AccessRules(isOn: false)
+            for name in try await base.roles() { rules.roles[name] = [] }
+            return model.rules(over: rules).roles.keys.sorted()
+        }
         if let recorded = context.recorded { return try recorded.access.roles.keys.sorted() }
         return try await asRoot { () async throws(EtcdError) in try await client.roleList().roles } ?? []
     }
 
     /// The permissions of a role; nil if the role does not exist.
     package func permissions(ofRole name: String) async throws(StepFailure) -> [Permission]? {
+        if let model = changedAccess {
+            var rules = AccessRules(isOn: false)
+            rules.roles[name] = try await base.permissions(ofRole: name)
+            return model.rules(over: rules).roles[name]
+        }
         if let recorded = context.recorded { return try recorded.access.roles[name] }
         return try await asRoot(unless: .roleNotFound) { () async throws(EtcdError) in
             try await client.roleGet(name).permissions
@@ -71,8 +95,26 @@ extension ClusterReader {
     /// Whether the run's user has logged in, which proves that authentication is enabled.
     var isLoggedIn: Bool { context.client.hasToken }
 
+    /// The common name of the run's client certificate; nil if it has none, or if it has logged in, which comes first.
+    package var ownCertificateName: String? {
+        isLoggedIn ? nil : ClusterObserver.certificates(in: context.client.certificateFile).first?.name
+    }
+
+    /// Whether ``canLogIn(_:password:)`` can tell. In a plan, an earlier step may only be about to enable authentication.
+    package func canTryPassword(of name: String) async throws(StepFailure) -> Bool {
+        guard let model = changedAccess else { return true }
+        if model.access.contains(where: { $0.decidesPassword(of: name) }) { return model.isComplete }
+        guard try await !base.authIsOn() else { return true }
+        context.model?.doubt("the password of user \(name) cannot be tried before authentication is enabled")
+        return false
+    }
+
     /// Whether a user can log in with this password; requires that authentication is enabled.
     package func canLogIn(_ name: String, password: String) async throws(StepFailure) -> Bool {
+        if let change = changedAccess?.access.last(where: { $0.decidesPassword(of: name) }) {
+            guard let reference = change.password else { return false }
+            return isRecorded ? "\(reference)" == password : try await secret(reference).revealText() == password
+        }
         context.recorded?.assumePassword()
         guard !isRecorded else { return true }
         let login = try await existing(unless: .authFailed) { () async throws(EtcdError) in

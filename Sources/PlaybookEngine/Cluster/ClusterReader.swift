@@ -16,10 +16,13 @@ package struct ClusterReader: Sendable {
     /// How the cluster is connected to, for reading through another API of the same servers.
     package var connection: EtcdClient.Connection { client.connection }
 
-    /// The current state of the cluster; in a plan, the state from its start.
+    /// The current state of the cluster; in a plan, the state that the earlier steps leave.
     package func view(
         quotas: Bool = false, peers: Bool = false, votes: Bool = false
     ) async throws(StepFailure) -> ClusterView {
+        if let model = context.model?.model {
+            return model.view(over: try await base.view(quotas: quotas, peers: peers, votes: votes))
+        }
         if let recorded = context.recorded { return try recorded.view }
         if let planned = context.planned, !quotas || planned.knowsQuotas { return planned }
         let view = try await ClusterObserver(context.overview ?? client).observe(
@@ -59,9 +62,6 @@ package struct ClusterReader: Sendable {
 
     /// The steps of the run so far; empty in a plan.
     package var stepsSoFar: [StepRecord] { context.report.steps }
-
-    /// The changes of earlier steps in the same plan; empty in a run, where they are already made.
-    package var expected: [Effect] { context.expected }
 
     /// What the operator calls the cluster; nil if no context was used.
     package var contextName: String? {
@@ -109,6 +109,7 @@ package struct ClusterReader: Sendable {
 
     /// - Parameter maxBytes: the largest response to accept; nil for the client's limit.
     package func get(_ request: GetRequest, maxBytes: Int? = nil) async throws(StepFailure) -> GetResponse {
+        if let model = context.model { return try await model.get(request, maxBytes: maxBytes, base) }
         if let recorded = context.recorded { return try recorded.get(request) }
         var options = context.options(for: [request.range])
         options.maxResponseBytes = maxBytes
@@ -127,14 +128,20 @@ package struct ClusterReader: Sendable {
         return answer
     }
 
-    /// The newest revision. The user must be allowed to read the key with which Kubernetes compacts.
+    /// The newest revision; in a plan, the lowest that it can be by then. The user must be allowed to read the key with
+    /// which Kubernetes compacts.
     package func newestRevision() async throws(StepFailure) -> Int64 {
+        if let model = context.model?.model { return try await base.newestRevision() &+ model.revisions }
         if let recorded = context.recorded { return try recorded.header.revision }
         return try await get(Self.probe(at: 0)).header.revision
     }
 
     /// Whether a revision that has existed can still be read; it needs the same permission.
     package func keeps(revision: Int64) async throws(StepFailure) -> Bool {
+        if let model = context.model?.model, model.isComplete {
+            if revision < model.compactedTo ?? 0 { return false }
+            if model.revisions > 0, try await revision > base.newestRevision() { return true }
+        }
         if let recorded = context.recorded {
             return revision >= (try recorded.part(\.oldestRevision, "the oldest revision"))
         }
@@ -153,6 +160,7 @@ package struct ClusterReader: Sendable {
     /// - Throws: `failed` if the transaction could write.
     package func evaluate(_ txn: Txn, over ranges: [KeyRange] = []) async throws(StepFailure) -> TxnResponse {
         guard txn.isReadOnly else { throw StepFailure(.failed, "a transaction that writes cannot be observed") }
+        if let model = context.model { return try await model.evaluate(txn, base, over: ranges) }
         if let recorded = context.recorded { return try recorded.evaluate(txn) }
         let answer = try await reading { () async throws(EtcdError) in
             try await client.txn(txn, options: context.options(for: ranges))
@@ -167,12 +175,14 @@ package struct ClusterReader: Sendable {
 
     /// Whether a lease exists and has not expired.
     package func hasLease(_ id: Int64) async throws(StepFailure) -> Bool {
+        if let seconds = context.model?.model.leases[id] { return seconds > 0 }
         if let recorded = context.recorded { return try recorded.part(\.leases, "leases").contains(id) }
         return try await reading { () async throws(EtcdError) in try await client.leaseTimeToLive(id) }.ttl > 0
     }
 
     /// A lease with its keys; its time to live is 0 or less if it has expired.
     package func lease(_ id: Int64) async throws(StepFailure) -> LeaseTimeToLiveResponse {
+        if let model = context.model { return try await model.lease(id, base) }
         if let recorded = context.recorded {
             guard try await !hasLease(id) else { throw recorded.lack("the time and the keys of a lease") }
             return LeaseTimeToLiveResponse(header: try recorded.header, id: id, ttl: -1, grantedTTL: 0, keys: [])
@@ -182,6 +192,9 @@ package struct ClusterReader: Sendable {
 
     /// The ids of all leases.
     package func leases() async throws(StepFailure) -> [Int64] {
+        if let own = context.model?.model.leases {
+            return try await base.leases().filter { own[$0] == nil } + own.filter { $0.value > 0 }.keys.sorted()
+        }
         if let recorded = context.recorded { return try recorded.part(\.leases, "leases").sorted() }
         return try await reading { () async throws(EtcdError) in try await client.leases() }.leases
     }
@@ -422,7 +435,7 @@ package struct ClusterReader: Sendable {
         defer { client.close() }
         var other = context
         other.client = client
-        (other.overview, other.clusterID, other.planned, other.lock) = (nil, nil, nil, nil)
+        (other.overview, other.clusterID, other.planned, other.lock, other.model) = (nil, nil, nil, nil, nil)
         return try await body(ClusterReader(other))
     }
 

@@ -20,7 +20,7 @@ extension ClusterView {
     /// fields of its status are missing.
     package func value(of member: MemberView) -> Value {
         var fields: [String: Value] = [
-            "id": .string(member.hexID),
+            "id": .string(String(member.id, radix: 16)),
             "name": .string(member.name),
             "started": .bool(member.isStarted),
             "reachable": .bool(member.isReachable),

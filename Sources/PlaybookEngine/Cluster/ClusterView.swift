@@ -200,7 +200,8 @@ extension StepFailure {
             "; \($0.reference) at \($0.peerURLs.joined(separator: ", ")) has not started, so etcd does not know its name"
         }
         return StepFailure(
-            .failed, "no member matches \(selector.text)", help: "members: \(list(members))" + unnamed.joined())
+            .failed, "no member matches \(selector.text)", help: "members: \(list(members))" + unnamed.joined(),
+            restsOn: unnamed.isEmpty ? [.memberList] : nil)
     }
 
     fileprivate static func severalMembers(_ selector: MemberSelector, _ matches: [MemberView]) -> StepFailure {

@@ -100,8 +100,17 @@ package struct MemberView: Sendable, Equatable {
         throw failure
     }
 
-    package var hexID: String { String(id, radix: 16) }
-    package var reference: MemberReference { MemberReference(id: hexID, name: name) }
+    /// Whether an earlier step of the plan adds the member.
+    package var isPlanned: Bool { StandIn.isID(Int64(bitPattern: id)) }
+
+    /// The id as reports show it: for the nth member that a plan adds, n zeros.
+    package var hexID: String {
+        StandIn.number(of: Int64(bitPattern: id)).map { String(repeating: "0", count: $0) } ?? String(id, radix: 16)
+    }
+
+    package var reference: MemberReference {
+        MemberReference(id: hexID, name: isPlanned ? intendedName ?? "" : name)
+    }
 }
 
 /// What the members that respond to this host know of one that does not.

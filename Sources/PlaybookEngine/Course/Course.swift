@@ -186,7 +186,8 @@ struct EarlierAttempt: Sendable {
 extension StepFailure {
     /// Restores the failure from its record.
     init(_ record: FailureRecord) {
-        self.init(Kind(rawValue: record.kind) ?? .failed, record.message, help: record.help)
+        self.init(Kind(rawValue: record.kind) ?? .failed, record.message, help: record.help, next: record.next)
+        cause = record.cause
     }
 
     fileprivate static func otherCourse(_ there: StepPath, _ here: StepPath) -> StepFailure {

@@ -67,7 +67,7 @@ package struct RunHistory: Sendable {
         guard case .begun(let header)? = lines.first else { return nil }
         self.header = header
         quorum = header.quorum
-        for line in lines.dropFirst() { take(line) }
+        for line in lines.dropFirst() { take(line.upgraded(from: header.version)) }
     }
 
     private mutating func take(_ line: JournalRecord) {

@@ -15,6 +15,10 @@ extension Runner {
         (plan.view, plan.quorum) = (left.view, left.quorum)
         plan.failure = otherCluster(left.view, setting) ?? left.failure ?? left.refusal
         if plan.failure?.kind == .denied, let help = await runner.ownPasswordHelp() { plan.failure?.help = help }
+        let changed = ChangedSources(left, since: setting.history?.header)
+        if plan.failure == nil { plan.failure = await changed.objection(setting) }
+        var setting = setting
+        if plan.failure == nil { setting.warnings += changed.differences }
         runner = Runner(plan, setting)
         return await runner.run()
     }
@@ -75,6 +79,7 @@ extension Runner {
         header.cluster = plan.view.map { setting.record(of: $0) }
         header.quorum = startMargin
         header.warnings = setting.warnings
+        header.sources = setting.journal == nil ? nil : plan.sources
         for planned in plan.steps where planned.isCertain {
             let pinned = planned.action?.effects.pinnedMembers ?? [:]
             if !pinned.isEmpty { header.pinned[planned.record.number] = pinned }

@@ -52,7 +52,7 @@ extension Runner {
     mutating func noteIfLeftBehind(_ record: StepRecord) {
         guard let error = record.error, StepFailure(error).isLeftBehind, leftBehind == nil else { return }
         leftBehind = StepFailure(
-            .failed, "step \(record.number), \"\(record.title)\": \(error.message)", help: error.help)
+            .failed, "step \(record.number), \"\(record.title)\": \(error.message)", advisedAs: StepFailure(error))
     }
 
     // MARK: After always
@@ -70,7 +70,7 @@ extension Runner {
     ///
     /// In version 1 of the language, that is only so if they concern what earlier steps have changed.
     func endsBlock(_ cleanUp: [EffectRecord], of group: StepGroup) -> Bool {
-        guard !cleanUp.isEmpty, setting.scope.version == .one else { return !cleanUp.isEmpty }
+        guard !cleanUp.isEmpty, !setting.scope.version.has(.blockAfterCleanUp) else { return !cleanUp.isEmpty }
         let own = Set(group.always.flatMap(\.withInner).map(\.number))
         var earlier = TouchedSubjects()
         for record in records.all + (setting.history?.steps ?? []) where !own.contains(record.number) {
@@ -99,7 +99,7 @@ extension Runner {
 extension StepFailure {
     static let cleanedUp = StepFailure(
         .refused, "the block cannot be continued, because its always section has already cleaned up",
-        help: "see what was done with etcd-playbook history last, then \(FailureRecord.newRun)")
+        help: "see what was done with etcd-playbook history last, then start a new run", cause: .cleanedUp)
 
     fileprivate static let late = StepFailure(
         .failed, "the response was lost and the change was not completed; later steps have already run",
@@ -108,22 +108,24 @@ extension StepFailure {
     fileprivate static func leftBehind(_ outcome: String) -> StepFailure {
         StepFailure(
             .failed, "the response was lost and the change \(outcome); the run has continued as after a failure",
-            help: leftBehindHelp)
+            help: "to do the steps that were left out, start a new run", cause: .leftBehind)
     }
 
-    private static let leftBehindHelp = "to do the steps that were left out, \(FailureRecord.newRun)"
+    private init(_ kind: Kind, _ message: String, help: String, cause: FailureRecord.Cause) {
+        self.init(kind, message, help: help, next: .newRun)
+        self.cause = cause
+    }
 
     /// Whether the run has continued as after a failure, because a response was lost.
-    var isLeftBehind: Bool { help == Self.leftBehindHelp }
-
-    var advisesNewRun: Bool { FailureRecord(self).advisesNewRun }
+    var isLeftBehind: Bool { cause == .leftBehind }
 
     /// The same failure, with the advice not to resume the run. An unknown outcome is to be determined first.
     package func needingNewRun(because reason: String) -> StepFailure {
-        guard !advisesNewRun, kind != .unknown else { return self }
+        guard next != .newRun, kind != .unknown else { return self }
         var failure = self
-        let own = help.flatMap { $0.contains("resume") ? nil : $0 + "; " } ?? ""
-        failure.help = "\(own)\(reason), so resume cannot continue: \(FailureRecord.newRun)"
+        let own = next == .resume || next == .assume ? nil : help.map { $0 + "; " }
+        failure.help = "\(own ?? "")\(reason), so resume cannot continue: start a new run"
+        failure.next = .newRun
         return failure
     }
 }

@@ -1,3 +1,4 @@
+import EtcdClient
 package import PlaybookRecord
 
 /// Which disruptive or irreversible changes a run may make: only those that the operator has approved.
@@ -23,7 +24,9 @@ package struct ApprovedEffects: Sendable {
                 guard let value = effect.value else { continue }
                 values[step.number, default: [:]][effect.change.settled, default: []].insert(value.text)
             }
-            if step.status == .undetermined { open.insert(step.number) }
+            if step.status == .undetermined || step.effects.contains(where: \.deletesKeysOfNewID) {
+                open.insert(step.number)
+            }
         }
         for case .memberAdd in changes.values.joined() { oldMembers = Set(plan.cluster?.members.map(\.id) ?? []) }
         keys = ReviewedKeys(plan)
@@ -58,27 +61,44 @@ package struct ApprovedEffects: Sendable {
         return isFree || changes[step]?.contains(effect.change.settled) == true ? nil : refusal
     }
 
-    /// Whether a step that was to defragment members does that to one that the plan has added, and could not name.
+    /// Whether the change concerns a member that the plan adds, and whose id it could not know.
     private func isOfAddedMember(_ effect: Effect, step: Int) -> Bool {
-        guard case .defragment(let member, _, _) = effect.change, oldMembers?.contains(member.id) == false else {
-            return false
-        }
-        return changes[step]?.contains { if case .defragment = $0 { true } else { false } } == true
+        guard let member = effect.change.member, oldMembers?.contains(member.id) == false else { return false }
+        return changes[step]?.contains { planned in
+            switch (planned, effect.change) {
+            // Version 1 of saved plans does not list new members at all.
+            case (.defragment, .defragment): true
+            case (.restart(let new, _, _), .restart), (.memberRemove(let new), .memberRemove): new.isPlanned
+            default: false
+            }
+        } == true
+    }
+}
+
+extension Change {
+    /// The member that is made unavailable or removed.
+    fileprivate var member: MemberReference? { if case .memberRemove(let member) = self { member } else { occupied } }
+}
+
+extension EffectRecord {
+    /// Whether it deletes keys whose names contain an id that the run gets from the server.
+    fileprivate var deletesKeysOfNewID: Bool {
+        kind == .destructive && change.keyRange?.key.firstRange(of: StandIn.mark.utf8) != nil
     }
 }
 
 extension StepFailure {
     fileprivate static let notInSavedPlan = StepFailure(
         .refused, "this change is not in the saved plan: the cluster has changed since the plan was made",
-        help: "make a new plan, review the differences, and \(FailureRecord.newRun)")
+        help: "make a new plan, review the differences, and start a new run", next: .newRun)
 
     fileprivate static let otherValue = StepFailure(
         .refused, "this is not the value of the saved plan: a file or the cluster has changed since the plan was made",
-        help: "make a new plan, review the differences, and \(FailureRecord.newRun)")
+        help: "make a new plan, review the differences, and start a new run", next: .newRun)
 
     fileprivate static func notConfirmed(_ name: String) -> StepFailure {
         StepFailure(
             .refused, "this change cannot be undone, was not in the plan, and has not been confirmed",
-            help: "review the plan again, then confirm it with --confirm \(name)")
+            help: "review the plan again, then confirm it with --confirm \(name)", next: .confirm)
     }
 }

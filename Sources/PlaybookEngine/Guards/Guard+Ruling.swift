@@ -3,7 +3,9 @@ package import PlaybookRecord
 
 extension Guard {
     /// Checks `effect` against the current state of the cluster.
-    package func rule(on effect: Effect, seeing view: ClusterView, in version: LanguageVersion = .two) -> GuardVerdict {
+    package func rule(on effect: Effect, seeing view: ClusterView, in version: LanguageVersion = .latest)
+        -> GuardVerdict
+    {
         let (ruling, detail) = ruling(effect, view, version)
         return GuardVerdict(name, ruling, detail)
     }
@@ -211,7 +213,7 @@ extension Guard {
 
     private static func onlyLearner(_ view: ClusterView) -> (GuardVerdict.Ruling, String) {
         guard let learner = view.learners.first else { return (.holds, "there is no other learner") }
-        let name = learner.hexID == "0" ? "a learner of an earlier step" : "\(learner.reference)"
+        let name = learner.isPlanned ? "a learner of an earlier step" : "\(learner.reference)"
         let detail = "\(name) is already a learner"
         guard let version = view.version, ServerVersion.isOlder(version, "3.6.0") else {
             return (.warns, detail + "; etcd accepts another only if --max-learners allows it")
@@ -238,7 +240,7 @@ extension Guard {
         let cutOff = unlinked.isEmpty ? nil : "\(member) cannot reach \(unlinked), which would have no leader"
         guard let harm = cutOff ?? view.slowerDisk(of: target) else { return (.holds, "\(member) is a healthy voter") }
         if overrides.contains(.worseLeader) { return (.warns, harm + "; even-if-worse accepts that") }
-        if cutOff == nil, version == .one { return (.warns, harm + "; with version: 2, this is refused") }
+        if cutOff == nil, !version.has(.slowerLeader) { return (.warns, harm + "; with version: 2, this is refused") }
         return (.refuses, harm + "; fix that first, or use move-leader with even-if-worse: true")
     }
 }

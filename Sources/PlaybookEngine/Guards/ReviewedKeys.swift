@@ -90,6 +90,6 @@ extension StepFailure {
         StepFailure(
             .refused,
             "the saved plan is out of date: key \(key) \(event) after the plan was made, and the run would lose its value",
-            help: "make a new plan with plan --out, review the differences, and \(FailureRecord.newRun)")
+            help: "make a new plan with plan --out, review the differences, and start a new run", next: .newRun)
     }
 }

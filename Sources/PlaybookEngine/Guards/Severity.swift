@@ -8,11 +8,16 @@ struct Severity: Sendable {
     var isInLoop = false
 
     func kind(of effect: Effect) -> EffectKind {
-        version >= .two && isStricterInVersion2(effect) ? .destructive : effect.change.facts.kind
+        rule(for: effect).map(version.has) == true ? .destructive : effect.change.facts.kind
     }
 
-    /// Whether version 1 takes the effect for an ordinary write, and version 2 for one that cannot be undone.
-    func isStricterInVersion2(_ effect: Effect) -> Bool { effect.dropsAccessRule || isInLoop && effect.deletesKey }
+    /// Whether this version takes the effect for an ordinary write, and a later one for one that cannot be undone.
+    func isLenient(about effect: Effect) -> Bool { rule(for: effect).map(version.has) == false }
+
+    /// The rule under which an ordinary write counts as irreversible; nil if there is none.
+    private func rule(for effect: Effect) -> StricterRule? {
+        effect.dropsAccessRule ? .droppedAccessRule : isInLoop && effect.deletesKey ? .deletionInLoop : nil
+    }
 }
 
 extension Effect {

@@ -259,7 +259,7 @@ package final class RunLock: Sendable {
             if let loss = state.loss { return loss }
             let loss = StepFailure(
                 .stopped, "stopped at a safe point: the run lock was lost, \(reason)",
-                help: "check whether another run is changing the cluster, then resume")
+                help: "check whether another run is changing the cluster, then resume", next: .resume)
             state.loss = loss
             return loss
         }

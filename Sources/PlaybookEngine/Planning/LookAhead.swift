@@ -1,7 +1,9 @@
+import EtcdClient
 import PlaybookLanguage
+import PlaybookRecord
 
-/// Plans several steps concurrently if no earlier step can affect them: their arguments are known, and their writes
-/// compare what was observed. A plan of a thousand puts then costs a few round trips instead of a thousand.
+/// Plans several writes of single keys concurrently, on the cluster itself. The planner uses such a plan only if no earlier
+/// step changes its keys. A plan of a thousand puts then costs a few round trips instead of a thousand.
 struct LookAhead: Sendable {
     /// A step that was planned in advance.
     struct Ready: Sendable {
@@ -75,8 +77,10 @@ extension Planner {
     private func boundInAdvance(_ step: PlaybookStep) -> (any Action, StepContext)? {
         guard step.when == nil, step.require == nil, step.group == nil, step.login == nil,
             setting.catalog.action(named: step.action)?.comparesBeforeWriting == true,
-            setting.leftOut[step.number] == nil, !step.arguments.readsTheRun,
-            let action = try? bind(step), let context = try? context(of: step)
+            setting.leftOut[step.number] == nil, !step.arguments.readsTheRun, !model.hasNewIDs,
+            !StepBatch.isOne(step.arguments),
+            let action = try? bind(step), action.reads.allSatisfy({ $0.keyRange?.isSingleKey ?? !$0.isFile }),
+            let context = try? context(of: step)
         else { return nil }
         return (action, context)
     }

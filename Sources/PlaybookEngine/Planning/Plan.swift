@@ -55,6 +55,16 @@ package struct Plan: Sendable {
         }
     }
 
+    /// Whether the run needs `--confirm` to start, or will certainly stop without it.
+    var needsName: Bool {
+        mayDestroy || steps.contains { $0.record.status == .planned && !$0.confirmedLater.isEmpty }
+    }
+
+    /// Asks now for the confirmations that the run would certainly stop for.
+    package mutating func postponeOnlyDoubtfulConfirmations() {
+        for index in steps.indices where steps[index].record.status == .planned { steps[index].confirmedLater = [] }
+    }
+
     /// Whether the run would or may change the cluster.
     package var hasChanges: Bool { steps.contains { $0.changesCluster } }
 }
@@ -65,6 +75,8 @@ package struct PlannedStep: Sendable {
     package var record: StepRecord
     /// Nil if the step is skipped or cannot be planned.
     package var action: (any PlannedAction)?
+    /// Whether the model has what the step does, for certain.
+    var isInModel = false
     /// Whether neither unknown values nor earlier steps can affect the step, so that the run may use its plan.
     package var isCertain: Bool
     /// The same for one iteration of a loop.
@@ -113,6 +125,9 @@ package struct PlannedStep: Sendable {
     /// Whether the step writes or deletes a local file.
     var writesFile: Bool { record.effects.contains { $0.kind == .file } }
 
+    /// Whether the step fails on the model, and is retried.
+    var succeedsOnlyLater: Bool { record.status == .failed && failure == nil }
+
     /// Whether the step will or may fail.
     var mayFail: Bool { [.may, .undetermined, .failed].contains(record.status) }
 
@@ -126,7 +141,8 @@ package struct PlannedStep: Sendable {
     /// failure.
     var certainFailure: StepFailure? {
         guard step.onFailure == .stop, failureEffect == .endsRun, let (kind, error) = failure else { return nil }
-        return StepFailure(kind, "step \(record.number), \"\(record.title)\": \(error.message)", help: error.help)
+        return StepFailure(
+            kind, "step \(record.number), \"\(record.title)\": \(error.message)", advisedAs: StepFailure(error))
     }
 
     /// Whether the later steps of its list will not run, because this one will fail or be refused.
@@ -173,11 +189,11 @@ struct StepOutcome: Error {
         guard status == .failed, !uncertainties.isEmpty, kinds.contains(where: { $0.rawValue == failure.kind }) else {
             return self
         }
-        return .undetermined("\(failure.message); but \(uncertainties.joined(separator: ", and "))")
+        return .undetermined("\(failure.message); but \(uncertainties[0])")
     }
 
     static func skipped(_ reason: String) -> Self { Self(.skipped, reason) }
-    static func undetermined(_ reason: String) -> Self { Self(.undetermined, reason) }
+    static func undetermined(_ reason: String, help: String? = nil) -> Self { Self(.undetermined, reason, help: help) }
     static func withoutCluster(_ reason: String) -> Self {
         var outcome = undetermined(reason)
         outcome.lacksCluster = true

@@ -11,6 +11,7 @@ package struct PlanSimulation: Sendable {
     package private(set) var view: ClusterView
     /// The lowest quorum margin so far, and when it occurs.
     package private(set) var lowestMargin: QuorumMargin
+    private var added = 0
 
     /// - Parameter moment: when the cluster was observed, for the quorum margin.
     package init(_ view: ClusterView, at moment: String = "before the first step") {
@@ -22,9 +23,13 @@ package struct PlanSimulation: Sendable {
     mutating func restoreMargin(of earlier: PlanSimulation) { lowestMargin = earlier.lowestMargin }
 
     /// Applies one effect; returns why it must not be made, or nil.
-    package mutating func apply(_ effect: Effect) -> String? {
+    ///
+    /// - Parameter name: the name of a member that it adds.
+    package mutating func apply(_ effect: Effect, naming name: String? = nil) -> String? {
         switch effect.change {
-        case .memberAdd(let urls, let learner): add(urls, learner: learner)
+        case .memberAdd(let urls, let learner): add(urls, name, learner: learner)
+        case .memberStart(let name, _): start(name)
+        case .memberUpdate(let member, let urls): update(member, urls)
         case .memberPromote(let member): promote(member)
         case .memberRemove(let member): remove(member)
         case .defragment(let member, _, _), .restart(let member, _, _): occupy(member, effect)
@@ -34,18 +39,36 @@ package struct PlanSimulation: Sendable {
         }
     }
 
-    private mutating func add(_ urls: [String], learner: Bool) -> String? {
+    private mutating func add(_ urls: [String], _ name: String?, learner: Bool) -> String? {
         let label = urls.first ?? "a new member"
+        added += 1
+        var member = MemberView(
+            id: UInt64(StandIn.id(added)), peerURLs: urls, isLearner: learner, problem: "it has not been started")
+        member.intendedName = name
         guard !learner else {
-            view.members.append(MemberView(id: 0, peerURLs: urls, isLearner: true, problem: "it has not been started"))
+            view.members.append(member)
             return nil
         }
         guard view.voters.count != 1 else { return Self.secondVoter }
         let started = view.voters.count(where: \.isStarted)
         let quorumAfter = (view.voters.count + 1) / 2 + 1
         guard started >= quorumAfter else { return Self.notEnoughStarted(started, quorumAfter) }
-        view.members.append(MemberView(id: 0, peerURLs: urls, problem: "it has not been started"))
+        view.members.append(member)
         return recordMoment("\(label) is a voter and has not started")
+    }
+
+    // The step waits until the member has joined.
+    private mutating func start(_ name: String) -> String? {
+        guard let index = view.members.lastIndex(where: { !$0.isStarted && $0.intendedName ?? name == name })
+        else { return nil }
+        let inStep = view.statusInStep
+        (view.members[index].name, view.members[index].status, view.members[index].problem) = (name, inStep, nil)
+        return nil
+    }
+
+    private mutating func update(_ member: MemberReference, _ urls: [String]) -> String? {
+        if let index = view.members.firstIndex(where: { $0.hexID == member.id }) { view.members[index].peerURLs = urls }
+        return nil
     }
 
     // A step promotes only a learner that answers and has caught up.
@@ -58,6 +81,7 @@ package struct PlanSimulation: Sendable {
                 view.members[index].status = inStep
             }
             view.members[index].problem = nil
+            if view.members[index].isPlanned { view.members[index].name = member.name.isEmpty ? "new" : member.name }
         } else {
             let id = UInt64(member.id, radix: 16) ?? 0
             view.members.append(MemberView(id: id, name: member.name, status: inStep))
@@ -76,9 +100,16 @@ package struct PlanSimulation: Sendable {
         return recordMoment("\(member) is removed")
     }
 
-    // The member is unavailable only during the change, so its state remains.
+    // The member is unavailable only during the change, so it stays healthy.
     private mutating func occupy(_ member: MemberReference, _ effect: Effect) -> String? {
         guard let target = view.find(member), !target.isLearner else { return nil }
+        if case .defragment(_, _, let reclaim?) = effect.change, var status = target.status,
+            let index = view.members.firstIndex(where: { $0.id == target.id })
+        {
+            status.dbSize = max(0, status.dbSize &- reclaim)
+            status.dbSizeInUse = min(status.dbSizeInUse, status.dbSize)
+            view.members[index].status = status
+        }
         let available = view.availableVoters(without: target.hexID, required: view.quorum)
         let moment = QuorumMargin(voters: view.voters.count, available: available, what: effect.change.facts.progress())
         let refusal = remember(moment)

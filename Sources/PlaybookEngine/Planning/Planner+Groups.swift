@@ -17,7 +17,7 @@ extension Planner {
             var head = PlannedStep(step, place)
             head.uncertainties = uncertainties
             head.record.status = uncertainties.isEmpty ? .planned : .may
-            head.record.notes = notes(around: step) + uncertainties.map { "may differ: \($0)" }
+            (head.record.notes, head.record.doubt) = (notes(around: step), uncertainties.first)
             finish(head)
             await planParts(of: step, group, place, uncertainties)
             planned[index].record.changed = planned[index...].contains(where: \.record.changed)
@@ -45,9 +45,11 @@ extension Planner {
         _ = await walkSteps(group.steps, inBlock)
         let known = (scope, uncertainSteps)
         let unsure = ids(inBlockOf: step, planned[start...])
-        let (simulation, touched) = (simulation, touched)
+        let beforeRescue = group.rescue.isEmpty ? nil : (touched, uncertain)
+        let mayFail = planned[start...].contains(where: \.mayFail)
         await planRescue(of: step, group, place)
-        self.simulation = simulation
+        // If nothing in the block is expected to fail, `always` is planned for a run without the rescue.
+        if !group.rescueContinues, !mayFail, let beforeRescue { uncertain = beforeRescue.1 }
         scope = known.0
         forget(unsure, of: step)
         var inAlways = place.inside(step, .always)
@@ -61,7 +63,7 @@ extension Planner {
             for id in unsure { uncertainSteps[id] = known.1[id] }
         }
         // If the run ends after a rescue, no later step runs after the changes of the rescue.
-        if !group.rescueContinues { forgetRescue(touched, keeping: planned[last...]) }
+        if !group.rescueContinues, let beforeRescue { forgetRescue(beforeRescue, keeping: planned[last...]) }
     }
 
     /// The ids of the steps in a block that may fail or not be reached.
@@ -85,14 +87,21 @@ extension Planner {
         inRescue.uncertainties = ["it runs only if the block fails"]
         inRescue.isConditional = true
         for inner in group.steps.flatMap(\.withInner) { if let id = inner.id { scope.reset(id) } }
+        let before = (simulation, model)
         _ = await walkSteps(group.rescue, inRescue)
+        (simulation, model) = before
     }
 
-    private mutating func forgetRescue(_ before: TouchedSubjects, keeping always: ArraySlice<PlannedStep>) {
-        touched = before
+    private mutating func forgetRescue(
+        _ before: (TouchedSubjects, TouchedSubjects), keeping always: ArraySlice<PlannedStep>
+    ) {
+        (touched, uncertain) = before
         for planned in always {
-            for effect in planned.record.effects { touched.add(effect.change, by: planned.step.title) }
-            if planned.mayChangeAnything || waitsForOthers(planned.step) { touched.addUnknown(by: planned.step.title) }
+            for effect in planned.record.effects {
+                touched.add(effect.change, by: planned.step.title)
+                if !planned.isInModel { uncertain.add(effect.change, by: planned.step.title) }
+            }
+            if planned.mayChangeAnything || waitsForOthers(planned.step) { addUnknown(by: planned.step.title) }
         }
     }
 

@@ -17,7 +17,7 @@ extension Planner {
         switch LoopItems.bind(loop.node, in: scope.current) {
         case .bound(.values(let values)): return LoopRest(values)
         case .bound(.members(let choice)):
-            guard let view else {
+            guard let view = modelledView else {
                 throw .undetermined(
                     setting.recorded == nil ? Self.offline : "the recorded state does not have the members")
             }
@@ -25,11 +25,14 @@ extension Planner {
             do throws(StepFailure) { members = try self.members(of: path, choice, in: view) } catch {
                 throw StepOutcome(error)
             }
-            if !members.isEmpty, let earlier = touched.step(touching: choice.reads) {
+            // The model has the members. Who leads only decides their order.
+            let isExact = model.isComplete && choice.where == nil
+            let earlier = isExact ? uncertain.step(touching: [.memberList]) : touched.step(touching: choice.reads)
+            if !members.isEmpty, let earlier {
                 place.uncertainties.append("step \"\(earlier)\" changes something that selects its members")
             }
             return .members(choice, members)
-        case .unknown(let names): throw .undetermined("its for-each is \(Self.known(names))")
+        case .unknown(let names): throw .undetermined("its for-each is not known yet: \(Self.uses(names))")
         case .invalid(let findings):
             let failure = StepFailure(findings)
             throw .failed(failure.message, help: failure.help)
@@ -47,7 +50,7 @@ extension Planner {
             rest = .items(iterations)
             return next
         case .members(let choice, var members):
-            guard let view, !members.isEmpty else { return nil }
+            guard let view = modelledView, !members.isEmpty else { return nil }
             let member = members.removeFirst()
             rest = .members(choice, members)
             return LoopIteration(label: "\(member.reference)", value: view.value(of: member), view: view)
@@ -57,7 +60,7 @@ extension Planner {
     mutating func visitEmpty(_ step: PlaybookStep, _ place: Placement) {
         var planned = PlannedStep(step, place)
         planned.record.status = place.uncertainties.isEmpty ? .planned : .may
-        planned.record.notes = ["for-each has no items"]
+        (planned.record.notes, planned.record.doubt) = (["for-each has no items"], place.uncertainties.first)
         for step in step.withInner {
             if let id = step.id { uncertainSteps[id, default: []].formUnion(place.uncertainties) }
         }

@@ -19,7 +19,8 @@ extension Planner {
     mutating func addIntent(of action: any Action, to planned: inout PlannedStep) async {
         let type = type(of: action)
         if planned.mayChangeAnything {
-            planned.mayDestroyAnything = action.mayDestroy || setting.scope.version >= .two && type.canDropAccessRules
+            planned.mayDestroyAnything =
+                action.mayDestroy || setting.scope.version.has(.droppedAccessRule) && type.canDropAccessRules
             if planned.mayDestroyAnything { planned.record.notes.append("may make changes that cannot be undone") }
         }
         for file in action.sourceFiles where !filesOfSteps.contains(.file(file)) {

@@ -8,10 +8,15 @@ extension Planner {
     /// Uses the result that a step had before the run was interrupted.
     ///
     /// - Returns: whether the step needs no plan. Key writes have no guards, and read the keys again when they run.
+    ///   They matter only if a file of keys must be compared with what was approved.
     mutating func recall(_ step: PlaybookStep, _ place: Placement) -> Bool {
         guard let earlierRun else { return false }
         guard let done = earlierRun.known(\.step, at: place.path(of: step)) else {
-            return setting.catalog.action(named: step.action)?.comparesBeforeWriting == true
+            guard setting.history?.header.sources == nil,
+                setting.catalog.action(named: step.action)?.comparesBeforeWriting == true
+            else { return false }
+            uncertain.add(.keysWritten(KeyText([0]), end: KeyText([0])), by: step.title)
+            return true
         }
         let status = done.record.status
         // Steps that need a failed step are skipped as well.
@@ -69,7 +74,9 @@ extension ClusterView {
     /// The status that a member will have once it has caught up.
     var statusInStep: MemberStatus {
         let head = leader?.status?.raftIndex ?? 0
+        let size = leader?.status?.dbSizeInUse ?? 0
         return MemberStatus(
-            version: version ?? "", leader: leader?.id ?? 0, raftIndex: head, raftAppliedIndex: head)
+            version: version ?? "", dbSize: size, dbSizeInUse: size, dbQuota: leader?.status?.dbQuota,
+            leader: leader?.id ?? 0, raftIndex: head, raftAppliedIndex: head)
     }
 }

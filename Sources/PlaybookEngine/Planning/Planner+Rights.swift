@@ -85,10 +85,10 @@ extension Planner {
     /// `missing`.
     mutating func expectRights(
         _ outcome: Result<any PlannedAction, StepFailure>, of action: any Action, _ step: PlaybookStep,
-        _ uncertainties: inout [String], _ missing: inout [String]
+        _ missing: inout [String]
     ) async -> Result<any PlannedAction, StepFailure> {
         if setting.isOnlyPlanned, case .failure(let failure) = outcome {
-            return await shown(failure, of: action, step, &uncertainties)
+            return await shown(failure, of: action, step)
         }
         guard step.login == nil, touched.step(touching: [.auth]) == nil, case .success(let ready) = outcome,
             !ready.effects.isEmpty, let rights = await rights(in: step)
@@ -114,14 +114,13 @@ extension Planner {
 
     /// What a plan that is only shown says about a step whose user may not read what the step reads.
     private mutating func shown(
-        _ failure: StepFailure, of action: any Action, _ step: PlaybookStep, _ uncertainties: inout [String]
+        _ failure: StepFailure, of action: any Action, _ step: PlaybookStep
     ) async -> Result<any PlannedAction, StepFailure> {
         var failure = failure
         failure.isOpen = failure.isOpen || failure.requiresRoot
         guard step.expectedError == nil else { return .failure(failure) }
-        if failure.requiresRoot, let ready = action.plannedIfDenied {
-            uncertainties.append("\(failure.message), so some of this may exist already")
-            return .success(ready)
+        if failure.requiresRoot, action.reads.contains(.auth) {
+            failure.help = "to see its changes without the role root, plan with --against and a file of record-state"
         }
         if failure.code == .permissionDenied, !failure.requiresRoot, step.login == nil,
             let rights = await rights(in: step)
@@ -150,10 +149,10 @@ extension Effect {
 
     /// What a plan says about clients after the effect.
     var notesOnLogin: [String] {
-        guard change == .auth(.enabled), after == "on" else { return [] }
+        guard change == .auth(.enabled), id == AuthChange.enablingID else { return [] }
         return [
             "the cluster then rejects every client that does not log in or show the certificate of a user",
-            "to connect afterwards, use --user root with root's password, or ETCDCTL_USER and ETCDCTL_PASSWORD",
+            "to connect afterwards, use --user root with root's password, or such a certificate",
         ]
     }
 }

@@ -3,40 +3,104 @@ import PlaybookRecord
 
 /// What makes a plan uncertain although the cluster was observed.
 extension Planner {
+    /// Why the step may do something else in the run than on the model.
+    func doubts(about found: Found, of action: any Action, _ step: PlaybookStep, _ open: OpenValues) -> [String] {
+        let reads = found.reads(of: action, in: view)
+        let earlier = model.isComplete ? stepCausingDoubt(found, reads, action) : touched.step(touching: reads)
+        let seesLock = type(of: action).seesLock && lock.step(touching: reads) != nil
+        let reasons: [String?] = [
+            earlier.map(ModelReader.dependence), found.causeOfFailure == nil ? found.doubt : nil,
+            seesLock ? "it reads a range that contains the run lock" : nil, argumentsMayDiffer(step),
+            doubt(about: open, (try? found.outcome.get())?.effects ?? [], step),
+        ]
+        return reasons.compactMap(\.self)
+    }
+
+    /// The earlier step that makes a prediction on the model doubtful; nil if there is none.
+    ///
+    /// The model has keys, leases, users, roles and the list of members exactly. Of sizes and health, it has estimates.
+    /// These never make a step fail in the plan, and cause a doubt only if they decide its effects.
+    private func stepCausingDoubt(_ found: Found, _ reads: [Subject], _ action: any Action) -> String? {
+        let changesCluster = type(of: action).changesCluster
+        // A step that does not know its keys in advance names all. Its reads have shown which ones count.
+        var exact = reads.filter { $0.isInModel && $0 != .keys([], end: [0]) }
+        var estimated = reads.filter { !$0.isInModel }
+        if case .success(let ready) = found.outcome {
+            if changesCluster { exact += reads.filter { [.members, .alarms, .compaction].contains($0) } }
+            estimated = ready.restsOn ?? estimated.filter { changesCluster || $0.isFile || $0 == .v2Data }
+        }
+        return uncertain.step(touching: exact) ?? touched.step(touching: estimated)
+    }
+
+    /// A step does nothing if the cluster has its value already, and a plan cannot compare one that it does not know.
+    private func doubt(about open: OpenValues, _ effects: [Effect], _ step: PlaybookStep) -> String? {
+        guard !effects.isEmpty else { return nil }
+        if let id = open.doubtfulStep { return "it uses a result of step \"\(id)\"" }
+        let mayBeEqual = effects.contains { effect in
+            guard case .key = effect.change else { return open.mayBeOld }
+            guard let old = effect.contents.old, effect.after != nil else { return false }
+            return open.mayBeOld || old == StandIn.value && (effect.contents.new == old || step.arguments.mentionsRun)
+        }
+        return mayBeEqual ? "it changes nothing if the cluster has the value already, which is \(StandIn.words)" : nil
+    }
+
     /// Why the arguments may have other values when the step runs.
     func argumentsMayDiffer(_ step: PlaybookStep) -> String? {
-        if step.arguments.mentionsCluster,
-            let known = touched.step(touching: [.members, .leader, .alarms, .storage])
-        {
+        if step.arguments.mentionsCluster, let known = touched.step(touching: Self.clusterState) {
             return "step \"\(known)\" changes the cluster state that its arguments use"
         }
         return writer(of: step).map { "step \"\($0)\" writes a file that it uses" }
     }
 
-    /// The changes for which earlier steps may leave work, although there is none now. The plan announces them, so that a
+    /// What expressions see as `cluster`.
+    static let clusterState: [Subject] = [.members, .leader, .alarms, .storage]
+
+    /// The changes for which earlier steps may leave work, although the model has none. The plan announces them, so that a
     /// saved plan allows them. They never make a guard refuse the plan, because they may not be needed.
-    func possibleEffects(of ready: any PlannedAction, _ step: PlaybookStep) -> [Effect] {
-        guard earlierRun == nil, !touched.isEmpty else { return [] }
-        let possible = ready.possibleEffects { touched.step(touching: [$0]) != nil }
+    func possibleEffects(
+        of ready: any PlannedAction, _ step: PlaybookStep, _ place: Placement, hasDoubt: Bool
+    ) -> [Effect] {
+        // A cleanup also runs if only a part of its block has, and the model has all of it.
+        let isCleanUp = model.isComplete && (place.comesAlways || place.isConditional)
+        guard earlierRun == nil, !touched.isEmpty, hasDoubt || isCleanUp else { return [] }
+        let possible = ready.possibleEffects { subject in
+            let isExact = model.isComplete && subject.isInModel && !isCleanUp
+            return (isExact ? uncertain : touched).step(touching: [subject]) != nil
+                || subject.keyRange.flatMap(model.gap) != nil
+        }
         guard !possible.isEmpty, planned.contains(where: \.changesCluster) else { return [] }
         return possible.filter { effect in
             // Earlier releases saved their plans without them.
             setting.approved.map { $0.includes(effect, step: step.number) == true } ?? true
                 && !verdicts(on: effect).contains { $0.ruling == .refuses }
+                && (hasDoubt || effect.change.facts.kind == .destructive)
         }
     }
 
-    /// In version 1 of the language, a change that is only possible needs its confirmation when the run comes to it.
-    func postponeConfirmation(of possible: [Effect], in planned: inout PlannedStep) {
-        guard setting.scope.version == .one, setting.approved == nil else { return }
-        planned.confirmedLater = Set(possible.map(\.id))
+    /// Finds the irreversible changes that need their confirmation only when the run comes to them: those that only
+    /// earlier steps make necessary. In version 2 of the language, that holds only for such a change in a step with a
+    /// doubt, and only if its action cannot announce it as possible.
+    func postponeConfirmation(of action: any Action, _ possible: [Effect], in planned: inout PlannedStep) async {
+        let isStrict = setting.scope.version.has(.possibleDestruction)
+        let irreversible = planned.record.effects.filter { $0.kind == .destructive && !$0.isOfAuth }
+        guard setting.approved == nil, earlierRun == nil, !irreversible.isEmpty,
+            !isStrict || planned.record.status == .may,
+            let alone = try? await predicted(
+                action, planned.step, EarlierAttempt(), on: ClusterModel(isComplete: false)
+            )
+            .outcome.get()
+        else { return }
+        let known = alone.effects + (isStrict ? alone.possibleEffects { _ in true } + possible : [])
+        planned.confirmedLater = Set(irreversible.map(\.id)).subtracting(known.map(\.id))
     }
 
-    /// Why a value that the step writes is known only at run time; nil if the run will write the planned one.
+    /// Why a value that the step writes may be another one in the run; nil if the run will write the planned one.
     func valueMayDiffer(_ step: PlaybookStep) -> String? {
-        if let reason = argumentsMayDiffer(step) { return "the value is known only at run time: \(reason)" }
-        if step.arguments.mentionsRun { return "the value is known only at run time: it contains the run's id or time" }
-        return step.arguments.mentionsCluster ? "the value is known only at run time: it uses the cluster's state" : nil
+        let reason =
+            argumentsMayDiffer(step)
+            ?? (step.arguments.mentionsRun ? "it contains the run's id or time" : nil)
+            ?? (step.arguments.mentionsCluster ? "it uses the cluster's state" : nil)
+        return reason.map { "the value is \(StandIn.words): \($0)" }
     }
 
     /// The earlier step that writes, or may write, a file that the arguments read.
@@ -113,12 +177,12 @@ extension Planner {
         if let when = step.when {
             switch when.evaluate(in: scope.current) {
             case .value(.bool(let holds)) where mayChange(when):
-                let now = "\"\(when.source)\" is \(holds) now, and is evaluated again at run time"
+                let now = "\"\(when.source)\" is \(holds) now, and is evaluated again when the step runs"
                 guard holds else { throw .undetermined(now) }
                 uncertainties.append(now)
             case .value(.bool(true)): break
             case .value: throw .skipped("\"\(when.source)\" is false")
-            case .unknown(let names): uncertainties.append("it runs only if \"\(when.source)\": \(Self.known(names))")
+            case .unknown: uncertainties.append("it runs only if \"\(when.source)\"")
             case .missing(let reason) where mayChange(when):
                 uncertainties.append("\"\(when.source)\" has no value now: \(reason)")
             case .missing(let reason): throw .failed("\"\(when.source)\" has no value: \(reason)")
@@ -127,9 +191,10 @@ extension Planner {
         }
         guard let require = step.require else { return uncertainties }
         switch require.evaluate(in: scope.current) {
-        case .value(.bool(false)) where touched.isEmpty: throw .failed("requirement not met: \(require.source)")
+        case .value(.bool(false)) where model.isComplete ? !mayChange(require) : touched.isEmpty:
+            throw .failed("requirement not met: \(require.source)")
         case .value(.bool(false)): uncertainties.append("\"\(require.source)\" is required and false now")
-        case .unknown(let names): uncertainties.append("\"\(require.source)\" is required: \(Self.known(names))")
+        case .unknown: uncertainties.append("it fails unless \"\(require.source)\"")
         case .missing(let reason): uncertainties.append("\"\(require.source)\" has no value now: \(reason)")
         case .failed(let finding): throw .failed(finding.message)
         case .value: break
@@ -139,7 +204,9 @@ extension Planner {
 
     /// Whether an earlier step may change the result of a condition.
     private func mayChange(_ condition: BareExpression) -> Bool {
-        if condition.mentionsCluster { return !touched.isEmpty }
+        // Many single writes change the sizes, too.
+        if condition.mentionsCluster, !model.isComplete || condition.mentionsSizes { return !touched.isEmpty }
+        if condition.mentionsCluster { return touched.step(touching: Self.clusterState) != nil }
         guard condition.mentionsMember else { return false }
         guard case .value(.string(let id)) = scope.current.lookUp(["member", "id"]) else { return !touched.isEmpty }
         return touched.step(touching: [.memberStorage(id), .members, .leader]) != nil

@@ -5,10 +5,10 @@ import PlaybookRecord
 extension Planner {
     /// Why version 2 would reject the arguments of a step; nil if it would not. Only an empty input can cause that.
     func refusalInVersion2(of step: PlaybookStep) -> StepFailure? {
-        guard setting.scope.version == .one, !setting.scope.emptyInputs.isEmpty else { return nil }
+        guard !setting.scope.version.has(.emptyDefault), !setting.scope.emptyInputs.isEmpty else { return nil }
         var strict = scope.current
         // Files are not read a second time for this.
-        (strict.version, strict.readFile) = (.two, nil)
+        (strict.version, strict.readFile) = (.latest, nil)
         guard case .invalid(let findings)? = setting.catalog.bind(step.action, step.arguments, in: strict) else {
             return nil
         }

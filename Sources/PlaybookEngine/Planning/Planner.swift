@@ -1,24 +1,27 @@
+import EtcdClient
 import PlaybookLanguage
 import PlaybookRecord
 import YAMLSyntax
 
-/// Plans a playbook: observes and predicts each step, applies the effects to a simulated cluster, and checks the guards
-/// there. It changes nothing.
+/// Plans a playbook: observes and predicts each step on a model of the cluster, checks the guards there, and applies the
+/// effects to the model for the next step. It changes nothing.
 package struct Planner: PlaybookWalk {
     let setting: RunSetting
     var scope: RunScope
     var simulation: PlanSimulation?
+    var model: ClusterModel
+    /// Everything that the steps so far change or may change.
     var touched = TouchedSubjects()
-    // What acquiring the run lock changes; empty if the run takes no lock.
-    private let lock: TouchedSubjects
+    /// The part of it that the model does not have for certain.
+    var uncertain = TouchedSubjects()
+    /// What acquiring the run lock changes; empty if the run takes no lock.
+    let lock: TouchedSubjects
     /// What an interrupted run has done; nil for a new run.
     let earlierRun: Course?
-    // The compactions and the changes of users and roles by earlier steps, which the cluster does not show yet.
-    private var expected: [Effect] = []
-    // The step that waits for others, if any: the current health says nothing about later steps.
-    private var waitedFor: String?
-    // The step that may add a voter, if any: the cluster may have more voters than the simulation.
-    private var mayHaveAddedVoter: String?
+    /// The step that waits for others, if any: the current health says nothing about later steps.
+    private(set) var waitedFor: String?
+    /// The step that may add a voter, if any: the cluster may have more voters than the simulation.
+    private(set) var mayHaveAddedVoter: String?
     var statuses: [String: StepRecord.Status] = [:]
     /// Why steps may not succeed although the run continues, by step id. Steps that need one of them may not run.
     var uncertainSteps: [String: Set<String>] = [:]
@@ -37,6 +40,7 @@ package struct Planner: PlaybookWalk {
 
     package init(_ setting: RunSetting) {
         self.setting = setting
+        model = ClusterModel(isComplete: setting.savedPlanVersion != 1)
         lock = setting.touchedByLock
         earlierRun = setting.history.map { Course($0, setting.playbook) }
         scope = RunScope(
@@ -63,7 +67,7 @@ package struct Planner: PlaybookWalk {
         }
         (plan.steps, plan.unreviewed) = (planned, unreviewed)
         let refused = planned.first { $0.record.status == .refused && $0.record.error != nil }
-        plan.refusal = refused?.record.error.map { StepFailure(.refused, $0.message, help: $0.help) }
+        plan.refusal = refused?.record.error.map { StepFailure(.refused, $0.message, advisedAs: StepFailure($0)) }
         plan.quorum = simulation?.lowestMargin
         return plan
     }
@@ -90,7 +94,7 @@ package struct Planner: PlaybookWalk {
     }
 
     mutating func visitAction(_ step: PlaybookStep, _ place: Placement) async -> StepFailure? {
-        let early = ahead.take(step, at: place)
+        let early = ahead.take(step, at: place).flatMap { model.changes($0.action.reads) ? nil : $0 }
         if recall(step, place) { return nil }
         let index = planned.count
         await planAction(step, place, early)
@@ -134,42 +138,36 @@ package struct Planner: PlaybookWalk {
             planned.uncertainties = uncertainties
             try checkTime(of: step)
             try await checkLease(of: step)
-            let action = if let early { early.action } else { try bind(step) }
+            let (action, open) = if let early { (early.action, OpenValues()) } else { try bindOpen(step) }
             bound = action
             planned.refusalInVersion2 = refusalInVersion2(of: step)
             if try await isOver(action, step, before) {
                 if waitsForOthers(step) { waitedFor = step.title }
-                return touched.addUnknown(by: step.title)
+                return addUnknown(by: step.title)
             }
             if step.login != nil {
                 uncertainties.append("it runs as another user, and a plan does not log in as that user")
             }
-            var assumed: [String] = []
-            let found = if let early { early.planned } else { try await predicted(action, step, before, &assumed) }
-            uncertainties += assumed
-            planned.mayChangeAnything = !assumed.isEmpty
+            var found =
+                if let early { Found(early.planned) } else { try await predicted(action, step, before, on: model) }
+            planned.mayChangeAnything = !found.assumed.isEmpty
             var missingRights: [String] = []
-            let outcome = await expectRights(expectSpace(found), of: action, step, &uncertainties, &missingRights)
-            let reads = outcome.restsOn ?? action.reads(in: view)
-            if let known = touched.step(touching: reads) {
-                uncertainties.append("step \"\(known)\" changes something this step depends on")
-            } else if type(of: action).seesLock, lock.step(touching: reads) != nil {
-                uncertainties.append("it reads a range that contains the run lock")
-            }
-            if let reason = argumentsMayDiffer(step) { uncertainties.append(reason) }
+            found.outcome = await expectRights(expectSpace(found.outcome), of: action, step, &missingRights)
+            let reads = found.reads(of: action, in: view)
+            uncertainties += found.assumed + doubts(about: found, of: action, step, open)
             let writer = touched.step(touching: reads.filter(\.isFile)) ?? writer(of: step)
             planned.mayFindOtherFile = writer != nil && changesCluster(step)
-            if !recordExpectedFailure(outcome, in: &planned, uncertainties) {
-                let ready = try settled(outcome, uncertainties)
+            if !recordExpectedFailure(found.outcome, in: &planned, uncertainties) {
+                let ready = try settled(found.outcome, uncertainties)
                 await compareWithReview(ready.effects, of: step)
                 if let expected = step.expectedError { uncertainties.append("\(expected.words) is expected") }
                 planned.action = ready
-                let isFixed = uncertainties.isEmpty && !step.arguments.readsTheRun
+                // A run can reuse only an observation of the cluster itself.
+                let isFixed =
+                    uncertainties.isEmpty && !step.arguments.readsTheRun && touched.step(touching: reads) == nil
                 planned.isCertain = isFixed && !place.isRepeated
                 planned.isCertainIteration = isFixed && place.iteration != nil && place.hasFixedItems
-                let moves = [lock, touched].contains { $0.step(touching: [.revision]) != nil }
-                recordEffects(
-                    of: ready, in: &planned, uncertainties, place, unknown: moves ? action.outputsOfTheMoment : [])
+                await record(ready, of: action, in: &planned, uncertainties, place)
                 planned.record.notes += missingRights + ready.effects.flatMap(\.notesOnLogin)
                 if earlierRun == nil { planned.record.notes += setting.log.log(of: step.number).notes }
             }
@@ -179,9 +177,17 @@ package struct Planner: PlaybookWalk {
         }
         if waitsForOthers(step) {
             waitedFor = step.title
-            touched.addUnknown(by: step.title)
+            addUnknown(by: step.title)
         }
+        // If a retry succeeds, another client has changed something.
+        if planned.succeedsOnlyLater { uncertain.addUnknown(by: step.title) }
         finish(planned)
+    }
+
+    /// Adds a step after which anything may have changed.
+    mutating func addUnknown(by step: String) {
+        touched.addUnknown(by: step)
+        uncertain.addUnknown(by: step)
     }
 
     /// Records why a step has no predicted effects.
@@ -196,13 +202,13 @@ package struct Planner: PlaybookWalk {
         planned.mayChangeAnything = outcome.status == .undetermined && changesCluster(planned.step)
         guard planned.mayChangeAnything else { return }
         planned.mayDestroyAnything = canDestroy(planned.step, in: setting.scope.version)
-        planned.needsMoreInVersion2 = !planned.mayDestroyAnything && canDestroy(planned.step, in: .two)
+        planned.needsMoreInVersion2 = !planned.mayDestroyAnything && canDestroy(planned.step, in: .latest)
     }
 
     /// Adds a step to the plan, and makes its outcome visible to later steps.
     mutating func finish(_ planned: PlannedStep) {
         let step = planned.step
-        if planned.mayChangeAnything || planned.mayFindOtherFile { touched.addUnknown(by: step.title) }
+        if planned.mayChangeAnything || planned.mayFindOtherFile { addUnknown(by: step.title) }
         if planned.mayChangeAnything {
             let mayAddVoter = step.withInner.contains { setting.catalog.action(named: $0.action)?.mayAddVoter == true }
             if mayAddVoter { mayHaveAddedVoter = step.title }
@@ -213,6 +219,7 @@ package struct Planner: PlaybookWalk {
         }
         if planned.record.status == .skipped { scope.record(step, status: .skipped, outputs: [:]) }
         self.planned.append(planned)
+        if model.hasNewIDs { self.planned[self.planned.count - 1].record.hideStandIns() }
     }
 
     // MARK: One step
@@ -223,12 +230,12 @@ package struct Planner: PlaybookWalk {
         throw StepOutcome(StepFailure(findings))
     }
 
-    func bind(_ step: PlaybookStep) throws(StepOutcome) -> any Action {
-        switch setting.catalog.bind(step.action, step.arguments, in: scope.current) {
+    /// - Parameter arguments: what to use instead of the step's own.
+    func bind(_ step: PlaybookStep, _ arguments: Node? = nil) throws(StepOutcome) -> any Action {
+        switch setting.catalog.bind(step.action, arguments ?? step.arguments, in: scope.current) {
         case .bound(let action)?: return action
         case .unknown(let names)?:
-            let used = names.isEmpty ? "the results of earlier steps" : names.joined(separator: ", ")
-            throw .undetermined("it uses \(used)")
+            throw .undetermined(Self.uses(names))
         case .invalid(let findings)?:
             let failure = StepFailure(findings)
             if let writer = touched.stepWritingFiles, step.arguments.namesAFile {
@@ -250,7 +257,7 @@ package struct Planner: PlaybookWalk {
         var context = StepContext(
             client: client, clusterID: view?.id, step: step.number, scope: scope.current, log: setting.log,
             secrets: setting.secrets, operatorPrompt: setting.operatorPrompt, showsValues: step.showsValues,
-            planned: view, expected: expected)
+            planned: view)
         (context.clusters, context.lockKey) = (setting.clusters, setting.playbook.lock.key)
         (context.control, context.recorded) = (setting.control, state.map(RecordedCluster.init))
         context.expectsError = step.expectedError != nil
@@ -261,18 +268,31 @@ package struct Planner: PlaybookWalk {
         return context
     }
 
-    private func predicted(
-        _ action: any Action, _ step: PlaybookStep, _ before: EarlierAttempt, _ assumed: inout [String]
-    ) async throws(StepOutcome) -> Result<any PlannedAction, StepFailure> {
+    func predicted(
+        _ action: any Action, _ step: PlaybookStep, _ before: EarlierAttempt, on model: ClusterModel
+    ) async throws(StepOutcome) -> Found {
         var context = try context(of: step)
         context.before = before
         context.deadline = (try? step.timeout?.length(in: scope.current)).map { .now + $0.duration }
-        let result: Result<any PlannedAction, StepFailure>
-        do throws(StepFailure) { result = .success(try await action.planned(in: context)) } catch {
-            result = .failure(await withOtherSecrets(error, of: action).reported(in: setting.scope.version))
+        let reader = ModelReader(model, touched: touched, uncertain: uncertain, readLater: keysRead(after: step))
+        context.model = reader
+        var found: Found
+        do throws(StepFailure) { found = Found(.success(try await action.planned(in: context))) } catch {
+            found = Found(.failure(await withOtherSecrets(error, of: action).reported(in: setting.scope.version)))
         }
-        assumed = try expectAnswered(action, in: context)
-        return result
+        found.assumed = try expectAnswered(action, in: context)
+        let usesStandIn = reader.noted.gaveStandIn && action.needsValues(ClusterReader(context))
+        found.doubt = reader.noted.doubt ?? (usesStandIn ? "it reads a value that is \(StandIn.words)" : nil)
+        return found
+    }
+
+    /// Finds the keys that the steps after this one read, as far as their arguments are known now.
+    private func keysRead(after step: PlaybookStep) -> @Sendable () -> [KeyRange] {
+        { [playbook = setting.playbook, catalog = setting.catalog, scope = scope.current] in
+            playbook.allSteps.filter { $0.number > step.number }.flatMap { later in
+                catalog.bind(later.action, later.arguments, in: scope)?.value?.reads.compactMap(\.keyRange) ?? []
+            }
+        }
     }
 
     /// If a step fails because a secret is missing, the failure names those that other steps miss, too.
@@ -292,13 +312,13 @@ package struct Planner: PlaybookWalk {
         _ outcome: Result<any PlannedAction, StepFailure>, _ uncertainties: [String]
     ) throws(StepOutcome) -> any PlannedAction {
         do { return try outcome.get() } catch {
-            if error.isOpen { throw .undetermined(error.message) }
+            if error.isOpen { throw .undetermined(error.message, help: error.kind == .denied ? error.help : nil) }
             let reasons = uncertainties + (waitedFor.map { ["step \"\($0)\" waits for others first"] } ?? [])
             let mayBeMended =
                 error.kind == .file
                 ? touched.stepWritingFiles != nil : [.failed, .refused, .conflict, .denied].contains(error.kind)
             guard mayBeMended, !reasons.isEmpty else { throw StepOutcome(error) }
-            throw .undetermined("\(error.message); but \(reasons.joined(separator: ", and "))")
+            throw .undetermined("\(error.message); but \(reasons[0])")
         }
     }
 
@@ -319,6 +339,7 @@ package struct Planner: PlaybookWalk {
         guard let expected = planned.step.expectedError, case .failure(let failure) = outcome, expected.fits(failure)
         else { return false }
         planned.record.status = uncertainties.isEmpty ? .planned : .may
+        planned.record.doubt = uncertainties.first
         planned.record.notes = ["fails as expected: \(failure.message)"]
         return true
     }
@@ -332,102 +353,8 @@ package struct Planner: PlaybookWalk {
         return ["asks first: \(text)"]
     }
 
-    // MARK: Its effects
-
-    private mutating func recordEffects(
-        of ready: any PlannedAction, in planned: inout PlannedStep, _ uncertainties: [String], _ place: Placement,
-        unknown: [String]
-    ) {
-        let possible = uncertainties.isEmpty ? [] : possibleEffects(of: ready, planned.step)
-        let outputs = ready.outputs.filter { possible.isEmpty && !unknown.contains($0.key) }
-        planned.record.status = uncertainties.isEmpty ? .planned : .may
-        planned.record.notes = notes(around: planned.step) + ready.notes + uncertainties.map { "may differ: \($0)" }
-        planned.record.changed = (ready.effects + possible).contains { $0.change.facts.kind != .file }
-        for effect in ready.effects + possible { recordEffect(effect, in: &planned, uncertainties, place) }
-        postponeConfirmation(of: possible, in: &planned)
-        if setting.catalog.action(named: planned.step.action)?.findsKeysToDelete == true {
-            // Several keys that the playbook does not name are as hard to bring back as a range.
-            let deletions = ready.effects.indices.filter { ready.effects[$0].deletesKey }
-            if deletions.count > 1 { for index in deletions { planned.record.effects[index].kind = .destructive } }
-        }
-        if uncertainties.isEmpty { scope.expect(planned.step, outputs: outputs) }
-        planned.record.outputs = RecordedOutput.list(outputs, showingValues: planned.step.showsValues)
-    }
-
-    private mutating func recordEffect(
-        _ effect: Effect, in planned: inout PlannedStep, _ uncertainties: [String], _ place: Placement
-    ) {
-        var effect = effect
-        if let uncertainty = uncertainties.first { effect.certainty = .may(uncertainty) }
-        if effect.value != nil, let reason = valueMayDiffer(planned.step) {
-            (effect.value, effect.contents.new, effect.contents.old) = (nil, nil, nil)
-            if !planned.record.notes.contains(reason) { planned.record.notes.append(reason) }
-        }
-        let refusal = judge(effect, in: &planned, place)
-        let outcome: EffectRecord.Outcome = refusal == nil ? .planned : .refused
-        let severity = setting.severity(at: place)
-        var record = EffectRecord(effect, kind: severity.kind(of: effect), outcome: outcome)
-        // The later of the two is the last to be compacted.
-        record.reviewedRevision = effect.contents.oldRevision.map { max($0, view?.revision ?? 0, 1) }
-        record.diff = setting.shownValues.diff(of: effect, setting.redact)
-        planned.record.effects.append(record)
-        if severity.version == .one, severity.isStricterInVersion2(effect) { planned.needsMoreInVersion2 = true }
-        touched.add(effect.change, by: planned.step.title)
-        switch effect.change {
-        case .auth, .revision: if !place.isConditional { expected.append(effect) }
-        default: break
-        }
-        guard let refusal, planned.record.error == nil else { return }
-        planned.record.status = .refused
-        planned.record.error = FailureRecord(refusal)
-    }
-
-    /// What the guards say about an effect in the simulated cluster.
-    func verdicts(on effect: Effect) -> [GuardVerdict] {
-        guard let view = simulation?.view else { return [] }
-        return effect.change.facts.guards.map { $0.rule(on: effect, seeing: view, in: setting.scope.version) }
-    }
-
-    /// Checks the guards of an effect in the simulated cluster. Returns the refusal, or nil.
-    private mutating func judge(
-        _ effect: Effect, in planned: inout PlannedStep, _ place: Placement
-    ) -> StepFailure? {
-        if let lock = effect.change.ownLock(setting.playbook.lock.key) { return lock }
-        guard var simulation else { return nil }
-        var refusal: StepFailure?
-        for verdict in verdicts(on: effect) {
-            planned.record.guards.append(verdict)
-            guard verdict.ruling == .refuses, refusal == nil else { continue }
-            let again =
-                (waitedFor ?? mayHaveAddedVoter).map { "after \"\($0)\"" }
-                ?? (place.isConditional ? "before the step" : nil)
-            if let again {
-                planned.record.notes.append(
-                    "guard \(verdict.name) would refuse now (\(verdict.detail)); it is checked again \(again)")
-            } else {
-                refusal = .refused(by: verdict)
-            }
-        }
-        let before = simulation
-        let lost = simulation.apply(effect)
-        if lost != nil
-            || planned.record.guards.suffix(effect.change.facts.guards.count).contains(where: { $0.ruling == .refuses })
-        {
-            simulation.restoreMargin(of: before)
-        }
-        if let lost, refusal == nil, !place.isConditional {
-            if let mayHaveAddedVoter {
-                planned.record.notes.append("without the voter that \"\(mayHaveAddedVoter)\" may make: \(lost)")
-            } else {
-                refusal = StepFailure(.refused, lost)
-            }
-        }
-        self.simulation = simulation
-        return refusal
-    }
-
-    static func known(_ names: [String]) -> String {
-        names.isEmpty ? "known only at run time" : "known only at run time (\(names.joined(separator: ", ")))"
+    static func uses(_ names: [String]) -> String {
+        "it uses \(names.isEmpty ? "the results of earlier steps" : names.joined(separator: ", "))"
     }
 
     func waitsForOthers(_ step: PlaybookStep) -> Bool {
@@ -442,11 +369,23 @@ package struct Planner: PlaybookWalk {
         step.withInner.contains { step in
             guard step.group == nil else { return false }
             guard let action = setting.catalog.action(named: step.action) else { return true }
-            return action.canDestroy || version >= .two && action.canDropAccessRules
+            return action.canDestroy || version.has(.droppedAccessRule) && action.canDropAccessRules
         }
     }
 }
 
-extension Result where Failure == StepFailure {
-    fileprivate var restsOn: [Subject]? { if case .failure(let failure) = self { failure.restsOn } else { nil } }
+/// The prediction of a step, with what makes it doubtful.
+struct Found {
+    var outcome: Result<any PlannedAction, StepFailure>
+    /// What it assumes, because a recorded state does not have it.
+    var assumed: [String] = []
+    /// Why one of its reads of the model may give something else in the run; nil if none may.
+    var doubt: String?
+
+    init(_ outcome: Result<any PlannedAction, StepFailure>) { self.outcome = outcome }
+
+    /// What its failure rests on; nil if it has none, or if that is everything that the step reads.
+    var causeOfFailure: [Subject]? { if case .failure(let failure) = outcome { failure.restsOn } else { nil } }
+
+    func reads(of action: any Action, in view: ClusterView?) -> [Subject] { causeOfFailure ?? action.reads(in: view) }
 }

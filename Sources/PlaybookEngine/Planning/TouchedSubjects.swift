@@ -43,7 +43,6 @@ package struct TouchedSubjects: Sendable {
         if let unknown, !subjects.isEmpty { return unknown }
         for subject in subjects {
             if let step = steps[subject] { return step }
-            if subject == .anything, let first { return first }
             if subject == .storage, let oneStorage { return oneStorage }
             if case .memberStorage = subject, let all = steps[.storage] { return all }
             if case .keys(let start, let end) = subject, let step = step(inRange: start, end) { return step }

@@ -108,7 +108,7 @@ extension StepResult {
         let kind: StepFailure.Kind = failure.kind == .unknown ? .unknown : .timedOut
         // The time limit cancelled the work, so "stopped" adds nothing to the message.
         let message = failure == .stopped ? words : "\(words): \(failure.message)"
-        result.failure = StepFailure(kind, message, help: failure.help)
+        result.failure = StepFailure(kind, message, advisedAs: failure)
         return result
     }
 }

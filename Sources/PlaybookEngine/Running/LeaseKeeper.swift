@@ -70,8 +70,8 @@ extension Runner {
 }
 
 extension Planner {
-    /// Throws if the lease that a step or group needs does not exist. That is unknown if earlier steps change leases or
-    /// if the lease's id is not known yet.
+    /// Throws if the lease that a step or group needs does not exist. That is unknown if earlier steps may change it, or
+    /// if its id is not known yet.
     func checkLease(of step: PlaybookStep) async throws(StepOutcome) {
         guard let lease = step.keptLease else { return }
         switch lease.bind(in: scope.current) {
@@ -79,8 +79,13 @@ extension Planner {
         case .unknown: return
         case .bound(let id):
             if let ending = stepEnding(id) {
-                throw .undetermined("step \"\(ending)\" revokes lease \(id.text), which should be kept alive")
+                let problem = "step \"\(ending)\" revokes lease \(id.text), which should be kept alive"
+                throw uncertain.step(touching: [.lease(id.text)]) == nil ? .failed(problem) : .undetermined(problem)
             }
+            if StandIn.isID(id.id), model.leases[id.id] == 0, uncertain.step(touching: [.leases]) == nil {
+                throw .failed("an earlier step revokes the lease that should be kept alive")
+            }
+            guard model.leases[id.id] == nil else { return }
             guard let client = setting.client, touched.step(touching: [.lease(id.text)]) == nil else { return }
             let left: Int64
             do throws(EtcdError) { left = try await client.leaseTimeToLive(id.id).ttl } catch {
@@ -104,7 +109,9 @@ extension Planner {
     /// The note about the lease that is kept alive.
     func keptAlive(during step: PlaybookStep) -> [String] {
         guard let lease = step.keptLease else { return [] }
-        guard case .bound(let id) = lease.bind(in: scope.current) else { return ["keeps a lease alive while it runs"] }
+        guard case .bound(let id) = lease.bind(in: scope.current), !StandIn.isID(id.id) else {
+            return ["keeps a lease alive while it runs"]
+        }
         return ["keeps lease \(id.text) alive while it runs"]
     }
 }

@@ -97,7 +97,7 @@ extension Performer {
             throw StepFailure(
                 failure.kind,
                 "\"\(check.step.title)\" succeeded before the run was interrupted, and fails now: \(failure.message)",
-                help: failure.help)
+                advisedAs: failure)
         }
     }
 }

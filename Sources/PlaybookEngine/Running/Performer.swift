@@ -155,15 +155,20 @@ extension Change {
     /// Why the change is not allowed, if it writes the key of the run lock.
     func ownLock(_ lockKey: String?) -> StepFailure? {
         guard case .key(let key) = self, let lockKey, key.bytes.elementsEqual(lockKey.utf8) else { return nil }
-        return StepFailure(
+        return .ownLock(lockKey)
+    }
+}
+
+extension StepFailure {
+    /// The refusal to write the key of the run lock.
+    package static func ownLock(_ lockKey: String) -> StepFailure {
+        StepFailure(
             .refused, "\(lockKey) is the key of the run lock, which steps must not write or delete",
             help:
                 "to remove a lock, use etcd-playbook lock break; to use the key yourself, set another prefix with lock:"
         )
     }
-}
 
-extension StepFailure {
     package static func refused(by verdict: GuardVerdict) -> StepFailure {
         StepFailure(.refused, "guard \(verdict.name): \(verdict.detail)")
     }

@@ -7,7 +7,8 @@ extension FailureRecord {
         // In a record, "unreachable" means the cluster.
         let isElsewhere = failure.isOutsideCluster && failure.kind == .unreachable
         let kind = isElsewhere ? StepFailure.Kind.failed : failure.kind
-        self.init(kind: kind.rawValue, message: failure.message, help: failure.help)
+        self.init(
+            kind: kind.rawValue, message: failure.message, help: failure.help, next: failure.next, cause: failure.cause)
     }
 }
 

@@ -91,7 +91,8 @@ package struct RunEnd: Sendable {
     /// The failure if the deadline has passed; nil before.
     var overdue: StepFailure? {
         guard ContinuousClock.now >= moment else { return nil }
-        return StepFailure(.stopped, "stopped at a safe point: \(reason)", help: "continue with etcd-playbook resume")
+        return StepFailure(
+            .stopped, "stopped at a safe point: \(reason)", help: "continue with etcd-playbook resume", next: .resume)
     }
 
     /// The earlier deadline.

@@ -174,7 +174,7 @@ extension StepFailure {
         // If the second failure ends the run, the groups around this one must see that kind.
         let kind = second.kind.isLast ? second.kind : self.kind
         // Even if the block cannot be continued, resume finishes this section.
-        let help = advisesNewRun ? second.help : help ?? second.help
-        return StepFailure(kind, "\(message); then, in \(section), \(second.message)", help: help)
+        let advice = next == .newRun || help == nil ? second : self
+        return StepFailure(kind, "\(message); then, in \(section), \(second.message)", advisedAs: advice)
     }
 }

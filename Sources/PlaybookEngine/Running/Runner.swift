@@ -68,7 +68,7 @@ package struct Runner: PlaybookWalk {
             quorum: plan.quorum, steps: plan.steps.map(\.record), warnings: plan.warnings(setting))
         record.error = plan.blocker.map { FailureRecord($0) }
         record.changed = plan.hasChanges
-        record.confirmation = !plan.hasChanges ? RunRecord.Confirmation.none : plan.mayDestroy ? .name : .yes
+        record.confirmation = !plan.hasChanges ? RunRecord.Confirmation.none : plan.needsName ? .name : .yes
         record.against = setting.recorded.map { RunRecord.Source(path: $0.path, recorded: $0.state.recorded) }
         return record
     }
@@ -142,7 +142,7 @@ package struct Runner: PlaybookWalk {
     private func record(seconds: Double?) -> RunRecord {
         let changed = setting.log.hasChanged
         // A run that has stopped at a safe point can be resumed, and this one cannot.
-        let isOver = failure?.help == StepFailure.cleanedUp.help
+        let isOver = failure?.cause == .cleanedUp
         let ended = isOver ? .failed : failure.map { Verdict($0, afterChange: changed) } ?? worst
         let verdict = worst == .unknown ? .unknown : ended
         var record = RunRecord(
@@ -242,10 +242,10 @@ package struct Runner: PlaybookWalk {
             return nil
         }
         // The message of a group already names the step that failed.
-        guard step.group == nil else { return StepFailure(kind, error.message, help: error.help) }
+        guard step.group == nil else { return StepFailure(kind, error.message, advisedAs: StepFailure(error)) }
         let item = record.item.map { " [\($0)]" } ?? ""
         return StepFailure(
-            kind, "step \(record.number), \"\(record.title)\"\(item): \(error.message)", help: error.help)
+            kind, "step \(record.number), \"\(record.title)\"\(item): \(error.message)", advisedAs: StepFailure(error))
     }
 
     /// - Parameter earlierReadRevision: the revision at which the step read before the run was interrupted, if it only

@@ -39,10 +39,10 @@ package struct StepContext: Sendable {
 
     // MARK: What a plan adds
 
-    /// The state of the cluster that all steps of a plan share; nil in a run, which always reads the current state.
+    /// The state of the cluster at the start of the plan; nil in a run, which always reads the current state.
     package var planned: ClusterView?
-    /// The changes of earlier steps in the same plan; empty in a run, where they are already made.
-    package var expected: [Effect] = []
+    /// Answers with the changes of the earlier steps; nil in a run, where they are already made.
+    var model: ModelReader?
     /// Answers instead of the cluster; nil if the cluster is asked.
     var recorded: RecordedCluster?
     /// How many revisions the run lock adds before the step; 0 in a run, where they exist already.

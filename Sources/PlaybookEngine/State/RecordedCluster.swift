@@ -50,10 +50,7 @@ final class RecordedCluster: Sendable {
     /// Values are stand-ins of the right size, which are not text.
     func get(_ request: GetRequest) throws(StepFailure) -> GetResponse {
         guard [0, state.revision].contains(request.revision) else { throw lack("revision \(request.revision)") }
-        let bounds = [
-            request.minModRevision, request.maxModRevision, request.minCreateRevision, request.maxCreateRevision,
-        ]
-        guard request.sort == nil, bounds.allSatisfy({ $0 == 0 }) else { throw lack("sorted or filtered keys") }
+        guard request.isPlain else { throw lack("sorted or filtered keys") }
         let found = try keys(in: request.range)
         let shown = found.prefix(request.countOnly ? 0 : request.limit == 0 ? .max : Int(clamping: request.limit))
         if !request.keysOnly, shown.contains(where: { $0.size > 0 }) { notes.withLock { $0.gaveValues = true } }
@@ -92,28 +89,13 @@ final class RecordedCluster: Sendable {
         return TxnResponse(header: try header, succeeded: succeeded, responses: responses)
     }
 
-    /// As in etcd: a comparison must hold for every key of its range. A missing key has zeros, and no value to compare.
     private func holds(_ compare: Compare) throws(StepFailure) -> Bool {
         let found = try keys(in: compare.range)
-        let (field, number): (KeyPath<KeyValue, Int64>, Int64)
-        switch compare.operand {
-        case .version(let wanted): (field, number) = (\.version, wanted)
-        case .createRevision(let wanted): (field, number) = (\.createRevision, wanted)
-        case .modRevision(let wanted): (field, number) = (\.modRevision, wanted)
-        case .lease(let wanted): (field, number) = (\.lease, wanted)
-        case .value(let value):
-            guard !found.isEmpty else { return false }
-            guard [.equal, .notEqual].contains(compare.relation) else { throw lack("values") }
-            return found.allSatisfy { $0.holds(value) == (compare.relation == .equal) }
+        guard case .value(let value) = compare.operand, !found.isEmpty else {
+            return compare.holds(for: found.map(\.pair))
         }
-        return (found.isEmpty ? [0] : found.map { $0.pair[keyPath: field] }).allSatisfy { own in
-            switch compare.relation {
-            case .equal: own == number
-            case .notEqual: own != number
-            case .less: own < number
-            case .greater: own > number
-            }
-        }
+        guard [.equal, .notEqual].contains(compare.relation) else { throw lack("values") }
+        return found.allSatisfy { $0.holds(value) == (compare.relation == .equal) }
     }
 
     private func keys(in range: KeyRange) throws(StepFailure) -> ArraySlice<RecordedState.Key> {
@@ -164,7 +146,8 @@ extension ClusterReader {
 
     /// A pair that was read, in a form whose value can be compared with this one. A recorded state has only a digest.
     package func comparable(_ found: KeyValue, with value: [UInt8]) -> KeyValue {
-        context.recorded?.pair(found, comparedWith: value) ?? found
+        guard let recorded = context.recorded, context.model?.model.keys.covers(found.key) != true else { return found }
+        return recorded.pair(found, comparedWith: value)
     }
 
     /// The recorded size of all keys; nil for a live cluster.

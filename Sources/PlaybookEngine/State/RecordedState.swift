@@ -63,17 +63,6 @@ package struct RecordedState: Sendable, Equatable {
     }
 }
 
-/// The users and roles of a cluster.
-package struct AccessRules: Sendable, Equatable {
-    /// Whether authentication is enabled.
-    package var isOn: Bool
-    /// The roles of each user.
-    package var users: [String: [String]] = [:]
-    package var roles: [String: [Permission]] = [:]
-
-    package init(isOn: Bool) { self.isOn = isOn }
-}
-
 extension KeyRange {
     /// Whether this range contains all keys of the other one.
     package func covers(_ other: KeyRange) -> Bool {

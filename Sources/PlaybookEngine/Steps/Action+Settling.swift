@@ -86,9 +86,9 @@ extension Action {
 
 extension EffectRecord {
     var isOfAuth: Bool { if case .auth = change { true } else { false } }
-    var turnsAuthOn: Bool { change == .auth(.enabled) && after != nil }
+    var turnsAuthOn: Bool { change == .auth(.enabled) && id == AuthChange.enablingID }
 
-    func setsPassword(of user: String) -> Bool { change == .auth(.user(user)) && id.hasSuffix(":password") }
+    func setsPassword(of user: String) -> Bool { change == .auth(.user(user)) && id == AuthChange.passwordID(of: user) }
 }
 
 extension StepContext {
@@ -115,7 +115,8 @@ extension StepContext {
         let start = isRetry || unlessComplete != nil ? "the response was lost" : "the run was interrupted in this step"
         return StepFailure(
             .unknown, "\(start), so it is unknown whether the change was applied: \(reason)",
-            help: "check the cluster, then resume with --assume done (it was applied) or --assume undone (it was not)")
+            help: "check the cluster, then resume with --assume done (it was applied) or --assume undone (it was not)",
+            next: .assume)
     }
 
     /// The ids of the effects whose outcome is unknown.

@@ -55,10 +55,19 @@ package protocol Action: ArgumentSet {
     /// Whether a step with these arguments and without a timeout may wait forever.
     static func mayWaitForever(_ arguments: Node) -> Bool
 
+    /// The arguments without whose values a plan can still predict the step, each with a text to use instead.
+    static var standIns: [String: String] { get }
+
+    /// The outputs of a loop with the argument `batch`; nil if the action has no such loops.
+    static var batchOutputs: (any OutputSet.Type)? { get }
+    /// The action that does the work of all iterations of such a loop.
+    static func batch(of items: [Self]) -> (any Action)?
+
     /// The operations of the step, other than its changes, that known bugs of etcd affect.
     var faultOccasions: Set<FaultOccasion> { get }
 
-    /// What the observation depends on: an earlier step that touches it makes this step's effects uncertain.
+    /// What the observation depends on. The step has a doubt if an earlier one changes that in a way that the model of
+    /// the plan does not have.
     var reads: [Subject] { get }
     /// Like `reads`, with the members that the arguments select in this view.
     func reads(in view: ClusterView?) -> [Subject]
@@ -88,9 +97,6 @@ package protocol Action: ArgumentSet {
     func settle(_ earlier: [EarlierIntent], _ cluster: ClusterReader) async throws(StepFailure) -> Settlement
     /// Reads what is needed to plan the step; changes nothing.
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation
-    /// What to predict from if a plan's user may not read users and roles: the state in which the step has most to
-    /// change. Nil if nothing can be predicted then.
-    var observationIfDenied: Observation? { get }
     /// Predicts the changes from the arguments and the observation alone.
     func predict(_ seen: Observation) throws(StepFailure) -> Prediction<Outputs>
     /// Like `predict`, for a step that expects an error: predicts a change even if there is nothing to do, so that the
@@ -124,6 +130,9 @@ extension Action {
     package static var mayAddVoter: Bool { false }
     package static var countsVotes: Bool { false }
     package static func mayWaitForever(_ arguments: Node) -> Bool { waitsForOthers }
+    package static var standIns: [String: String] { [:] }
+    package static var batchOutputs: (any OutputSet.Type)? { nil }
+    package static func batch(of items: [Self]) -> (any Action)? { nil }
     package static var isIdempotent: Bool { true }
     package static var comparesBeforeWriting: Bool { false }
     package var faultOccasions: Set<FaultOccasion> { [] }
@@ -136,7 +145,6 @@ extension Action {
     package var sourceFiles: [String] { [] }
     package func content(of file: String, _ cluster: ClusterReader) async throws(StepFailure) -> String { "" }
     package func needsValues(_ cluster: ClusterReader) -> Bool { true }
-    package var observationIfDenied: Observation? { nil }
     package var loginAfterwards: (user: String, password: SecretReference)? { nil }
     package func newPassword(of user: String) -> SecretReference? { nil }
 
@@ -162,10 +170,12 @@ extension Action {
 
     /// The action's declaration for the playbook language.
     package static var declaration: ActionDeclaration {
-        ActionDeclaration(
+        var declaration = ActionDeclaration(
             name: name, summary: summary, discussion: discussion, arguments: Self.self, outputs: Outputs.self,
             examples: examples, otherNames: otherNames, isIdempotent: isIdempotent,
             mayWaitForever: { mayWaitForever($0) })
+        declaration.batchOutputs = batchOutputs
+        return declaration
     }
 }
 
@@ -184,7 +194,20 @@ package struct Prediction<Outputs: OutputSet>: Sendable {
     /// that an interrupted attempt of this step succeeded.
     package var writtenByOthers: @Sendable (_ effects: Set<String>) -> Set<String> = { _ in [] }
 
-    package init(effects: [Effect] = [], outputs: Outputs = Outputs(), notes: [String] = []) {
+    /// What the effects do to keys, leases, users and roles, for the later steps of a plan.
+    package var edits: ModelEdits
+    /// The sizes and the state of members that decide the effects, of which a plan has only estimates after earlier
+    /// steps. Nil for all that the step reads.
+    package var restsOn: [Subject]?
+    /// The digest of the files of keys that were read; nil if there are none.
+    package var source: ValueDigest?
+
+    package init(
+        effects: [Effect] = [], outputs: Outputs = Outputs(), notes: [String] = [], edits: ModelEdits = .unknown,
+        restsOn: [Subject]? = nil
+    ) {
+        self.edits = edits
+        self.restsOn = restsOn
         self.effects = effects
         self.outputs = outputs
         self.notes = notes

@@ -21,8 +21,15 @@ package struct Catalog: Sendable {
     }
 
     private static func bind<A: Action>(_ type: A.Type, _ node: Node, _ scope: Scope) -> Binding<any Action> {
-        switch type.bind(node, in: scope) {
-        case .bound(let action): .bound(action)
+        guard StepBatch.isOne(node) else { return type.bind(node, in: scope).asAction { $0 } }
+        return StepBatch.bind(type, node, in: scope).asAction { type.batch(of: $0) }
+    }
+}
+
+extension Binding {
+    fileprivate func asAction(_ make: (Arguments) -> (any Action)?) -> Binding<any Action> {
+        switch self {
+        case .bound(let arguments): make(arguments).map { .bound($0) } ?? .invalid([])
         case .unknown(let names): .unknown(names)
         case .invalid(let findings): .invalid(findings)
         }

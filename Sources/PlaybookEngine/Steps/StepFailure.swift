@@ -10,6 +10,9 @@ package struct StepFailure: Error, Sendable, Hashable {
     package var message: String
     /// How to fix it; nil if the message is enough.
     package var help: String?
+    /// What the help advises about the run, and why the run cannot go back.
+    package var next: FailureRecord.Next?
+    var cause: FailureRecord.Cause?
     /// The server's error code, if the server rejected the call.
     package var code: EtcdError.Code?
 
@@ -29,11 +32,21 @@ package struct StepFailure: Error, Sendable, Hashable {
     /// the step reads.
     package var restsOn: [Subject]?
 
-    package init(_ kind: Kind, _ message: String, help: String? = nil, restsOn: [Subject]? = nil) {
+    package init(
+        _ kind: Kind, _ message: String, help: String? = nil, next: FailureRecord.Next? = nil,
+        restsOn: [Subject]? = nil
+    ) {
         self.restsOn = restsOn
         self.kind = kind
         self.message = message
         self.help = help
+        self.next = next
+    }
+
+    /// A failure that follows from another one, and has its advice.
+    package init(_ kind: Kind, _ message: String, advisedAs other: StepFailure) {
+        self.init(kind, message, help: other.help, next: other.next)
+        cause = other.cause
     }
 
     package enum Kind: String, Sendable, Hashable, Codable {
@@ -78,7 +91,7 @@ extension StepFailure {
     /// that a service tries again later.
     func reported(in version: LanguageVersion) -> StepFailure {
         var failure = self
-        if version >= .two, isOfStore { failure.isOutsideCluster = false }
+        if version.has(.storeAway), isOfStore { failure.isOutsideCluster = false }
         return failure
     }
 }

@@ -41,6 +41,10 @@ package struct RunSetting: Sendable {
     package var isOnlyPlanned = false
     /// The changes that a saved plan allows; nil if there is no saved plan.
     package var approved: ApprovedEffects?
+    /// The version of that plan's format; nil if there is none.
+    package var savedPlanVersion: Int?
+    /// Whether `resume` got `--confirm NAME`, which also confirms a file of keys that has changed.
+    package var acceptsChangedFiles = false
     /// When the run must stop at a safe point; nil for no limit.
     package var end: RunEnd?
     /// The signal that told the run to stop; nil if there was none.

@@ -142,7 +142,8 @@ package final class SecretStore: SecretResolving {
         let program = words.first ?? ""
         var environment = commandEnvironment
         let keys = environment.variables.keys.filter(Self.isOfStore).sorted()
-        if version > .one {
+        let withholds = version.has(.storeKeysForCommands)
+        if withholds {
             for name in keys { environment.variables[name] = nil }
         } else if !keys.isEmpty {
             // Released jobs read secrets with such commands as aws secretsmanager.
@@ -155,7 +156,7 @@ package final class SecretStore: SecretResolving {
             .split(whereSeparator: \.isNewline).joined(separator: "; ").prefix(1000)
         if let failure = printed.failure {
             throw .command(
-                program, said.isEmpty ? failure : "\(failure): \(said)", withheld: version > .one ? keys : [])
+                program, said.isEmpty ? failure : "\(failure): \(said)", withheld: withholds ? keys : [])
         }
         if !said.isEmpty {
             notes.withLock {

@@ -47,11 +47,15 @@ struct DestructiveSteps {
     ///
     /// - Parameter new: nil if the new version is not valid, so that nothing shows what it means.
     func edits(in new: DestructiveSteps?, after history: RunHistory) -> [String] {
-        let (kept, old) = (Set(new?.steps.map(\.meaning) ?? []), Set(steps.map(\.meaning)))
+        // Steps are counted, so that a finished step does not stand in for an equal one that was edited.
+        let kept = Dictionary(grouping: new?.steps ?? [], by: \.meaning).mapValues(\.count)
+        let old = Dictionary(grouping: steps, by: \.meaning).mapValues(\.count)
         let remaining = remaining(after: history)
-        let edited = steps.filter { remaining.contains($0.number) && !kept.contains($0.meaning) }
+        let edited = steps.filter { remaining.contains($0.number) && kept[$0.meaning] ?? 0 < old[$0.meaning] ?? 0 }
         guard !edited.isEmpty else { return [] }
-        let added = new?.steps.filter { !old.contains($0.meaning) }.map { "the playbook now has \($0.shown)" }
+        let added = new?.steps.filter { kept[$0.meaning] ?? 0 > old[$0.meaning] ?? 0 }.map {
+            "the playbook now has \($0.shown)"
+        }
         return edited.map { "step \($0.number), \"\($0.title)\", was \($0.shown)" }
             + (added ?? ["the playbook is not valid now"])
     }

@@ -23,9 +23,16 @@ struct InputBinding {
 
     func bind(_ playbook: Playbook, _ checked: CheckedPlaybook) async throws(SessionFailure) -> Bound {
         var (given, file) = try await given(to: playbook)
-        let resolution = InputResolver(playbook.inputs).resolve(
+        if request.sharesInputs {
+            given.settings.removeAll { set in !playbook.inputs.contains { $0.name == set.name } }
+        }
+        var resolution = InputResolver(playbook.inputs).resolve(
             playbook: checked.source.name, settings: given.settings.map { ($0.name, $0.text) }, file: file,
             environment: given.environment, withoutText: isNew ? environment.namesWithoutText : [])
+        // A saved plan has the whole file of inputs, also if it was made with the other playbooks of a folder.
+        if request.sharesInputs || request.saved != nil || request.history?.header.origin.saved != nil {
+            resolution.findings.removeAll { $0.code == .unknownInput }
+        }
         let sources = file.map { [$0.source] } ?? []
         guard !resolution.findings.contains(where: \.isError) else {
             throw SessionFailure(

@@ -1,7 +1,7 @@
 import FoundationEssentials
 import Glibc
 import PlaybookLanguage
-import PlaybookRecord
+package import PlaybookRecord
 package import SystemTools
 import YAMLSyntax
 
@@ -24,6 +24,22 @@ package struct PlaybookCopy: Sendable, Codable {
     init(_ bytes: [UInt8], included: [SourceText] = []) {
         playbook = Data(bytes)
         self.included = included.map { Included(name: $0.name, text: $0.text) }
+    }
+
+    /// The copy that a saved plan carries; nil if it has none.
+    init?(_ files: [SavedPlan.File]) {
+        guard let own = files.first.flatMap({ Data(base64Encoded: $0.base64) }) else { return nil }
+        playbook = own
+        included = files.dropFirst().map { file in
+            Included(name: file.name, text: String(decoding: Data(base64Encoded: file.base64) ?? Data(), as: UTF8.self))
+        }
+    }
+
+    /// The files for a saved plan; none if the playbook must not be stored.
+    package func files(of identity: PlaybookIdentity) -> [SavedPlan.File] {
+        guard isOf(identity) else { return [] }
+        return [SavedPlan.File(name: identity.path, base64: playbook.base64EncodedString())]
+            + included.map { SavedPlan.File(name: $0.name, base64: Data($0.text.utf8).base64EncodedString()) }
     }
 
     var bytes: [UInt8] { Array(playbook) }
@@ -56,13 +72,26 @@ package struct PlaybookCopy: Sendable, Codable {
 
     /// A shipped playbook as an earlier release had it; nil for other playbooks.
     ///
-    /// Those releases kept no copies, and saved plans have none. So packages have the old files next to the new ones.
+    /// Saved plans up to release 0.2.0 have no copy, nor have the runs of 0.1.0. So packages have the files of these
+    /// releases next to the new ones.
     static func shipped(_ playbook: PlaybookIdentity) -> PlaybookCopy? {
         guard let path = IncludedFiles.canonical(playbook.path), playbook.digest.allSatisfy(\.isHexDigit),
             let bytes = try? YAMLFile.read("\(parentFolder(of: path))/.earlier/\(playbook.digest.prefix(12)).yaml"),
             PlaybookCopy(bytes).isOf(playbook)
         else { return nil }
         return PlaybookCopy(bytes)
+    }
+
+    /// Whether a package has installed the file, so that it says nothing about what the operator wants.
+    ///
+    /// - Parameter shipped: the playbooks of this release.
+    static func isOfPackage(_ path: String, _ shipped: [String]) -> Bool {
+        guard let file = IncludedFiles.canonical(path), isFolder("\(parentFolder(of: file))/.earlier"),
+            let bytes = try? YAMLFile.read(file)
+        else { return false }
+        // The first line names the schema, by a path that depends on the folder.
+        func body(_ text: some Collection<UInt8>) -> [UInt8] { Array(text.drop { $0 != UInt8(ascii: "\n") }) }
+        return shipped.contains { body($0.utf8) == body(bytes) }
     }
 }
 

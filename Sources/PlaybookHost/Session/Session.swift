@@ -60,6 +60,13 @@ package struct Session: Sendable {
         if request.webhooks.isEmpty, request.history?.header.origin.inputs.lacksWebhooks == true {
             request.warnings.append(lostWebhooks)
         }
+        // A saved plan is refused if the operator has edited its playbook since, but not if that is gone.
+        if let copy = request.saved.flatMap({ PlaybookCopy($0.files) }),
+            !copy.changedFiles(request.path).contains(where: isRegularFile)
+                || PlaybookCopy.isOfPackage(request.path, request.shipped)
+        {
+            request.original = copy
+        }
         let earlier = request.history?.header.playbook ?? request.saved?.plan.playbook
         request.original = earlier.flatMap { [kept = request.original] in
             kept?.isOf($0) == true ? kept : PlaybookCopy.shipped($0)
@@ -156,6 +163,7 @@ private struct SessionOpening {
                 setting.leftOut.merge(skipped) { first, _ in first }
             }
             setting.approved = request.saved.map { ApprovedEffects($0.plan) }
+            setting.savedPlanVersion = request.saved?.savedPlan
             var session = Session(
                 setting, checked.findings + inputs.findings, checked.sources + inputs.sources, inputs.given, secrets)
             session.notice = notice
@@ -222,6 +230,7 @@ private struct SessionOpening {
     /// A file that is gone, or that a package has replaced, says nothing about what the operator wants.
     private func edits(of playbook: Playbook, _ bytes: [UInt8]) -> [String] {
         guard let history = request.history, PlaybookCopy.shipped(history.header.playbook) == nil,
+            !PlaybookCopy.isOfPackage(request.path, request.shipped),
             let changed = request.original?.changedFiles(request.path), changed.contains(where: isRegularFile),
             let now = try? YAMLFile.read(request.path)
         else { return [] }

@@ -18,6 +18,10 @@ package struct SessionRequest: Sendable {
     package var history: RunHistory?
     /// The playbook as it was when that run began; nil to read it from `path`.
     package var original: PlaybookCopy?
+    /// The texts of the playbooks that ship with this release.
+    package var shipped: [String] = []
+    /// Whether the inputs are also meant for other playbooks, so that this one need not have them all.
+    package var sharesInputs = false
     /// The URLs of webhooks that the journal of that run omits.
     var webhooks: [String] = []
     /// The values of the connection flags.

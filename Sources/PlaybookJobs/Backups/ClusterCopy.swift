@@ -112,7 +112,9 @@ private struct CopyMaking {
             }
             for doubt in choice.doubts {
                 if doubt.isLoss {
-                    try object(doubt.text, help: "etcd-playbook snapshot list \(place.name) shows what is stored")
+                    try object(
+                        doubt.text, help: "etcd-playbook snapshot list \(place.name) shows what is stored",
+                        under: .unrestorableChanges)
                 } else {
                     warnings.append(doubt.text)
                 }
@@ -141,7 +143,8 @@ private struct CopyMaking {
         }
         guard found.digest != .bad else { throw SessionFailure(.badDigest(record.snapshot)) }
         if let damage = database.log?.damage {
-            try object(damage, help: "use the data folder of another member, or a snapshot")
+            try object(
+                damage, help: "use the data folder of another member, or a snapshot", under: .unrestorableChanges)
         }
         record.revision = found.summary.revision
         record.keys = found.summary.keys
@@ -272,9 +275,9 @@ private struct CopyMaking {
 // MARK: What would make a rehearsal worthless
 
 extension CopyMaking {
-    /// Fails the rehearsal; for a playbook of version 1, only warns.
-    private mutating func object(_ problem: String, help: String) throws(SessionFailure) {
-        guard live.setting.scope.version == .one else { throw SessionFailure(.failed, problem, help: help) }
+    /// Fails the rehearsal; only warns if the playbook's version does not have the rule.
+    private mutating func object(_ problem: String, help: String, under rule: StricterRule) throws(SessionFailure) {
+        guard !live.setting.scope.version.has(rule) else { throw SessionFailure(.failed, problem, help: help) }
         let warning = "\(problem); with version: 2, the rehearsal fails"
         warnings.append(warning)
         // A quiet run that succeeds prints no report.
@@ -293,7 +296,7 @@ extension CopyMaking {
         guard !hasSchedule, age <= BackupSchedule.longestWeeklyAge else {
             throw SessionFailure(.failed, problem, help: help)
         }
-        try object(problem, help: help)
+        try object(problem, help: help, under: .singleOverdueBackup)
     }
 
     /// Compares the number of keys with that of the previous backup that can be read.

@@ -17,6 +17,8 @@ package struct ActionDeclaration: Sendable {
     package var mayWaitForever: @Sendable (Node) -> Bool
     /// Checks a `with:` node without evaluating anything.
     package var inspect: @Sendable (Node, Scope) -> Inspection
+    /// The outputs of a loop with the argument `batch`; nil if the action has no such loops.
+    package var batchOutputs: (any OutputSet.Type)?
     // A playbook uses few of the actions, so the declarations of each are read when they are needed.
     private let fields: @Sendable () -> [FieldDeclaration]
     private let rules: @Sendable () -> [FieldConstraint]
@@ -48,7 +50,9 @@ package struct ActionDeclaration: Sendable {
     package func check(_ node: Node, _ scope: Scope) -> [Diagnostic] { inspect(node, scope).findings }
 
     /// The type of `steps.<id>.outputs`.
-    package var outputType: RecordType {
+    package var outputType: RecordType { Self.type(of: outputs) }
+
+    static func type(of outputs: [OutputDeclaration]) -> RecordType {
         RecordType(Dictionary(outputs.map { ($0.name, FieldType($0.type)) }, uniquingKeysWith: { first, _ in first }))
     }
 }

@@ -12,6 +12,8 @@ package enum Mention: Sendable, Hashable {
     /// What costs a call to every member: quotas, and when members were started.
     static let quota: Set<Mention> = [.field("db_quota"), .field("db_quota_usage"), .field("running_since")]
 
+    static let sizes = Set(["db_size", "db_size_in_use", "db_size_free", "free_share", "db_quota_usage"].map(field))
+
     /// Whether the value depends on the current state of the cluster.
     var isOfCluster: Bool {
         switch self {
@@ -34,6 +36,12 @@ package enum Mention: Sendable, Hashable {
     var secret: SecretReference? {
         guard case .secret(let reference) = self else { return nil }
         return reference
+    }
+
+    /// Whether the value depends on the current item of a loop.
+    var isOfItem: Bool {
+        guard case .path(let path) = self else { return false }
+        return path == "item" || path.hasPrefix("item.")
     }
 
     /// Whether the value depends on the current member of a loop.
@@ -91,6 +99,9 @@ extension Node {
     /// Whether an expression in `${{ }}` uses the id or the time of the run.
     package var mentionsRun: Bool { holds { $0.mentions(\.isOfRun) } }
 
+    /// Whether an expression in `${{ }}` uses the item of a loop.
+    var mentionsItem: Bool { holds { $0.mentions(\.isOfItem) } }
+
     fileprivate func mentions(path: String) -> Bool { holds { $0.mentions { $0 == .path(path) } } }
 
     /// Whether its expressions use no other names than inputs.
@@ -117,6 +128,11 @@ extension Node {
         if let entries { return entries.contains { $0.value.holds(isSo) } }
         return items?.contains { $0.holds(isSo) } ?? false
     }
+}
+
+extension BareExpression {
+    /// Whether it uses the size of a database, which every write changes.
+    package var mentionsSizes: Bool { !expression.mentions.isDisjoint(with: Mention.sizes) }
 }
 
 extension PlaybookStep {

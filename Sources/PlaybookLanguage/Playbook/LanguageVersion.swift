@@ -2,8 +2,8 @@ package import YAMLSyntax
 
 /// `version:`, which chooses the rules for a playbook.
 ///
-/// A released version never refuses more than it did. A stricter rule belongs to a version that is not released yet,
-/// and is a warning in the earlier ones. docs/compatibility.md lists the differences.
+/// Both versions are released, so neither may refuse a harmless job that it has accepted. ``StricterRule`` lists their
+/// differences.
 package enum LanguageVersion: Int64, Sendable, Comparable {
     case one = 1
     case two

@@ -94,12 +94,17 @@ struct StepsChecker {
         step?.question = node["confirm"].map { Question(node: $0) }
         (tags, login) = outer
         step?.loop = loop.map { leave($0) }
+        var isList = loop != nil
+        if var batch = step, batch.arguments[StepBatch.argument] != nil, let own = actions[batch.action]?.batchOutputs {
+            findings += StepBatch.make(&batch, node)
+            (step, outputs, isList) = (batch, .record(ActionDeclaration.type(of: own.outputs)), false)
+        }
         for id in needs { replaceType(of: id) { $0.type } }
         if let id = checkedID(node) {
             declare(
                 id,
                 KnownStep(
-                    id: id, idRange: node["id"]?.range ?? node.range, outputs: outputs, isList: loop != nil,
+                    id: id, idRange: node["id"]?.range ?? node.range, outputs: outputs, isList: isList,
                     mayNotSucceed: whyNotSucceed(id, node, needs)))
             if let type = earlier[id]?.type { step?.loop?.outer[id] = type }
         }

@@ -92,7 +92,7 @@ extension ArgumentReader {
         guard Template.isTemplate(scalar), case .expression(let last)? = Template.parse(scalar).template.parts.last,
             case .value(let value) = ExpressionEvaluator(scope: scope, scalar: scalar).evaluate(last), value.hasNoText
         else { return nil }
-        guard scope.version == .one, last.paths.allSatisfy({ $0.count == 2 && $0[0] == "inputs" }) else {
+        guard !scope.version.has(.emptyDefault), last.paths.allSatisfy({ $0.count == 2 && $0[0] == "inputs" }) else {
             return .accident
         }
         let causes = last.paths.compactMap { scope.emptyInputs[$0[1]] }

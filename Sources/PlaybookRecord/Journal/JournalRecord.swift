@@ -20,8 +20,9 @@ package enum JournalRecord: Sendable {
 
     /// The version of the format, raised when a line changes its meaning. Version 1 does not record after which
     /// failures the run continued. Up to version 2, every element of a list has a name. Up to version 3, an intent does
-    /// not say where to look for its call in the cluster's history.
-    package static let version = 4
+    /// not say where to look for its call in the cluster's history. Up to version 4, only the help of a failure says what
+    /// to do next, and the header does not have the files of keys.
+    package static let version = 5
 }
 
 /// A step with the iterations and attempts around it, the outer one first.
@@ -51,6 +52,8 @@ package struct JournalHeader: Sendable, Codable {
     package var origin: RunOrigin
     /// The members that the plan's effects were made for, by step and by the effects' ids.
     package var pinned: [Int: [String: MemberReference]] = [:]
+    /// The steps that read files of keys, as they were approved; nil if there are none.
+    package var sources: [JournalSource]?
 
     package init(
         playbook: PlaybookIdentity, run: RunIdentity, origin: RunOrigin, version: Int = JournalRecord.version
@@ -59,6 +62,20 @@ package struct JournalHeader: Sendable, Codable {
         self.playbook = playbook
         self.run = run
         self.origin = origin
+    }
+}
+
+/// What the plan of a run has made of the files of keys that one step reads.
+package struct JournalSource: Sendable, Codable {
+    package var path: StepPath
+    /// The digest of the files.
+    @Exact package var digest: String
+    package var changes: [Change]
+
+    package init(_ path: StepPath, digest: String, changes: [Change]) {
+        self.path = path
+        self.digest = digest
+        self.changes = changes
     }
 }
 

@@ -9,12 +9,16 @@ package enum GuardManual {
         var override: String?
 
         init(_ rule: Guard, _ checks: String, override: String? = nil) {
-            (name, self.checks, self.override) = (rule.name, checks, override)
+            self.init(rule.name, checks, override: override)
+        }
+
+        init(_ name: String, _ checks: String, override: String? = nil) {
+            (self.name, self.checks, self.override) = (name, checks, override)
         }
 
         /// The changes before which it is checked.
         var changes: String {
-            GuardManual.changes.filter { $0.change.facts.guards.contains { $0.name == name } }.map(\.words)
+            GuardManual.changes.filter { GuardManual.guards(of: $0.change).contains(name) }.map(\.words)
                 .joined(separator: ", ")
         }
     }
@@ -23,7 +27,11 @@ package enum GuardManual {
     package static var names: [String] { entries.map(\.name) }
 
     /// The names of the guards that changes have.
-    package static var namesInUse: Set<String> { Set(changes.flatMap(\.change.facts.guards).map(\.name)) }
+    package static var namesInUse: Set<String> { Set(changes.flatMap { guards(of: $0.change) }) }
+
+    private static func guards(of change: Change) -> [String] {
+        change.facts.guards.map(\.name) + (change == .auth(.enabled) ? [Guard.noLockout] : [])
+    }
 
     /// The entries of some guards, for a terminal.
     package static func text(of names: [String], style: ReportStyle = .plain) -> String {
@@ -90,6 +98,10 @@ package enum GuardManual {
             override:
                 "`even-if-healthy: true` if it works; `even-if-unproven: true` if no member can tell; none for the majority"
         ),
+        Entry(
+            Guard.noLockout,
+            "With the resulting permissions, this run still has the role root, and the API server of Kubernetes can still "
+                + "read and write its keys.", override: "`even-if-locked-out: true`"),
         Entry(.onlyLearner, "There is no other learner. From etcd 3.6, it only warns."),
         Entry(.notSecondVoter, "A cluster of one member gets its second voter as a learner first."),
         Entry(.learnerCaughtUp(member), "The learner responds, and has caught up. It only warns."),

@@ -169,9 +169,10 @@ struct JUnitCase {
         let guards = CheckedGuard.all(of: step).filter { $0.verdict.ruling != .holds }
             .map { "\($0.words): \($0.verdict.detail)" }
         let outputs = kind == .plan ? [] : step.outputs.map { "\($0.name): \(HumanValue.text($0.value))" }
-        let doubt = step.status == .undetermined ? step.error.map { ["known only at run time: \($0.message)"] } : nil
-        let notes = step.furtherNotes.map { "note: \($0)" }
-        return ((doubt ?? []) + effects + guards + outputs + notes).joined(separator: "\n")
+        let unknown = step.status == .undetermined ? step.error.map { "unknown: \($0.message)" } : nil
+        let doubt = unknown ?? (kind == .plan ? step.doubtInWords : nil)
+        let notes = step.notes.map { "note: \($0)" }
+        return ((doubt.map { [$0] } ?? []) + effects + guards + outputs + notes).joined(separator: "\n")
     }
 
     // MARK: XML

@@ -55,6 +55,10 @@ private struct ClusterRow {
         word = cluster.exitCode.map { "exit code \($0)" } ?? "not started"
         tone = cluster.exitCode == nil ? .doubtful : cluster.hasFailed ? .bad : .good
         if let report = cluster.report { add(report) }
+        if let plans = cluster.plans {
+            add(Page(plans))
+            causes = plans.plans.compactMap { plan in plan.error.map { "\(plan.playbook.path): \($0.message)" } }
+        }
         if let health = cluster.health {
             add(Page(health))
             causes =

@@ -67,8 +67,7 @@ struct EffectText {
     /// The outcome, unless it is the expected one.
     var remark: (String, ReportStyle.Tone)? {
         switch effect.outcome {
-        case .done: nil
-        case .planned: if case .may(let reason) = effect.certainty { ("may differ: \(reason)", .doubtful) } else { nil }
+        case .done, .planned: nil
         case .refused: ("refused", .bad)
         case .failed: (effect.isMadeInParts ? "failed, applied in part or not at all" : "failed, not applied", .bad)
         case .unknown: ("OUTCOME UNKNOWN: it may have been applied", .doubtfulHead)

@@ -182,7 +182,7 @@ enum PlanSummary {
 
     private static func steps(_ steps: [StepRecord]) -> [String] {
         let counts: [(StepRecord.Status, String)] = [
-            (.may, "may turn out differently"), (.undetermined, "known only at run time"), (.skipped, "skipped"),
+            (.may, "may differ"), (.undetermined, "unknown"), (.skipped, "skipped"),
             (.failed, "will fail"),
         ]
         return counts.compactMap { status, words in

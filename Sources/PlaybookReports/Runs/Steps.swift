@@ -34,13 +34,11 @@ struct ShownStep {
     /// The outcome, or the prediction, in a few words.
     var result: String {
         if step.action == StepRecord.groupAction, kind == .plan, step.effects.isEmpty {
-            if step.status == .planned { return "" }
-            if step.status == .may { return "may run" }
+            if step.status == .planned || step.status == .may { return "" }
         }
         return switch step.status {
-        case .planned: EffectCount.words(step.effects) ?? "no change"
-        case .may: "\(EffectCount.words(step.effects) ?? "no change") expected"
-        case .undetermined: "known only at run time"
+        case .planned, .may: EffectCount.words(step.effects) ?? "no change"
+        case .undetermined: "unknown"
         case .skipped: "skipped"
         case .succeeded: step.changed ? "changed" : step.savedFiles.isEmpty ? "unchanged" : "saved"
         case .rescued: "rescued"
@@ -81,15 +79,10 @@ struct ShownStep {
     /// Why it failed or did not run; nil if a step inside it says so.
     var error: FailureRecord? { step.error.flatMap { isSaidInside($0.message) ? nil : $0 } }
 
-    var notes: [String] { step.furtherNotes.filter { !isSaidInside($0) } }
+    var notes: [String] { step.notes.filter { !isSaidInside($0) } }
 
-    /// The notes without the obvious: that a check may find something else later, and what finished work needed.
-    var mainNotes: [String] {
-        notes.filter { note in
-            !(Self.checks.contains(step.action) && note.hasPrefix("may differ: "))
-                && !(step.status == .succeeded && note.hasPrefix("each member needs free disk space"))
-        }
-    }
+    /// Why the step may differ from its plan, in the one phrase that plans have for that; nil if it has no doubt.
+    var doubt: String? { kind == .plan ? step.doubtInWords : nil }
 
     private static let checks = ["assert", "check-hash", "check-health"]
 
@@ -181,16 +174,10 @@ extension StepRecord {
         }
     }
 
-    /// The notes, without those that repeat why an effect is uncertain.
-    var furtherNotes: [String] {
-        let reasons = effects.compactMap { effect -> String? in
-            if case .may(let reason) = effect.certainty, effect.outcome == .planned {
-                "may differ: \(reason)"
-            } else {
-                nil
-            }
-        }
-        return notes.filter { !reasons.contains($0) }
+    /// A step that is certain can still have an effect that is not.
+    var doubtInWords: String? {
+        let ofEffect = effects.lazy.compactMap { if case .may(let reason) = $0.certainty { reason } else { nil } }.first
+        return (doubt ?? ofEffect).map { "may differ: \($0)" }
     }
 }
 

@@ -5,6 +5,7 @@ import PlaybookJobs
 import PlaybookLanguage
 import PlaybookRecord
 import PlaybookReports
+import SystemTools
 
 /// `plan`: shows what a run would change.
 struct PlanCommand: AsyncParsableCommand {
@@ -16,6 +17,7 @@ struct PlanCommand: AsyncParsableCommand {
             Examples:
               etcd-playbook plan backup.yaml --endpoints http://127.0.0.1:2379
               etcd-playbook plan --offline backup.yaml
+              etcd-playbook plan playbooks/
               etcd-playbook plan --against states/production.yaml weekly.yaml
               etcd-playbook plan --detailed-exitcode --report json=plan.json backup.yaml
               etcd-playbook plan --out reviewed.plan backup.yaml
@@ -25,7 +27,8 @@ struct PlanCommand: AsyncParsableCommand {
             """
     )
 
-    @ArgumentParser.Argument(help: "The playbook; - is standard input.", completion: .playbook)
+    @ArgumentParser.Argument(
+        help: "The playbook, or a folder of playbooks; - is standard input.", completion: .playbook)
     var file: String
 
     @Flag(help: "Do not contact the cluster or look up secrets.")
@@ -101,7 +104,12 @@ struct PlanCommand: AsyncParsableCommand {
             } catch { throw ExitCode(output.fail(error)) }
         }
         let file = out.map { PlanFile(path: pathOfContext($0, context?.name), validFor: validFor) }
-        let code = await PlaybookJob(request, options.values, output).plan(detailed: detailedExitCode, saving: file)
+        let code =
+            if request.path != "-", isFolder(request.path) {
+                await FolderPlan(request, options.values, output).plan(detailed: detailedExitCode, saving: file)
+            } else {
+                await PlaybookJob(request, options.values, output).plan(detailed: detailedExitCode, saving: file)
+            }
         if code != 0 { throw ExitCode(code) }
     }
 }

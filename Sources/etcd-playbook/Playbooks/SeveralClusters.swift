@@ -123,6 +123,7 @@ struct SeveralClusters: Sendable {
             let report = try? JSONDecoder().decode(RunRecord.self, from: Data(ended.output))
             var cluster = ClustersRecord.Cluster(context: context, exitCode: ended.exitCode, report: report)
             if report == nil {
+                cluster.plans = try? JSONDecoder().decode(PlansRecord.self, from: Data(ended.output))
                 cluster.error = (try? JSONDecoder().decode(ErrorRecord.self, from: Data(ended.output)))?.error
             }
             return cluster

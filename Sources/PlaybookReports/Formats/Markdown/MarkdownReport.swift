@@ -137,7 +137,9 @@ extension MarkdownReport {
 
     mutating func addNotes() {
         let notes = StepTree(record).steps.flatMap { shown in
-            shown.notes.map { "- \(MarkdownText.of($0)) (step \(shown.step.number))\n" }
+            ((shown.doubt.map { [$0] } ?? []) + shown.notes).map {
+                "- \(MarkdownText.of($0)) (step \(shown.step.number))\n"
+            }
         }
         guard !notes.isEmpty else { return }
         add("### Notes")

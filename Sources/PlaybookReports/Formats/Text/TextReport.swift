@@ -92,6 +92,7 @@ extension TextReport {
             return
         }
         addEffects(of: step)
+        if let doubt = shown.doubt { page.prose(doubt, head: "? ", tone: .doubtful, indent: Self.indent) }
         // Only objections of guards are shown; the JSON report has all verdicts.
         for check in CheckedGuard.all(of: step)
         where check.verdict.ruling != .holds && step.error?.message.hasSuffix(check.verdict.detail) != true {
@@ -101,8 +102,7 @@ extension TextReport {
         for output in style.isVerbose ? shown.outputs : shown.mainOutputs(isAlone: record.steps.count == 1) {
             add(output)
         }
-        for note in style.isVerbose ? shown.notes : shown.mainNotes
-        where plannedNotes[step.number]?.contains(note) != true {
+        for note in shown.notes where plannedNotes[step.number]?.contains(note) != true {
             page.prose(note, head: "note: ", tone: .faint, indent: Self.indent)
         }
         addError(shown)

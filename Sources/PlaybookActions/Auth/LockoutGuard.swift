@@ -1,0 +1,147 @@
+import EtcdClient
+import PlaybookEngine
+import PlaybookLanguage
+import PlaybookRecord
+
+/// The guard `no-lockout`. It judges the changes of one step by the permissions that they leave: this run must still be able
+/// to administer the cluster, and the API server of Kubernetes to write its keys.
+struct LockoutGuard {
+    let seen: AuthSeen
+    let override: LockoutOverride
+    /// Whether the run's present user does not matter once authentication is enabled: the step logs in as root, or the
+    /// operator has said that they can.
+    var continuesAsRoot = false
+    /// Whether the run's login must survive even while authentication is off, because it is the one for later.
+    var keepsUnusedLogin = false
+    /// Whether this user can be that of the API server, which logs in with the common name of its certificate.
+    var mayBeAPIServer: (String) -> Bool = { $0 != rootName }
+
+    /// - Returns: what the plan says about the result.
+    /// - Throws: `refused` if somebody would be locked out.
+    func judge(_ changes: [AuthChange]) throws(StepFailure) -> [String] {
+        guard !changes.isEmpty else { return [] }
+        let before = seen.rules
+        let after = before.applying(changes)
+        if before.isOn, after.isOn, before.isRoot(rootName),
+            !after.isRoot(rootName) || changes.contains(.deleteRole(rootName))
+        {
+            throw .rootIsNeeded
+        }
+        let lockouts = [ownLockout(before, after), kubernetesLockout(before, after)].compactMap(\.self)
+        if let lockout = lockouts.first, !override.evenIfLockedOut {
+            var failure = StepFailure.refused(by: GuardVerdict(Guard.noLockout, .refuses, lockout.problem))
+            failure.help = lockout.help + ". If that is wrong or intended, set even-if-locked-out: true"
+            throw failure
+        }
+        return lockouts.map { "warning: \($0.problem); even-if-locked-out accepts that" }
+            + kubernetesNotes(before, after)
+    }
+
+    private typealias Lockout = (problem: String, help: String)
+
+    // MARK: This run
+
+    private func ownLockout(_ before: AccessRules, _ after: AccessRules) -> Lockout? {
+        guard before.isOn || !after.isOn else {
+            let own = seen.ownUser ?? seen.ownCertificate
+            guard !continuesAsRoot, own.map(after.isRoot) != true else { return nil }
+            return (
+                "root gets no password, and this run "
+                    + (own.map { "is \($0), who would not have the role root" }
+                        ?? "has neither a login nor a client certificate, so it could not administer the cluster"),
+                "connect with the certificate of a user with the role root, using --cert and --key, or declare a password "
+                    + "for root"
+            )
+        }
+        guard after.isOn || keepsUnusedLogin, let own = seen.ownUser ?? (after.isOn ? seen.ownCertificate : nil),
+            before.users[own] != nil
+        else { return nil }
+        let who = seen.ownUser == nil ? "the run has the certificate of \(own)" : "the run is logged in as \(own)"
+        if after.users[own] == nil {
+            return (
+                "\(who), and would delete that user", "keep the user, or connect as another user with the role root"
+            )
+        }
+        guard before.isRoot(own), !after.isRoot(own) else { return nil }
+        return ("\(who), who would lose the role root", "keep that role, or connect as another user with the role root")
+    }
+
+    // MARK: Kubernetes
+
+    /// The common names that only an API server has: that of kubeadm, and that of k0s.
+    private static let knownNames = ["kube-apiserver-etcd-client", "apiserver-etcd-client"]
+
+    /// The API server's user, if one of these names shows it; otherwise nil.
+    private var knownUser: String? {
+        Self.knownNames.first { $0 == seen.ownCertificate } ?? Self.knownNames.first { seen.users[$0] != nil }
+    }
+
+    /// The users that can be the API server's, and may write its keys.
+    private func writers(in rules: AccessRules) -> [String] {
+        let known = knownUser ?? Self.knownNames.first { rules.users[$0] != nil }
+        return (known.map { [$0] } ?? rules.users.keys.filter(mayBeAPIServer))
+            .filter { rules.allows($0, toChange: seen.kubernetesKeys) }.sorted()
+    }
+
+    private func kubernetesLockout(_ before: AccessRules, _ after: AccessRules) -> Lockout? {
+        guard seen.servesKubernetes, after.isOn, writers(in: after).isEmpty else { return nil }
+        let keys = KeyWords.range(seen.kubernetesKeys)
+        let start = "Kubernetes stores its objects in this cluster, and its API server would be locked out: "
+        guard before.isOn else {
+            let name = knownUser ?? Self.knownNames[0]
+            return (
+                start + (knownUser.map { "user \($0) may not" } ?? "no user of a certificate may")
+                    + " read and write \(keys)",
+                "give the common name of its certificate a user with the role root. In auth-bootstrap, declare "
+                    + "{name: \(name), no-password: true, roles: [root]}; before auth-enable, use user-add with no-password: "
+                    + "true and user-grant-role. To see the name, run openssl x509 -noout -subject -in FILE with the file of "
+                    + "its --etcd-certfile"
+            )
+        }
+        // If nobody had the permission, the API server is root, or is locked out already and must be repaired.
+        let lost = writers(in: before)
+        guard !lost.isEmpty else { return nil }
+        return (
+            start + "\(Self.words(lost)) could no longer read and write \(keys)",
+            "first give the API server another certificate, whose user has the role root"
+        )
+    }
+
+    private func kubernetesNotes(_ before: AccessRules, _ after: AccessRules) -> [String] {
+        let left = seen.servesKubernetes && after.isOn ? writers(in: after) : []
+        guard !left.isEmpty else { return [] }
+        let condition = "the API server of Kubernetes keeps working only as \(Self.words(left, "or"))"
+        guard before.isOn else {
+            let limited = left.filter { !after.isRoot($0) }
+            return ["\(condition): that must be the common name of its certificate, and etcd needs --client-cert-auth"]
+                + (limited.count < left.count ? [] : [Self.withoutRoot])
+        }
+        let lost = writers(in: before).filter { !left.contains($0) }
+        guard !lost.isEmpty else { return [] }
+        return ["warning: \(Self.words(lost)) can no longer write \(KeyWords.range(seen.kubernetesKeys)); \(condition)"]
+    }
+
+    private static let withoutRoot =
+        "warning: without the role root, the API server also needs readwrite on the key compact_rev_key, and etcd 3.5.28, "
+        + "3.6.9 and later do not let it compact"
+
+    private static func words(_ users: [String], _ junction: String = "and") -> String {
+        "user " + users.joined(separator: " \(junction) user ")
+    }
+}
+
+/// The argument that overrides ``LockoutGuard``.
+struct LockoutOverride: ArgumentSet {
+    @Argument("Make the change even if it locks out this run, or the API server of Kubernetes.") var evenIfLockedOut =
+        false
+}
+
+extension AccessRules {
+    fileprivate func isRoot(_ user: String) -> Bool { users[user]?.contains(rootName) == true }
+}
+
+extension StepFailure {
+    fileprivate static let rootIsNeeded = StepFailure(
+        .refused, "guard \(Guard.noLockout): while authentication is on, etcd needs the user root with the role root",
+        help: "disable authentication first, with auth-disable")
+}

@@ -1,0 +1,93 @@
+package import EtcdClient
+package import PlaybookLanguage
+
+/// The users and roles of a cluster.
+package struct AccessRules: Sendable, Equatable {
+    /// Whether authentication is enabled.
+    package var isOn: Bool
+    /// The roles of each user.
+    package var users: [String: [String]] = [:]
+    package var roles: [String: [Permission]] = [:]
+
+    package init(isOn: Bool) { self.isOn = isOn }
+
+    /// The users and roles after these changes. Changes of a user or a role that is missing here are ignored.
+    package func applying(_ changes: [AuthChange]) -> AccessRules {
+        var rules = self
+        for change in changes { rules.apply(change) }
+        return rules
+    }
+
+    /// Whether a user may read and write every key of a range. Several permissions may add up to that.
+    package func allows(_ user: String, toChange range: KeyRange) -> Bool {
+        let held = users[user] ?? []
+        let permissions = held.flatMap { roles[$0] ?? [] }
+        return held.contains("root")
+            || [Permission.Kind.read, .write].allSatisfy { kind in
+                permissions.filter { $0.kind == kind || $0.kind == .readWrite }
+                    .reduce([range]) { rest, permission in rest.flatMap { $0.without(permission.range) } }.isEmpty
+            }
+    }
+
+    // etcd keeps the roles of a user and the permissions of a role sorted.
+    private mutating func apply(_ change: AuthChange) {
+        switch change {
+        case .addRole(let role): roles[role] = []
+        case .grant(let permission, let role, _):
+            roles[role] = roles[role].map { held in
+                (held.filter { $0.range != permission.range } + [permission])
+                    .sorted { $0.range.key.lexicographicallyPrecedes($1.range.key) }
+            }
+        case .revoke(let permission, let role): roles[role]?.removeAll { $0.range == permission.range }
+        case .deleteRole(let role):
+            roles[role] = nil
+            users = users.mapValues { $0.filter { $0 != role } }
+        case .addUser(let user, _): users[user] = []
+        case .grantRole(let role, let user): users[user] = users[user].map { Set($0 + [role]).sorted() }
+        case .revokeRole(let role, let user): users[user]?.removeAll { $0 == role }
+        case .deleteUser(let user): users[user] = nil
+        case .setPassword: break
+        case .enable: isOn = true
+        case .disable: isOn = false
+        }
+    }
+}
+
+/// One change of users, roles or authentication, made with one call.
+package enum AuthChange: Sendable, Hashable {
+    case addRole(String)
+    /// `found` is the permission that the role has on the same range so far.
+    case grant(Permission, role: String, found: Permission?)
+    case addUser(String, password: SecretReference?)
+    case setPassword(user: String, SecretReference)
+    case grantRole(String, user: String)
+    case revokeRole(String, user: String)
+    case revoke(Permission, role: String)
+    case deleteUser(String)
+    case deleteRole(String)
+    case enable
+    case disable
+
+    /// The id of the effect that enables authentication. Journals have these ids, so they must stay.
+    package static let enablingID = "enable"
+
+    /// The id of the effect that sets the password of a user.
+    package static func passwordID(of user: String) -> String { "user:\(user):password" }
+
+    /// The secret that the change needs.
+    package var password: SecretReference? {
+        switch self {
+        case .addUser(_, let password): password
+        case .setPassword(_, let password): password
+        default: nil
+        }
+    }
+
+    /// Whether the change decides the password of this user, or that it has none.
+    func decidesPassword(of name: String) -> Bool {
+        switch self {
+        case .addUser(let user, _), .setPassword(let user, _): user == name
+        default: false
+        }
+    }
+}

@@ -1,0 +1,256 @@
+import EtcdClient
+import PlaybookRecord
+import Synchronization
+
+/// Answers the reads of one step from the model and its base, and notes what makes an answer doubtful. The planner looks
+/// at these notes itself, so an action cannot forget a doubt.
+final class ModelReader: Sendable {
+    let model: ClusterModel
+    /// Everything that earlier steps change, and what they change in a way that the model does not have for certain.
+    let touched: TouchedSubjects
+    private let uncertain: TouchedSubjects
+    /// Finds the keys that later steps read.
+    let readLater: @Sendable () -> [KeyRange]
+    private let notes = Mutex(Notes())
+
+    struct Notes {
+        /// Why the step may find something else in the run.
+        var doubt: String?
+        /// Whether the step got a stand-in for a value.
+        var gaveStandIn = false
+    }
+
+    init(
+        _ model: ClusterModel, touched: TouchedSubjects, uncertain: TouchedSubjects,
+        readLater: @escaping @Sendable () -> [KeyRange]
+    ) {
+        (self.model, self.touched, self.uncertain, self.readLater) = (model, touched, uncertain, readLater)
+    }
+
+    var noted: Notes { notes.withLock { $0 } }
+
+    func doubt(_ reason: String) { notes.withLock { $0.doubt = $0.doubt ?? reason } }
+
+    static func dependence(on step: String) -> String { "step \"\(step)\" changes something this step depends on" }
+
+    private func note(reading range: KeyRange) {
+        guard let step = uncertain.step(touching: [.keys(range.key, end: range.rangeEnd)]) ?? model.gap(in: range)
+        else { return }
+        doubt(Self.dependence(on: step))
+    }
+
+    private func note(giving pairs: some Sequence<KeyValue>) {
+        if pairs.contains(where: { $0.value == StandIn.value }) { notes.withLock { $0.gaveStandIn = true } }
+    }
+
+    // MARK: Keys
+
+    func get(_ request: GetRequest, maxBytes: Int?, _ base: ClusterReader) async throws(StepFailure) -> GetResponse {
+        guard request.revision == 0 || StandIn.isRevision(request.revision) else {
+            return try await history(request, maxBytes: maxBytes, base)
+        }
+        note(reading: request.range)
+        var request = request
+        request.revision = StandIn.real(request.revision)
+        let isChanged = model.keys.changes(request.range)
+        if isChanged, !request.isPlain { doubt("it sorts or filters keys that an earlier step changes") }
+        var response =
+            if isChanged, request.isPlain { try await merged(request, maxBytes: maxBytes, base) } else {
+                try await base.get(request, maxBytes: maxBytes)
+            }
+        response.header = header(response.header)
+        return response
+    }
+
+    private func header(_ real: ResponseHeader) -> ResponseHeader {
+        var header = real
+        if !model.keys.isEmpty { header.revision &+= StandIn.revision }
+        return header
+    }
+
+    /// Earlier steps do not change the past, but they can discard it, or create the revision.
+    private func history(
+        _ request: GetRequest, maxBytes: Int?, _ base: ClusterReader
+    ) async throws(StepFailure) -> GetResponse {
+        if model.isComplete, request.revision < model.compactedTo ?? 0 {
+            doubt("an earlier step compacts the revision that it reads")
+        }
+        do { return try await base.get(request, maxBytes: maxBytes) } catch {
+            if error.code == .futureRevision, let step = touched.step(touching: [.revision]) {
+                doubt(Self.dependence(on: step))
+            }
+            throw error
+        }
+    }
+
+    private func merged(
+        _ request: GetRequest, maxBytes: Int?, _ base: ClusterReader
+    ) async throws(StepFailure) -> GetResponse {
+        let limit = request.countOnly ? 0 : request.limit == 0 ? Int.max : Int(clamping: request.limit)
+        let entries = model.keys.entries(in: request.range)
+        var own = entries.compactMap(\.pair)
+        var (pairs, count) = ([KeyValue](), Int64(own.count - entries.count(where: \.hidesBase)))
+        var (page, header) = (request, ResponseHeader?.none)
+        for part in model.keys.remainder(of: request.range) {
+            page.range = part
+            while true {
+                page.countOnly = pairs.count >= limit
+                let answer = try await base.get(page, maxBytes: maxBytes)
+                header = header ?? answer.header
+                if page.revision == 0 { page.revision = answer.header.revision }
+                if page.range == part { count &+= answer.count }
+                pairs += answer.keyValues.filter { !model.keys.covers($0.key) }
+                guard answer.more, pairs.count < limit, let last = answer.keyValues.last else { break }
+                page.range = KeyRange(key: last.key + [0], rangeEnd: part.rangeEnd)
+            }
+        }
+        if header == nil {
+            (page.range, page.countOnly) = (.key(request.range.key), true)
+            header = try await base.get(page).header
+        }
+        if request.keysOnly { for index in own.indices { own[index].value = [] } }
+        if limit > 0 { pairs = Array((pairs + own).sorted { $0.key.lexicographicallyPrecedes($1.key) }.prefix(limit)) }
+        note(giving: pairs)
+        count = max(count, Int64(pairs.count))
+        return GetResponse(
+            header: header ?? ResponseHeader(), keyValues: pairs,
+            more: pairs.count == limit && limit > 0 && limit < count,
+            count: count)
+    }
+
+    // MARK: Transactions
+
+    /// The base evaluates what the model does not change, in as few calls as possible.
+    func evaluate(_ txn: Txn, _ base: ClusterReader, over ranges: [KeyRange]) async throws(StepFailure) -> TxnResponse {
+        let read = txn.rangesRead
+        for range in read { note(reading: range) }
+        guard read.contains(where: model.keys.changes) else {
+            var response = try await base.evaluate(txn, over: ranges)
+            response.header = header(response.header)
+            return response
+        }
+        let untouched = txn.if.filter { !model.keys.changes($0.range) }
+        var succeeded = untouched.isEmpty ? true : try await base.evaluate(Txn(if: untouched), over: ranges).succeeded
+        for compare in txn.if where succeeded && model.keys.changes(compare.range) {
+            succeeded = try await holds(compare, base)
+        }
+        let operations = succeeded ? txn.then : txn.else
+        let together = try await base.evaluate(Txn(then: operations.filter(isLeftToBase)), over: ranges)
+        var (answers, responses) = (together.responses[...], [TxnResponse.OperationResponse]())
+        for operation in operations {
+            switch operation {
+            case _ where isLeftToBase(operation): responses += answers.popFirst().map { [$0] } ?? []
+            case .get(let request) where request.range.isSingleKey && request.isPlain:
+                responses.append(.get(ownKey(request, header(together.header))))
+            case .get(let request): responses.append(.get(try await get(request, maxBytes: nil, base)))
+            case .txn(let inner): responses.append(.txn(try await evaluate(inner, base, over: ranges)))
+            case .put, .delete: throw StepFailure(.failed, "a transaction that writes cannot be observed")
+            }
+        }
+        return TxnResponse(header: header(together.header), succeeded: succeeded, responses: responses)
+    }
+
+    private func isLeftToBase(_ operation: Txn.Operation) -> Bool {
+        guard case .get(let request) = operation else { return false }
+        return request.revision != 0 || !model.keys.changes(request.range)
+    }
+
+    private func ownKey(_ request: GetRequest, _ header: ResponseHeader) -> GetResponse {
+        var pair = model.keys.pair(of: request.range.key)
+        if request.keysOnly { pair?.value = [] }
+        let pairs = request.countOnly ? [] : pair.map { [$0] } ?? []
+        note(giving: pairs)
+        return GetResponse(header: header, keyValues: pairs, more: false, count: pair == nil ? 0 : 1)
+    }
+
+    private func holds(_ compare: Compare, _ base: ClusterReader) async throws(StepFailure) -> Bool {
+        var request = GetRequest(compare.range)
+        request.limit = Self.mostCompared
+        if case .value = compare.operand {} else { request.keysOnly = true }
+        let found = try await merged(request, maxBytes: nil, base)
+        if found.more { doubt("it compares more than \(Self.mostCompared) keys that an earlier step changes") }
+        var pairs = found.keyValues
+        switch compare.operand {
+        case .value(let value):
+            if pairs.contains(where: { $0.value == StandIn.value }) {
+                doubt("it compares a value that is \(StandIn.words)")
+            }
+            for index in pairs.indices where !model.keys.covers(pairs[index].key) {
+                if ![.equal, .notEqual].contains(compare.relation) { try base.expectLive(for: "values") }
+                pairs[index] = base.comparable(pairs[index], with: value)
+            }
+        case .createRevision(let revision), .modRevision(let revision):
+            if revision > found.header.revision { doubt("it compares a revision that is \(StandIn.words)") }
+        case .version, .lease: break
+        }
+        return compare.holds(for: pairs)
+    }
+
+    private static let mostCompared: Int64 = 10_000
+
+    // MARK: Leases
+
+    func lease(_ id: Int64, _ base: ClusterReader) async throws(StepFailure) -> LeaseTimeToLiveResponse {
+        note(reading: .all)
+        var lease: LeaseTimeToLiveResponse
+        if let seconds = model.leases[id] {
+            lease = LeaseTimeToLiveResponse(
+                header: ResponseHeader(), id: id, ttl: seconds > 0 ? seconds : -1, grantedTTL: seconds, keys: [])
+        } else {
+            lease = try await base.lease(id)
+        }
+        let own = model.keys.entries(in: .all).compactMap(\.pair).filter { $0.lease == id }.map(\.key)
+        lease.keys = lease.keys.filter { !model.keys.covers($0) } + own.sorted { $0.lexicographicallyPrecedes($1) }
+        return lease
+    }
+}
+
+extension GetRequest {
+    /// Whether it returns all keys of its range, in the order of their names.
+    var isPlain: Bool {
+        sort == nil && [minModRevision, maxModRevision, minCreateRevision, maxCreateRevision].allSatisfy { $0 == 0 }
+    }
+}
+
+extension Txn {
+    /// The ranges that it compares, or reads at the newest revision.
+    fileprivate var rangesRead: [KeyRange] {
+        self.if.map(\.range)
+            + (then + self.else).flatMap { operation -> [KeyRange] in
+                switch operation {
+                case .get(let request): request.revision == 0 ? [request.range] : []
+                case .txn(let inner): inner.rangesRead
+                case .put, .delete: []
+                }
+            }
+    }
+}
+
+extension Compare {
+    /// As in etcd: a comparison must hold for every key of its range. A missing key has zeros, and no value to compare.
+    func holds(for pairs: [KeyValue]) -> Bool {
+        let (field, number): (KeyPath<KeyValue, Int64>, Int64)
+        switch operand {
+        case .version(let wanted): (field, number) = (\.version, wanted)
+        case .createRevision(let wanted): (field, number) = (\.createRevision, wanted)
+        case .modRevision(let wanted): (field, number) = (\.modRevision, wanted)
+        case .lease(let wanted): (field, number) = (\.lease, wanted)
+        case .value(let value):
+            return !pairs.isEmpty
+                && pairs.allSatisfy {
+                    holds(isEqual: $0.value == value, isLess: $0.value.lexicographicallyPrecedes(value))
+                }
+        }
+        let numbers = pairs.isEmpty ? [0] : pairs.map { $0[keyPath: field] }
+        return numbers.allSatisfy { holds(isEqual: $0 == number, isLess: $0 < number) }
+    }
+
+    private func holds(isEqual: Bool, isLess: Bool) -> Bool {
+        switch relation {
+        case .equal: isEqual
+        case .notEqual: !isEqual
+        case .less: isLess
+        case .greater: !isEqual && !isLess
+        }
+    }
+}

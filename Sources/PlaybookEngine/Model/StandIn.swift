@@ -1,0 +1,87 @@
+import PlaybookLanguage
+import PlaybookRecord
+
+/// What a plan uses for values that only the server chooses. Later steps can pass them on, so they stay predictable. A
+/// run never sends one, and a report shows none.
+package enum StandIn {
+    /// How plans speak of such a value.
+    package static let words = "known after the run"
+
+    /// A revision that the run creates. A read of the model returns it with the real revision added, so that the next
+    /// page is read from the model, too, and not from the cluster's history.
+    package static let revision: Int64 = 1 << 62
+
+    /// The value of a key.
+    package static let value = Array("\(idStart) value".utf8)
+
+    /// Whether this revision is one of the model.
+    package static func isRevision(_ revision: Int64) -> Bool { revision >= Self.revision }
+
+    /// Whether this is the id of a lease or a member that an earlier step of the plan creates.
+    package static func isID(_ id: Int64) -> Bool { number(of: id) != nil }
+
+    /// The id of the nth new lease or member, counted from 1.
+    static func id(_ number: Int) -> Int64 { firstID + Int64(number) }
+
+    static func number(of id: Int64) -> Int? { id >> 16 == firstID >> 16 ? Int(id - firstID) : nil }
+
+    /// The real revision behind one of the model; 0 if there is none.
+    static func real(_ revision: Int64) -> Int64 { isRevision(revision) ? revision - Self.revision : revision }
+
+    static func isIn(_ text: String) -> Bool { text.contains(idStart) }
+
+    static func isIn(_ value: Value) -> Bool {
+        switch value {
+        case .string(let text): isIn(text)
+        case .bytes(let bytes): bytes == Self.value
+        case .list(let items): items.contains { isIn($0) }
+        case .record(let fields): fields.values.contains { isIn($0) }
+        default: false
+        }
+    }
+
+    /// The text with words instead of ids.
+    static func shown(_ text: String) -> String {
+        isIn(text) ? text.replacing(/7eeeeeeeeeee[0-9a-f]{4}/, with: mark) : text
+    }
+
+    static func shown(_ change: Change) -> Change {
+        func shown(_ key: KeyText) -> KeyText {
+            guard let text = String(validating: key.bytes, as: UTF8.self), isIn(text) else { return key }
+            return KeyText(Array(Self.shown(text).utf8))
+        }
+        func end(_ end: KeyText, of key: KeyText) -> KeyText {
+            end == key.prefixEnd ? shown(key).prefixEnd : shown(end)
+        }
+        return switch change {
+        case .key(let key): .key(shown(key))
+        case .keys(let key, let last): .keys(shown(key), end: end(last, of: key))
+        case .keysWritten(let key, let last): .keysWritten(shown(key), end: end(last, of: key))
+        case .lease(let id?) where isIn(id): .lease(nil)
+        default: change
+        }
+    }
+
+    /// Stands for an id in the name of a key. It is part of the format of plans.
+    static let mark = "(known after the run)"
+
+    private static let firstID: Int64 = 0x7EEE_EEEE_EEEE_0000
+    private static let idStart = "7eeeeeeeeeee"
+}
+
+extension StepRecord {
+    /// Replaces the stand-ins for ids.
+    mutating func hideStandIns() {
+        for index in effects.indices {
+            let effect = effects[index]
+            effects[index].id = StandIn.shown(effect.id)
+            effects[index].change = StandIn.shown(effect.change)
+            effects[index].before = effect.before.map(StandIn.shown)
+            effects[index].after = effect.after.map(StandIn.shown)
+        }
+        notes = notes.map(StandIn.shown)
+        doubt = doubt.map(StandIn.shown)
+        item = item.map(StandIn.shown)
+        if let message = error?.message { error?.message = StandIn.shown(message) }
+    }
+}

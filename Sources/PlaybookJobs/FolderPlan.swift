@@ -1,0 +1,157 @@
+import PlaybookActions
+import PlaybookEngine
+package import PlaybookHost
+import PlaybookLanguage
+import PlaybookRecord
+import PlaybookReports
+import Synchronization
+import SystemTools
+import YAMLSyntax
+
+/// Plans each playbook of a folder, and of the folders below it, on the cluster as it is now.
+package struct FolderPlan: Sendable {
+    private let request: SessionRequest
+    private let options: PlaybookJob.Outputs
+    private let output: CommandOutput
+
+    /// Stands for the name of each playbook in the paths of reports and saved plans.
+    private static let placeholder = "{playbook}"
+
+    /// - Parameter request: its path is the folder.
+    package init(_ request: SessionRequest, _ options: PlaybookJob.Outputs, _ output: CommandOutput) {
+        (self.request, self.options, self.output) = (request, options, output)
+    }
+
+    /// Makes and shows the plans. A playbook that fails does not stop the others.
+    ///
+    /// - Returns: the exit code.
+    package func plan(detailed: Bool, saving file: PlanFile?) async -> Int32 {
+        do throws(SessionFailure) {
+            try checkOutputs(file)
+            let (requests, skipped) = try await chosen()
+            var plans: [RunRecord] = []
+            for request in requests where plans.last.map({ $0.exitCode < 128 }) ?? true {
+                plans.append(await plan(request, detailed: detailed, saving: file))
+            }
+            let record = PlansRecord(plans, skipped: skipped)
+            if output.shows(resultWith: record.exitCode), output.format != .github {
+                try output.show(record) { Page($0) }
+            }
+            return record.exitCode
+        } catch { return output.fail(error) }
+    }
+
+    private func plan(_ request: SessionRequest, detailed: Bool, saving file: PlanFile?) async -> RunRecord {
+        let relative = request.path.dropFirst(self.request.path.count).drop { $0 == "/" }
+        let name = relative.prefix(upTo: relative.lastIndex(of: ".") ?? relative.endIndex).replacing("/", with: "-")
+        func own(_ path: String) -> String { path.replacing(Self.placeholder, with: name) }
+        var (options, file) = (options, file)
+        for index in options.reports.indices { options.reports[index].path = own(options.reports[index].path) }
+        options.events = options.events.map(own)
+        if let path = file?.path { file?.path = own(path) }
+        let result = Collected()
+        var job = PlaybookJob(request, options, output)
+        job.collect = { record in result.record.withLock { $0 = record } }
+        job.showsResult = output.format == .text || output.format == .github
+        let code = await job.plan(detailed: detailed, saving: file)
+        if output.format == .text, output.shows(resultWith: code) { try? output.show(text: { "\n" }) }
+        let unwritten = SessionFailure(.outputUnwritable, "a file for its plan cannot be written")
+        var record = result.record.withLock { $0 } ?? PlaybookJob.record(of: unwritten, .plan, request)
+        if record.exitCode != code { (record.verdict, record.error) = (unwritten.verdict, unwritten.failure) }
+        record.exitCode = code
+        return record
+    }
+
+    private final class Collected: Sendable {
+        let record = Mutex<RunRecord?>(nil)
+    }
+
+    private func checkOutputs(_ file: PlanFile?) throws(SessionFailure) {
+        let paths = options.reports.map(\.path) + [options.events, file?.path].compactMap(\.self)
+        if let path = paths.first(where: { !$0.contains(Self.placeholder) }) {
+            throw SessionFailure(
+                .usage, "the plans of a folder cannot all be written to \(path)",
+                help: "write \(Self.placeholder) in the path, where the name of each playbook belongs")
+        }
+        guard [.text, .json, .markdown, .html, .github].contains(output.format) else {
+            throw SessionFailure(
+                .usage, "the plans of a folder have no common report in the format \(output.format.rawValue)",
+                help: "write one for each playbook, with --report '\(output.format.rawValue)=\(Self.placeholder).xml'")
+        }
+        guard request.inputsPath != "-" else {
+            throw SessionFailure(.usage, "standard input can be read only once", help: "put the inputs into a file")
+        }
+    }
+
+    // MARK: Which playbooks
+
+    /// The requests for the playbooks to plan, and why others are skipped.
+    private func chosen() async throws(SessionFailure) -> ([SessionRequest], [PlansRecord.Skipped]) {
+        var inputs: YAMLDocument?
+        if let path = request.inputsPath { inputs = YAMLDocument.parse(try await PlaybookFiles.read(path), name: path) }
+        let found = try await playbooks()
+        if found.allSatisfy({ $0.playbook != nil }) { try checkNames(in: found.compactMap(\.playbook), inputs) }
+        var (requests, skipped) = ([SessionRequest](), [PlansRecord.Skipped]())
+        for (path, playbook) in found {
+            var own = request
+            (own.path, own.sharesInputs) = (path, true)
+            if let playbook {
+                let names = StepSelection.names(in: playbook)
+                (own.only, own.skip) = (own.only.filter(names.contains), own.skip.filter(names.contains))
+                let isLeftOut = own.only.isEmpty && !request.only.isEmpty
+                if let reason = isLeftOut ? "--only names none of its steps" : missingInputs(of: playbook, inputs) {
+                    skipped.append(.init(path: path, reason: reason))
+                    continue
+                }
+            }
+            requests.append(own)
+        }
+        guard requests.isEmpty, let first = skipped.first else { return (requests, skipped) }
+        throw SessionFailure(
+            .invalid, "no playbook in \(request.path) can be planned; \(first.path): \(first.reason)",
+            help: "set its inputs with --set or --inputs")
+    }
+
+    /// The playbooks, each nil if it is not valid. Files that others include do not count.
+    private func playbooks() async throws(SessionFailure) -> [(path: String, playbook: Playbook?)] {
+        let folder = try FoundPlaybooks(request.path)
+        var (all, included) = ([(path: String, playbook: Playbook?)](), Set<String>())
+        for path in folder.own + folder.nested {
+            let checker = PlaybookChecker(
+                actions: Catalog.all.declarations, allowsLiteralSecrets: request.allowsLiteralSecrets,
+                readInclude: IncludedFiles.reader(for: path))
+            let checked = (try? await PlaybookFiles.read(path)).map { checker.check($0, name: path) }
+            included.formUnion(checked?.included.map { absolutePath($0.name) } ?? [])
+            all.append((path, checked?.playbook))
+        }
+        return all.filter {
+            folder.own.contains($0.path) && $0.playbook != nil || !included.contains(absolutePath($0.path))
+        }
+    }
+
+    /// Each playbook takes the names that it has, so a misspelt one would go unnoticed.
+    private func checkNames(in playbooks: [Playbook], _ inputs: YAMLDocument?) throws(SessionFailure) {
+        let declared = Set(playbooks.flatMap(\.inputs).map(\.name))
+        let given = request.settings.map(\.name) + (inputs?.root?.entries?.map(\.key) ?? [])
+        if let name = given.first(where: { !declared.contains($0) }) {
+            throw SessionFailure(
+                .invalid, "no playbook in \(request.path) has the input \"\(name)\"",
+                help: NearMiss.of(name, among: declared.sorted()).map { "did you mean \"\($0)\"?" })
+        }
+        let names = Set(playbooks.flatMap(StepSelection.names))
+        if let name = (request.only + request.skip).first(where: { !names.contains($0) }) {
+            throw SessionFailure(
+                .usage, "no playbook in \(request.path) has a step with the id or tag \"\(name)\"",
+                help: NearMiss.of(name, among: names.sorted()).map { "did you mean \"\($0)\"?" })
+        }
+    }
+
+    /// A folder also has playbooks for emergencies, whose inputs nobody knows yet.
+    private func missingInputs(of playbook: Playbook, _ inputs: YAMLDocument?) -> String? {
+        let given = Set(request.settings.map(\.name) + (inputs?.root?.entries?.map(\.key) ?? []))
+        let missing = playbook.inputs.filter {
+            $0.isRequired && !given.contains($0.name) && output.environment.variables[$0.variable] == nil
+        }
+        return missing.isEmpty ? nil : "it needs a value for \(missing.map(\.name).joined(separator: ", "))"
+    }
+}

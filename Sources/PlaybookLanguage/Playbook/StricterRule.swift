@@ -1,0 +1,93 @@
+/// Every difference between the versions of the language. Code asks ``LanguageVersion/has(_:)``, and never compares
+/// versions itself.
+package enum StricterRule: Sendable, CaseIterable {
+    case deletionInLoop
+    case droppedAccessRule
+    case emptyDefault
+    case updateBesideSilentVoter
+    case singleOverdueBackup
+    case possibleDestruction
+    case slowerLeader
+    case blockAfterCleanUp
+    case doubtfulBackup
+    case unrestorableChanges
+    case storeAway
+    case keyInSavedPlan
+    case storeKeysForCommands
+    case cutImport
+    case dividedDeletion
+
+    /// The table in `docs/compatibility.md`.
+    package static var markdown: String {
+        "| | `version: 1` | `version: 2` |\n| --- | --- | --- |\n"
+            + allCases.map(\.row).map { "| \($0.situation) | \($0.without) | \($0.with) |\n" }.joined()
+    }
+
+    /// When the rule applies, and what happens in a version without it and with it.
+    private var row: (situation: String, without: String, with: String) {
+        switch self {
+        case .deletionInLoop:
+            (
+                "deleting keys in a `for-each` loop", "starts",
+                "needs [`--confirm NAME`](running.md#confirmations), like a prefix"
+            )
+        case .droppedAccessRule:
+            ("deleting a user or a role, disabling authentication", "starts", "needs `--confirm NAME`")
+        case .emptyDefault:
+            (
+                "an input that is empty by default makes a [prefix](language.md#values) select more keys", "starts",
+                "fails"
+            )
+        case .updateBesideSilentVoter:
+            (
+                "[`member-update`](actions.md#member-update) while nothing responds at the peer URL of another voter",
+                "starts", "is refused"
+            )
+        case .singleOverdueBackup:
+            (
+                "[`rehearse`](backups.md#rehearse): the folder has only one backup, which is between 26 hours and a week old",
+                "warns", "fails"
+            )
+        case .possibleDestruction:
+            (
+                "the plan says that earlier steps may leave keys to delete, or revisions to compact",
+                "needs `--confirm NAME` when it comes to that", "needs `--confirm NAME` to start"
+            )
+        case .slowerLeader:
+            ("`move-leader` to a member whose [disk is much slower](guards.md#leadership)", "warns", "is refused")
+        case .blockAfterCleanUp:
+            (
+                "`resume` of a block after its `always` has changed other keys than the run before",
+                "continues, and runs `always` again", "says to [start a new run](running.md#when-a-new-run-is-needed)"
+            )
+        case .doubtfulBackup:
+            (
+                "a step reads a backup whose [choice is doubtful](continuous-backup.md#if-the-choice-is-doubtful)",
+                "warns", "is refused"
+            )
+        case .unrestorableChanges:
+            ("`rehearse`: later changes are stored, and cannot be restored", "warns", "fails")
+        case .storeAway:
+            (
+                "the store of a backup is busy or cannot be reached", "exits with 1",
+                "exits with 69, like a cluster that is away"
+            )
+        case .keyInSavedPlan:
+            ("`plan --out` with a secret key of age in an input", "saves the key in the plan, and warns", "is refused")
+        case .storeKeysForCommands:
+            (
+                "the command of a secret, and the [keys of a store](security.md#keys-of-a-store) in the environment",
+                "gets them, with a warning", "does not get them"
+            )
+        case .cutImport:
+            ("`import` of an output of etcdctl that `--limit` has cut", "warns", "is refused")
+        case .dividedDeletion:
+            ("[`delete`](actions.md#delete) uses several transactions", "above 500,000 keys", "above 100,000 keys")
+        }
+    }
+}
+
+extension LanguageVersion {
+    /// Whether the rule applies to playbooks of this version. Version 2 has introduced all of them.
+    package func has(_ rule: StricterRule) -> Bool { self >= .two }
+}

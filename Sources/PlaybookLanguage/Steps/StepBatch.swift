@@ -1,0 +1,66 @@
+package import YAMLSyntax
+
+/// A loop whose action has the argument `batch` runs as one step, so that its items can share transactions.
+///
+/// The checker moves the `for-each` of such a step into its arguments. Whatever asks what the arguments depend on then
+/// sees the items, too.
+package enum StepBatch {
+    static let argument = "batch"
+    private static let items = "for-each"
+
+    /// Whether these are the arguments of a batch.
+    package static func isOne(_ arguments: Node) -> Bool { arguments[items] != nil }
+
+    /// The arguments of a batch, evaluated for each of its items.
+    package static func bind<Arguments: ArgumentSet>(
+        _ type: Arguments.Type, _ node: Node, in scope: Scope
+    ) -> Binding<[Arguments]> {
+        let values: [Value]
+        switch node[items].map({ LoopItems.bind($0, in: scope) }) {
+        case .bound(.values(let found))?: values = found
+        case .unknown(let names)?: return .unknown(names)
+        case .invalid(let findings)?: return .invalid(findings)
+        case .bound(.members)?, nil: values = []
+        }
+        let arguments = Node(.mapping((node.entries ?? []).filter { $0.key != items }), range: node.range)
+        let itemType = node[items].flatMap { LoopItems.itemType($0, in: scope) }
+        var (scope, all) = (scope, [Arguments]())
+        for value in values {
+            scope.declareVariable("item", itemType ?? value.type)
+            scope.set("item", value)
+            switch type.bind(arguments, in: scope) {
+            case .bound(let one): all.append(one)
+            case .unknown(let names): return .unknown(names)
+            case .invalid(let findings): return .invalid(findings)
+            }
+        }
+        return .bound(all)
+    }
+
+    /// Turns a step with a loop into a batch.
+    ///
+    /// - Parameter node: the step as it is written.
+    /// - Returns: why it cannot be one.
+    static func make(_ step: inout PlaybookStep, _ node: Node) -> [Diagnostic] {
+        let range = (step.arguments[argument] ?? node).range.firstLine
+        guard let loop = step.loop, loop.item != nil else {
+            return [
+                Diagnostic(
+                    .keyCombination, at: range, "\"batch\" needs a for-each with a list on the same step",
+                    help: "add for-each to this step, or remove batch")
+            ]
+        }
+        let entry = Node.Entry(key: items, keyRange: loop.node.range, value: loop.node)
+        step.arguments.content = .mapping((step.arguments.entries ?? []) + [entry])
+        step.loop = nil
+        let conditions = [("when", step.when), ("require", step.require)]
+            .filter { $0.1?.expression.mentions.contains(where: \.isOfItem) == true }.map(\.0)
+        let texts = ["confirm", "timeout", "keep-alive", "as"].filter { node[$0]?.mentionsItem == true }
+        return (conditions + texts).map { key in
+            Diagnostic(
+                .keyCombination, at: (node[key] ?? node).range.firstLine,
+                "with batch, all items run as one step, so \"\(key)\" cannot use item",
+                help: "use item only below with, or remove batch")
+        }
+    }
+}
