@@ -167,15 +167,16 @@ def bench_contexts(table, options, folder):
 
 def bench_writes(table, options, folder):
     server = Server(folder)
-    for count in 1_000, 10_000:
+    for count, batch in (1_000, False), (10_000, False), (10_000, True):
         def ours():
             loop = f"  - action: put\n    for-each: {list(range(1000))}\n    with: "
-            steps = "".join(f"{loop}{{key: '{i}/${{{{ item }}}}', value: '{time.time()}'}}\n" for i in range(count // 1000))
+            fields = f"value: '{time.time()}'" + (", batch: 128" if batch else "")
+            steps = "".join(f"{loop}{{key: '{i}/${{{{ item }}}}', {fields}}}\n" for i in range(count // 1000))
             return measure([options.command, "run", playbook(f"{folder}/loops.yaml", steps), *UNATTENDED], server.env)[:2]
 
         left, right = rounds(
             options.rounds, ours, options.go and (lambda: measure([options.go, server.endpoint, str(count), "1", "18"])[:2]))
-        table.add(f"{count:,} puts in a loop", "s", left, right, theirs="clientv3")
+        table.add(f"{count:,} puts in a loop" + (" with batch" if batch else ""), "s", left, right, theirs="clientv3")
     source = f"{folder}/keys.json"
     book = playbook(f"{folder}/import.yaml", f"  - action: import\n    with: {{from: {source}, parallel: true}}\n")
 

@@ -33,7 +33,7 @@ struct TouchedSubjectsTests {
             meets: false
         ),
         Case(change: .revision(4), reads: .memberStorage(Fixture.member(2).id), meets: true),
-        Case(change: .defragment(Fixture.member(1), estimate: nil), reads: .anything, meets: true),
+        Case(change: .defragment(Fixture.member(1), estimate: nil), reads: .memberList, meets: false),
     ]
 
     @Test("meets what a later step reads where they overlap, and only there", arguments: cases)

@@ -48,7 +48,7 @@ struct AuthEditTests {
         var seen = AuthSeen(isOn: false)
         seen.users = ["old": ["orders"]]
         seen.roles = ["orders"]
-        let steps: [(any Action.Type, String)] = [
+        let steps: [(any AuthEdit.Type, String)] = [
             (RoleAdd.self, "{role: reports}"), (RoleGrantPermission.self, "{role: reports, read: {prefix: /r/}}"),
             (UserAdd.self, "{user: shop, password: {env: A}}"), (UserGrantRole.self, "{user: shop, role: reports}"),
             (UserPasswd.self, "{user: shop, password: {env: B}}"), (UserGrantRole.self, "{user: shop, role: reports}"),
@@ -62,9 +62,10 @@ struct AuthEditTests {
         ]
         var found: [[String]] = []
         for (type, arguments) in steps {
-            let effects = try Self.expecting(type, arguments, seen)
+            let (effects, changes) = try Self.expecting(type, arguments, seen)
             found.append(effects.map(\.id))
-            for effect in effects { seen.expect(effect) }
+            let rules = seen.rules.applying(changes)
+            (seen.users, seen.roles, seen.permissions) = (rules.users, rules.roles.keys.sorted(), rules.roles)
         }
         #expect(
             found == [
@@ -75,11 +76,11 @@ struct AuthEditTests {
     }
 
     private static func expecting(
-        _ type: any Action.Type, _ arguments: String, _ seen: AuthSeen
-    ) throws -> [Effect] {
-        func predict<A: Action>(_ type: A.Type) throws -> [Effect] {
-            let seen = try #require(seen as? A.Observation)
-            return try bound(type, arguments).predict(seen).effects
+        _ type: any AuthEdit.Type, _ arguments: String, _ seen: AuthSeen
+    ) throws -> ([Effect], [AuthChange]) {
+        func predict<A: AuthEdit>(_ type: A.Type) throws -> ([Effect], [AuthChange]) {
+            let action = try bound(type, arguments)
+            return (try action.predict(seen).effects, try action.changes(seen))
         }
         return try predict(type)
     }
