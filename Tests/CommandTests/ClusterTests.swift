@@ -99,7 +99,7 @@ extension Command {
                 """)
             (try await folder.run(["plan", "open.yaml"] + flags)).expect(0, "A run may need --confirm open.")
             (try await folder.run(["run", "open.yaml", "--yes"] + flags)).expect(
-                3, "known only at run time", "--confirm open")
+                3, "a step is unknown", "--confirm open")
         }
 
         @Test("What is too large to be sent or taken is a failure of the step: the cluster can be reached")

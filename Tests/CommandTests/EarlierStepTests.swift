@@ -13,18 +13,21 @@ extension Command {
                     "compact, with: {keep-revisions: 2}", "defragment, with: {min-reclaim: 1MiB, allow-downtime: true}",
                     "unavailable for"
                 ),
-                ("put, with: {key: new/a, value: x}", "delete, with: {prefix: new/}", "what earlier steps write"),
+                (
+                    "put, with: {key: new/a, value: x}", "delete, with: {prefix: new/}",
+                    "- keys that start with new/: 1 key"
+                ),
                 (
                     "put, with: {key: new/a, value: x}", "rename, with: {prefix: new/, to: other/}",
-                    "what earlier steps write"
+                    "- keys that start with new/: 1 key"
                 ),
                 (
                     "put, with: {key: new/a, value: x}", "txn, with: {then: [{delete: {prefix: new/}}]}",
-                    "what earlier steps write"
+                    "- keys that start with new/: 1 key"
                 ),
                 (
                     "put, with: {key: new/a, value: x}", "mirror, with: {prefix: none/, to-prefix: new/, prune: true}",
-                    "what earlier steps write"
+                    "- keys that start with new/: 1 key"
                 ),
                 ("put, with: {key: new/a, value: x}", "compact, with: {keep-revisions: 42}", "the last 42 revisions"),
             ])

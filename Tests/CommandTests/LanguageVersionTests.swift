@@ -108,7 +108,7 @@ extension Command {
         func possible() async throws {
             let steps = "  - {action: put, with: {key: left/a, value: x}}\n  - {action: delete, with: {prefix: left/}}"
             try folder.playbook("left", version: 2, steps)
-            (try await run("run", "left.yaml", "--yes")).expect(3, "what earlier steps write", "--confirm left")
+            (try await run("run", "left.yaml", "--yes")).expect(3, "left/: 1 key", "--confirm left")
             try folder.playbook("left", version: 1, steps)
             let stopped = try await run("run", "left.yaml", "--yes", "--report", "json=left.json")
             let report = try folder.read("left.json")

@@ -106,14 +106,14 @@ extension Command {
         func advice() async throws {
             try await reset()
             func bootstrap(_ more: String) async throws -> Ended {
-                let users = ["root", "ops"].map { "{name: \($0), no-password: true, roles: [root]}" }.joined(
-                    separator: ", ")
-                return try await run("  - {action: auth-bootstrap, with: {users: [\(users), \(more)]}}")
+                let root = "{name: root, no-password: true, roles: [root]}"
+                return try await run("  - {action: auth-bootstrap, with: {users: [\(root), \(more)]}}", as: "root")
             }
             let refused = try await bootstrap("{name: backup, no-password: true}")
             refused.expect(3, "no-lockout")
             let words = (refused.output + refused.errors).split(whereSeparator: \.isWhitespace).joined(separator: " ")
-            (try await bootstrap(String(try #require(words.firstMatch(of: /declare (\{.*?\})/)).1))).expect(0)
+            let advised = try #require(words.firstMatch(of: /declare (\{.*?\})/)).1
+            (try await bootstrap("\(advised), {name: ops, no-password: true, roles: [root]}")).expect(0)
             #expect(try await connected(as: "root") { try await $0.authStatus().enabled })
             #expect(try await lockedOut() == [])
         }

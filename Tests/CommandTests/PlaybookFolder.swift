@@ -38,10 +38,11 @@ struct PlaybookFolder {
     }
 
     /// Runs a line of bash in the folder; the command is `$ETCD_PLAYBOOK`.
-    func shell(_ line: String) async throws -> Ended {
+    func shell(_ line: String, within limit: Duration = .seconds(60)) async throws -> Ended {
         var environment = BuiltCommand.cleanEnvironment
         environment["ETCD_PLAYBOOK"] = BuiltCommand.path
-        let run = try await ToolRun.run("bash", ["-c", line], environment: environment, folder: folder.path)
+        let run = try await ToolRun.run(
+            "bash", ["-c", line], environment: environment, folder: folder.path, within: limit)
         return Ended(code: run.status?.code, output: run.outputText, errors: run.errorText)
     }
 

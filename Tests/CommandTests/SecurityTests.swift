@@ -91,7 +91,7 @@ extension Command {
             }
             try write("10", "safe")
             (try await folder.run(["plan", "values.yaml", "--out", "reviewed.plan"] + flags)).expect(
-                0, "the value is known only at run time: it contains the run's id or time")
+                0, "the value is known after the run: it contains the run's id or time")
             for other in [("99", "safe"), ("10", "fast")] {
                 try write(other.0, other.1)
                 (try await folder.run(["run", "reviewed.plan", "--yes"] + flags)).expect(3, "not the reviewed value")

@@ -71,7 +71,7 @@ extension Command {
                 (["run", "put.yml"], 66, "did you mean put.yaml?"),
                 (["plan", "./put"], 66, "did you mean ./put.yaml?"),
                 (["snapshot", "save", "b.db", "keep=7d"], 65, "keep-daily keeps one a day"),
-                (["plan", "."], 66, "it is a folder"),
+                (["run", "."], 66, "it is a folder"),
                 (["run", "typo.yaml"], 65, "did you mean \"timeout\"?"),
                 (["run", "typo.yaml", "--dry-run"], 65, "typo.yaml:5:5: error[EP0101]"),
                 (["run", "put.yaml", "--bogus"], 64, "--bogus"),

@@ -16,7 +16,19 @@ import judge
 from etcd import Etcd, encoded
 
 # The fields of a saved plan that have text for people.
-WORDS = {"before", "after", "message", "help", "reason", "doubt", "detail", "notes", "warnings", "what", "problem"}
+WORDS = {
+    "before",
+    "after",
+    "message",
+    "help",
+    "reason",
+    "doubt",
+    "detail",
+    "notes",
+    "warnings",
+    "what",
+    "problem",
+}
 
 
 class Rejected(Exception):
@@ -27,59 +39,98 @@ class Trial:
     """One seed: a cluster in a random state, and a playbook in a folder."""
 
     def __init__(self, seed, command, etcd, folder):
-        self.random, self.command, self.etcd, self.folder = random.Random(seed), command, etcd, folder
+        self.random, self.command, self.etcd, self.folder = (
+            random.Random(seed),
+            command,
+            etcd,
+            folder,
+        )
         self.playbook = invent.Playbook(self.random, length=self.random.randint(3, 8))
         self.counts = Counter()
         etcd.reset()
         etcd.call("lease/grant", ID=invent.LEASE, TTL=3600)
         for _ in range(6):
-            etcd.put(self.playbook.key(), self.playbook.value(), invent.LEASE if self.random.random() < 0.2 else 0)
+            etcd.put(
+                self.playbook.key(),
+                self.playbook.value(),
+                invent.LEASE if self.random.random() < 0.2 else 0,
+            )
         etcd.call("auth/role/add", name="read")
-        etcd.call("auth/role/grant", name="read", perm={"key": encoded("/a/"), "range_end": encoded("/a0")})
+        etcd.call(
+            "auth/role/grant",
+            name="read",
+            perm={"key": encoded("/a/"), "range_end": encoded("/a0")},
+        )
         etcd.call("auth/user/add", name="ann", options={"no_password": True})
         if self.random.random() < 0.5:
-            etcd.call("cluster/member/add", peerURLs=self.playbook.peers[:1], isLearner=True)
+            etcd.call(
+                "cluster/member/add", peerURLs=self.playbook.peers[:1], isLearner=True
+            )
             # etcd makes the ID of a member from its URL and the second, and never accepts an ID again.
             time.sleep(self.playbook.peers[0] in self.playbook.peers[1:])
         self.playbook.write(folder)
 
     def start(self, *arguments):
-        environment = {"ETCDCTL_ENDPOINTS": self.etcd.endpoint, "HOME": str(self.folder)}
-        pipes = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
+        environment = {
+            "ETCDCTL_ENDPOINTS": self.etcd.endpoint,
+            "HOME": str(self.folder),
+        }
+        pipes = {
+            "stdin": subprocess.DEVNULL,
+            "stdout": subprocess.PIPE,
+            "stderr": subprocess.PIPE,
+        }
         command = [self.command, *arguments, "--format", "json"]
-        return subprocess.Popen(command, cwd=self.folder, env=environment, text=True, **pipes)
+        return subprocess.Popen(
+            command, cwd=self.folder, env=environment, text=True, **pipes
+        )
 
     def tool(self, *arguments):
         output, errors = self.start(*arguments).communicate()
         record = json.loads(output or "{}")
         if record.get("exitCode", 70) in (64, 65, 70):
-            raise Rejected(f"{' '.join(arguments)} was rejected: {record.get('error') or errors}")
+            raise Rejected(
+                f"{' '.join(arguments)} was rejected: {record.get('error') or errors}"
+            )
         return record
 
     def plain(self):
         """No change is missing from the plan, and none is wrongly announced."""
         etcd, recorded = self.etcd, None
         if self.random.random() < 0.3:
-            self.tool("do", "record-state", "to=state.yaml", "prefixes=/a/,/b/,/c/,/seen/")
+            self.tool(
+                "do", "record-state", "to=state.yaml", "prefixes=/a/,/b/,/c/,/seen/"
+            )
             recorded = self.tool("plan", "p.yaml", "--against", "state.yaml")
         plan = self.tool("plan", "p.yaml", "--show-values")
         self.counts["steps"] += len(judge.actions(plan))
-        self.counts["doubts"] += sum(step["status"] in judge.DOUBTFUL for step in judge.actions(plan))
+        self.counts["doubts"] += sum(
+            step["status"] in judge.DOUBTFUL for step in judge.actions(plan)
+        )
         start, access, changes = etcd.mark(), etcd.access(), etcd.access_changes()
         learners, leases = etcd.learners(), etcd.leases()
         # The confirmation that the plan names must be enough.
-        run = self.tool("run", "p.yaml", *(["--confirm", "p"] if plan["confirmation"] == "name" else ["--yes"]))
+        run = self.tool(
+            "run",
+            "p.yaml",
+            *(["--confirm", "p"] if plan["confirmation"] == "name" else ["--yes"]),
+        )
         if "error" in plan or "error" in run:
             yield f"the plan says {plan.get('error')}, and the run {run.get('error')}"
             return
         history = etcd.history(start)
         self.counts["changes of keys"] += len(history)
         yield from judge.problems_of_keys(plan, run, history)
-        yield from judge.problems_of_access(plan, run, access, etcd.access(), etcd.access_changes() - changes)
+        yield from judge.problems_of_access(
+            plan, run, access, etcd.access(), etcd.access_changes() - changes
+        )
         yield from judge.problems_of_members(plan, run, learners, etcd.learners())
         yield from judge.problems_of_leases(plan, run, leases, etcd.leases())
         if recorded:
-            yield from (f"against a recorded state: {one}" for one in judge.problems_of_keys(recorded, run, history))
+            yield from (
+                f"against a recorded state: {one}"
+                for one in judge.problems_of_keys(recorded, run, history)
+            )
 
     def saved(self):
         """A saved plan survives other words, and loses nothing that was changed after the review."""
@@ -88,8 +139,13 @@ class Trial:
             yield f"the plan says {plan['error']}"
             return
         saved = json.loads((self.folder / "p.plan").read_text())
-        (self.folder / "p.plan").write_text(json.dumps({**saved, "plan": reworded(saved["plan"])}))
-        change, key = self.random.choice(["nothing", "key", "key", "user"]), self.playbook.key()
+        (self.folder / "p.plan").write_text(
+            json.dumps({**saved, "plan": reworded(saved["plan"])})
+        )
+        change, key = (
+            self.random.choice(["nothing", "key", "key", "user"]),
+            self.playbook.key(),
+        )
         if change == "key":
             self.etcd.put(key, "X" * len(self.etcd.keys().get(key, "new")))
         if change == "user":
@@ -104,7 +160,9 @@ class Trial:
         # The reviewer has accepted whatever an unknown step does.
         if any(step["status"] == "undetermined" for step in plan["steps"]):
             return
-        if change == "key" and any(event.key == key for event in self.etcd.history(start)):
+        if change == "key" and any(
+            event.key == key for event in self.etcd.history(start)
+        ):
             yield f"{key} was written after the review, and its value is lost"
         if change == "user" and ("user", "ann", "later") not in self.etcd.access():
             yield "ann got a role after the review, and has lost it"
@@ -120,11 +178,22 @@ class Trial:
                 invent.step("delete", prefix=prefix),
             ]
         )
-        playbook.steps += [{**invent.step("watch", key="go", from_revision=self.etcd.mark()), "timeout": "1h"}, last]
+        playbook.steps += [
+            {
+                **invent.step("watch", key="go", from_revision=self.etcd.mark()),
+                "timeout": "1h",
+            },
+            last,
+        ]
         playbook.write(self.folder)
         named = list(judge.key_changes(self.tool("plan", "p.yaml")["steps"][-1]))
-        process, events = self.start("run", "p.yaml", "--confirm", "p", "--events", "events"), self.folder / "events"
-        while process.poll() is None and not (events.exists() and is_watching(events.read_text())):
+        process, events = (
+            self.start("run", "p.yaml", "--confirm", "p", "--events", "events"),
+            self.folder / "events",
+        )
+        while process.poll() is None and not (
+            events.exists() and is_watching(events.read_text())
+        ):
             time.sleep(0.02)
         process.send_signal(signal.SIGTERM)
         if json.loads(process.communicate()[0])["exitCode"] != 143:
@@ -159,7 +228,9 @@ def reworded(value, is_text=False):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("command", type=Path)
-    parser.add_argument("endpoint", help="of a cluster of one member, with etcd 3.5 or later")
+    parser.add_argument(
+        "endpoint", help="of a cluster of one member, with etcd 3.5 or later"
+    )
     parser.add_argument("first", type=int, help="the first seed")
     parser.add_argument("count", type=int)
     arguments = parser.parse_args()
@@ -167,7 +238,9 @@ def main():
     for seed in range(arguments.first, arguments.first + arguments.count):
         with tempfile.TemporaryDirectory(prefix="etcd-plans-") as folder:
             trial = Trial(seed, arguments.command.resolve(), etcd, Path(folder))
-            kind = [trial.plain, trial.saved, trial.plain, trial.saved, trial.resumed][seed % 5]
+            kind = [trial.plain, trial.saved, trial.plain, trial.saved, trial.resumed][
+                seed % 5
+            ]
             try:
                 problems = list(kind())
             except Rejected as error:
@@ -178,7 +251,10 @@ def main():
                 if counts["failed seeds"] == 1:
                     print(*map(json.dumps, trial.playbook.steps), sep="\n")
             counts += trial.counts
-    print(f"{arguments.count} seeds: " + ", ".join(f"{count} {what}" for what, count in counts.items()))
+    print(
+        f"{arguments.count} seeds: "
+        + ", ".join(f"{count} {what}" for what, count in counts.items())
+    )
     # Doubts come in clusters, so their share in a small sample says little.
     if arguments.count >= 200 and 20 * counts["doubts"] > counts["steps"]:
         print("More than one step in twenty has a doubt.")

@@ -90,7 +90,7 @@ extension OnRealClusters {
             }
         }
 
-        @Test("A plan that learns in the run alone whom it promotes may replace every member")
+        @Test("A plan that promotes the members that it adds may replace every member")
         func rollingReplacement() async throws {
             try await withEtcdCluster(.three(.v34)) { cluster in
                 let steps = (1...3).map { index in
@@ -107,7 +107,14 @@ extension OnRealClusters {
                 }
                 let plan = try await Rig.plan(steps.joined(separator: "\n"), on: cluster)
                 #expect(plan.error == nil, "\(plan.problems)")
-                #expect(plan.steps.last?.notes.contains { $0.hasPrefix("without the voter that") } == true)
+                #expect(plan.steps.map(\.effects.count) == Array(repeating: 1, count: 9))
+                // Here only the run knows whom it promotes.
+                let open = try await Rig.plan(
+                    "- {id: mark, action: put, with: {key: mark, value: x}}\n"
+                        + steps.joined(separator: "\n")
+                        .replacing(/id:\$\{\{.*\}\}/, with: "name:n${{ steps.mark.outputs.revision }}"), on: cluster)
+                #expect(open.error == nil, "\(open.problems)")
+                #expect(open.steps.last?.notes.contains { $0.hasPrefix("without the voter that") } == true)
                 let hasty = try await Rig.plan(
                     (1...3).map { "- action: member-remove\n  with: {member: \"name:m\($0)\", even-if-healthy: true}" }
                         .joined(separator: "\n"), on: cluster)

@@ -37,7 +37,7 @@ import Testing
             parts += [
                 "unavailable for up to 4s", "reclaims about 4MiB", "1 member unavailable",
                 "m2 is unavailable for up to 4s",
-                "1 step known only at run time", "1 step skipped",
+                "1 step unknown", "1 step skipped",
             ]
         }
         for part in parts { #expect(text.contains(part), "\(part) in \(text)") }

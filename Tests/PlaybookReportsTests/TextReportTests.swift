@@ -187,14 +187,14 @@ import Testing
         #expect(
             text.hasPrefix(
                 """
-                ?  1. Write  put  1 change expected
+                ?  1. Write  put  1 change
                       + key /a: 5 bytes
-                        └ may differ: step "a" changes something this step depends on
-                ?  2. Later  put  known only at run time
+                      ? may differ: step "a" changes something this step depends on
+                ?  2. Later  put  unknown
                       because: steps.a.outputs.path: known only at run time
 
                 """))
-        #expect(text.hasSuffix("; 1 step may turn out differently; 1 step known only at run time.\n"))
+        #expect(text.hasSuffix("; 1 step may differ; 1 step unknown.\n"))
     }
 
     @Test("A run shows each fact once: not in the group around a step, in its guard, or in an output again")

@@ -4,27 +4,21 @@ package import PlaybookRecord
 package struct PredictionCheck {
     private var plan: RunRecord
     private var run: RunRecord
-    private var openSteps: Set<String> = []
 
-    /// - Parameter openSteps: the steps of which the plan says that only the run will know what they do, by their ids, or
-    ///   titles where they have none.
-    package init(plan: RunRecord, run: RunRecord, openSteps: Set<String> = []) {
+    package init(plan: RunRecord, run: RunRecord) {
         self.plan = plan
         self.run = run
-        self.openSteps = openSteps
     }
 
     /// Where the two differ, in words.
     package var problems: [String] {
         let planned = Dictionary(grouping: plan.steps, by: Place.init)
         let carriedOut = Dictionary(grouping: run.steps, by: Place.init)
-        let open = Set(plan.steps.filter { $0.status == .undetermined }.map(\.name))
-        let opened = open.symmetricDifference(openSteps).sorted().map { "\($0): known only at run time, or not" }
         let inPlan = plan.steps.flatMap { step in
             problems(of: step, carriedOut[Place(step)] ?? [])
         }
         let added = run.steps.filter { planned[Place($0)] == nil }.map { "\($0.name): not in the plan" }
-        return opened + inPlan + added
+        return inPlan + added
     }
 
     private func problems(of planned: StepRecord, _ found: [StepRecord]) -> [String] {
@@ -34,7 +28,6 @@ package struct PredictionCheck {
         let changed = step.effects.contains { $0.outcome == .done && $0.kind != .file }
         var problems = step.changed == changed ? [] : ["\(step.name): changed is \(step.changed)"]
         switch planned.status {
-        case .undetermined: break
         case .skipped: if step.status != .skipped { problems.append("\(step.name): was to be skipped") }
         case .planned, .may:
             problems += EffectsCheck(planned.effects, step.effects).problems.map { "\(step.name): \($0)" }
@@ -94,6 +87,10 @@ private struct EffectsCheck {
             id = Self.settled(effect.id)
             kind = effect.kind
             change = effect.change.settled
+            // The server chooses the ID of a member that the run adds.
+            if case .memberPromote(let member) = change, !member.name.isEmpty {
+                change = .memberPromote(MemberReference(id: "", name: member.name))
+            }
             before = effect.before.map(Self.settled)
             after = effect.after.map(Self.settled)
             // Who is the healthiest voter by then is open.

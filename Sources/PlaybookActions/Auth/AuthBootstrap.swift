@@ -167,8 +167,10 @@ struct AuthBootstrap: Action {
     }
 
     /// etcd does not show how a user logs in. One that is not declared counts only if certificates are used at all.
+    /// The certificate of root is taken for the operator's.
     private func mayHaveCertificate(_ name: String) -> Bool {
-        users.first { $0.name == name }?.noPassword ?? users.contains(where: \.noPassword)
+        guard name != rootName else { return false }
+        return users.first { $0.name == name }?.noPassword ?? users.contains { $0.noPassword && $0.name != rootName }
     }
 
     private func outputs(_ changes: [AuthChange], _ seen: AuthSeen) -> Outputs {

@@ -113,7 +113,8 @@ struct LockoutGuard {
         let condition = "the API server of Kubernetes keeps working only as \(Self.words(left, "or"))"
         guard before.isOn else {
             let limited = left.filter { !after.isRoot($0) }
-            return ["\(condition): that must be the common name of its certificate, and etcd needs --client-cert-auth"]
+            let start = left.allSatisfy(Self.knownNames.contains) ? condition : "warning: \(condition)"
+            return ["\(start): that must be the common name of its certificate, and etcd needs --client-cert-auth"]
                 + (limited.count < left.count ? [] : [Self.withoutRoot])
         }
         let lost = writers(in: before).filter { !left.contains($0) }

@@ -26,14 +26,10 @@ struct Put: Action {
         """
     static let examples = [
         ActionExample(
-            "Write a key.",
+            "Write one key, and another only if it does not exist.",
             """
             - action: put
               with: {key: /config/mode, value: blue}
-            """),
-        ActionExample(
-            "Write a key only if it does not exist.",
-            """
             - action: put
               with: {key: /config/limit, value: "100", only-if: absent}
             """),

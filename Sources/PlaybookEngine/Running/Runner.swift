@@ -368,6 +368,7 @@ package struct Runner: PlaybookWalk {
         for index in record.effects.indices where record.effects[index].outcome == .planned {
             record.effects[index].outcome = .notReached
         }
+        if hasBegun, record.status == .undetermined { record.error = nil }
         if hasBegun || (record.status != .failed && record.status != .refused) { record.status = .notReached }
         return record
     }

@@ -79,7 +79,7 @@ struct ShownStep {
     /// Why it failed or did not run; nil if a step inside it says so.
     var error: FailureRecord? { step.error.flatMap { isSaidInside($0.message) ? nil : $0 } }
 
-    var notes: [String] { step.notes.filter { !isSaidInside($0) } }
+    var notes: [String] { step.notes.filter { !isSaidInside($0) && $0 != doubt } }
 
     /// Why the step may differ from its plan, in the one phrase that plans have for that; nil if it has no doubt.
     var doubt: String? { kind == .plan ? step.doubtInWords : nil }

@@ -13,6 +13,8 @@ struct ForetoldStepTests {
         var steps: String
         /// The steps that the plan leaves open, by their ids.
         var open: Set<String> = []
+        /// The steps that fail, in the plan and in the run.
+        var failing: Set<String> = []
         var verdict = Verdict.done
         /// Whether the plan says that the run must not begin.
         var isObstructed = false
@@ -29,7 +31,7 @@ struct ForetoldStepTests {
                   - {id: state, action: status}
                   - {id: hashes, action: check-hash}
                   - {id: compaction, action: compact, with: {revision: "${{ steps.seen.outputs.revision }}"}}
-                """, open: ["compaction"]),
+                """),
         Case(
             what: "the revision that a step sees, behind another",
             steps: """
@@ -69,7 +71,7 @@ struct ForetoldStepTests {
                   - {id: kept, action: check-health, keep-alive: 77}
                   - {id: end, action: lease-revoke, with: {id: 77}}
                   - {id: gone, action: check-health, keep-alive: 77, on-failure: continue}
-                """, open: ["gone"], verdict: .failed),
+                """, failing: ["gone"], verdict: .failed),
         Case(
             what: "a lease that a transaction names, and nobody has granted",
             steps: "  - {id: write, action: txn, with: {then: [{put: {key: a, value: b, lease: 78}}]}}",
@@ -128,8 +130,9 @@ struct ForetoldStepTests {
             let open = plan.steps.filter { [.may, .undetermined].contains($0.status) }
             #expect(Set(open.map(\.name)) == test.open)
             for (planned, step) in zip(plan.steps, run.steps) where !test.open.contains(planned.name) {
-                #expect(planned.status == .planned)
-                #expect(step.status == .succeeded, "\(step.name): \(step.error?.message ?? "")")
+                let fails = test.failing.contains(planned.name)
+                #expect(planned.status == (fails ? .failed : .planned))
+                #expect(step.status == (fails ? .failed : .succeeded), "\(step.name): \(step.error?.message ?? "")")
                 #expect(planned.effects.map(Foretold.init) == step.effects.map(Foretold.init), "\(step.name)")
                 let told = planned.outputs.filter { $0.name != "members" && $0.name != "db_size" }
                 #expect(told.filter { !step.outputs.contains($0) } == [], "\(step.name)")
@@ -210,6 +213,6 @@ private struct Foretold: Hashable {
         id = effect.id
         change = effect.change.settled
         before = effect.before
-        after = effect.after
+        after = effect.after?.replacing(/revision \d+ of \d+|a revision known after the run/, with: "REVISION")
     }
 }

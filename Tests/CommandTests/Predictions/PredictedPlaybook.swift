@@ -16,8 +16,6 @@ struct PredictedPlaybook: Sendable, CustomTestStringConvertible {
     var rounds: [[String: String]] = [[:]]
     /// What an operator does while the run waits for it.
     var meanwhile: @Sendable (PredictionGround) async throws -> Void = { _ in }
-    /// Steps that a plan cannot predict, with the reason.
-    var open: [String: String] = [:]
     /// Steps that do their work again on each run, with the reason.
     var again: [String: String] = [:]
 
@@ -61,11 +59,7 @@ struct PredictedPlaybook: Sendable, CustomTestStringConvertible {
                     "backups=\(ground.backups)",
                 ]
             },
-            meanwhile: { try await $0.startAnnounced("m4") },
-            open: [
-                "start": "somebody starts the member meanwhile", "promote": "the member has no id before it is added",
-                "health": checkReason, "All members hold the same data": checkReason,
-            ], again: ["backup": snapshotReason]),
+            meanwhile: { try await $0.startAnnounced("m4") }, again: ["backup": snapshotReason]),
         PredictedPlaybook(
             name: "rolling-defragmentation", prepare: fragment, flags: { _ in ["--set", "min_reclaim=1MiB"] }),
         PredictedPlaybook(
@@ -73,10 +67,6 @@ struct PredictedPlaybook: Sendable, CustomTestStringConvertible {
             options: ClusterOptions(members: 3, quotaBackendBytes: 8 << 20, unsafeNoFsync: true).steady,
             prepare: { try await $0.cluster.exhaustSpace() },
             flags: { ["--set", "keep_revisions=1", "--set", "backup=\($0.backups)"] },
-            open: [
-                "disarm": "how full the databases are shows after the defragmentation", "room": checkReason,
-                "health": checkReason,
-            ],
             again: [
                 "backup": snapshotReason, "compact": "the run itself wrote its lock behind it, and gave it back",
                 "defrag": "it has no least gain: a cluster without space wants every byte",
@@ -84,7 +74,6 @@ struct PredictedPlaybook: Sendable, CustomTestStringConvertible {
     ]
 
     private static let snapshotReason = "every run takes a snapshot of its own"
-    private static let checkReason = "the plan shows the cluster before the cure, and the check is of the cured one"
 
     private static let fragment: @Sendable (PredictionGround) async throws -> Void = { ground in
         try await ground.cluster.fill(keys: 1_500, valueBytes: 8_000)

@@ -32,11 +32,10 @@ struct PredictionTests {
         try await withEtcdCluster(options) { cluster in
             let ground = try PredictionGround(cluster, certificates)
             try await playbook.prepare(ground)
-            for (index, environment) in playbook.rounds.enumerated() {
+            for environment in playbook.rounds {
                 let plan = try await report("plan", playbook, ground, environment)
                 let run = try await report("run", playbook, ground, environment)
-                let check = PredictionCheck(plan: plan, run: run, openSteps: index == 0 ? Set(playbook.open.keys) : [])
-                #expect(check.problems == [])
+                #expect(PredictionCheck(plan: plan, run: run).problems == [])
                 // A first plan without effects would prove nothing.
                 let hasEffects = !plan.steps.flatMap(\.effects).isEmpty
                 #expect(hasEffects == (playbook.name != "health-check"))

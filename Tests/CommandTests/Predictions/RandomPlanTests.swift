@@ -14,7 +14,8 @@ extension Command {
             let endpoint = try TestCluster.current.endpoints[0]
             let seeds = Repetitions.first(50, of: 0..<500).count
             let script = "python3 -B '\(DocumentedPage.root)/Tests/Plans/main.py' \"$ETCD_PLAYBOOK\""
-            let ended = try await PlaybookFolder().shell("\(script) \(endpoint) \(Self.seed) \(seeds)")
+            let ended = try await PlaybookFolder().shell(
+                "\(script) \(endpoint) \(Self.seed) \(seeds)", within: .seconds(12 * seeds))
             ended.expect(0, "\(seeds) seeds", "refused saved plans", "refused resumed runs")
         }
     }

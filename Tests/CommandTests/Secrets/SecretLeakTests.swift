@@ -167,7 +167,7 @@ extension Command {
                 rescue:
                   - action: notify
                     with: {url: "\(hook)"}
-              - require: inputs.told == 'nothing at all'
+              - require: steps.written.outputs.revision < 0 or inputs.told == 'nothing at all'
                 action: status
             """
         }

@@ -163,7 +163,6 @@ struct AuthPredictionTests {
         "What does not fit is found before anything runs",
         arguments: [
             "{users: []}",
-            "{users: [{name: root, no-password: true}]}",
             "{users: [{name: root, password: {env: A}}, {name: root, password: {env: B}}]}",
             "{users: [{name: root, password: {env: A}}, {name: x}]}",
             "{users: [{name: root, password: {env: A}}, {name: x, no-password: false}]}",
@@ -214,11 +213,13 @@ struct AuthPredictionTests {
         #expect(try findings(AuthEnable.self, arguments).count == 1)
     }
 
-    @Test("auth-enable beside Kubernetes wants another user than root")
+    @Test("auth-enable beside Kubernetes wants a user who may write its keys")
     func enableKubernetes() throws {
         let action = try bound(AuthEnable.self, "{root-password: {env: ROOT}}")
         var seen = Self.complete(isOn: false)
         seen.servesKubernetes = true
+        #expect(failure { () throws(StepFailure) in _ = try action.predict(seen) }?.kind == .refused)
+        seen.permissions["orders"] = [Permission(.readWrite, .prefix("/registry/"))]
         #expect(try action.predict(seen).effects.last?.id == "enable")
         seen.users["shop"] = nil
         #expect(failure { () throws(StepFailure) in _ = try action.predict(seen) }?.kind == .refused)

@@ -99,15 +99,13 @@ extension OnRealClusters.Auth {
                         - {action: user-passwd, with: {user: shop, password: {env: next}}}
                         - {action: auth-disable}
                         """)
-                #expect(planned.plan.steps.map(\.record.status) == [.planned, .may, .may, .may, .may, .may])
+                #expect(planned.plan.steps.map(\.record.status) == Array(repeating: .planned, count: 6))
                 #expect(
                     planned.plan.steps.dropFirst().map { $0.record.effects.map(\.id) } == [
                         ["user:shop:grant:reports"], ["role:reports:revoke:key /reports/last"],
-                        ["user:shop:password", "user:reports:password"], ["user:shop:password"], ["disable"],
+                        ["user:reports:password"], ["user:shop:password"], ["disable"],
                     ])
-                #expect(
-                    planned.plan.steps.dropFirst().allSatisfy { $0.record.effects.allSatisfy { $0.certainty != .will } }
-                )
+                #expect(planned.plan.steps.flatMap(\.record.effects).allSatisfy { $0.certainty == .will })
                 let record = await planned.run()
                 #expect(record.verdict == .done, "\(record.problems)")
                 #expect(

@@ -65,10 +65,9 @@ extension OnRealClusters.Auth {
                     """
                 let shown = try await shop.plan(users, isOnlyPlanned: true).record
                 #expect(shown.verdict == .done, "\(shown.problems)")
-                #expect(
-                    shown.steps.flatMap(\.effects).map(\.id) == [
-                        "role:new", "role:new:grant:prefix /new/", "user:new", "user:new:grant:new", "user:old:delete",
-                    ])
+                // This user may not read which users and roles exist.
+                #expect(shown.steps.map(\.status) == Array(repeating: .undetermined, count: 5))
+                #expect(shown.steps.flatMap(\.effects).isEmpty)
                 #expect("\(shown.steps[0])".contains("requires the role root"))
                 let run = try await shop.run(steps)
                 #expect(run.verdict == .denied, "\(run.problems)")

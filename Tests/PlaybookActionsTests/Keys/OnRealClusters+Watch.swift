@@ -88,7 +88,7 @@ extension OnRealClusters.Watches {
             ).plan
             #expect(plan.blocker == nil)
             #expect(plan.steps[0].record.notes == ["waits for a put or delete (key never)"])
-            #expect(plan.steps.map(\.record.status) == [.planned, .undetermined])
+            #expect(plan.steps.map(\.record.status) == [.planned, .may])
         }
     }
 

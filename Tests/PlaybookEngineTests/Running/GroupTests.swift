@@ -344,9 +344,9 @@ struct GroupTests {
                 """
             ).record
         }
-        let doubts = record.steps.map { $0.notes.filter { $0.contains("it needs step") } }
+        let doubts = record.steps.map { [$0.doubt ?? ""].filter { $0.contains("it needs step") } }
         let named = ["b", "c", "r", "block", "d", "e"].map {
-            ["may differ: it needs step \"\($0)\", which may not succeed"]
+            ["it needs step \"\($0)\", which may not succeed"]
         }
         #expect(doubts.suffix(7) == [[]] + named)
         #expect(doubts.dropLast(7).flatMap(\.self) == [], "what both share is told once")
@@ -431,8 +431,8 @@ struct GroupTests {
         }
         let skipped = record.steps.filter { $0.status == .skipped }.map(\.number)
         #expect(skipped == [])
-        let doubts = record.steps.map { $0.notes.count { $0.contains("it runs only if \"") } }
-        #expect(doubts == [0, 0, 0, 0, 1, 0, 1, 0])
+        let doubts = record.steps.map { $0.doubt?.hasPrefix("it runs only if") == true }
+        #expect(doubts == [false, false, false, false, true, false, true, false])
     }
 
     @Test("A plan does not count on what a rescue does")

@@ -150,7 +150,7 @@ struct LoopTests {
         #expect(Trials.marks(in: "endless") == [])
     }
 
-    @Test("What is known only at run time is said to be so")
+    @Test("A loop over what earlier steps write is planned; one over what the server chooses is unknown")
     func unknown() async throws {
         let plan = try await onQuietCluster(members: 3) { session in
             try await session.plan(
@@ -158,9 +158,11 @@ struct LoopTests {
                 - {action: put, with: {key: later/x, value: "1"}}
                 - {action: get, id: later, with: {prefix: later/}}
                 - {action: put, for-each: "${{ steps.later.outputs.keys }}", with: {key: "${{ item }}", value: x}}
+                - {action: put, id: last, with: {key: last, value: "1"}}
+                - {action: get, for-each: ["${{ steps.last.outputs.revision }}"], with: {key: "${{ item }}"}}
                 """
             ).record
         }
-        #expect(plan.steps.map(\.status) == [.planned, .may, .undetermined])
+        #expect(plan.steps.map(\.status) == [.planned, .planned, .planned, .planned, .undetermined])
     }
 }
