@@ -57,7 +57,11 @@ extension Command {
 
         @Test("A playbook of init has no finding", arguments: shipped + earlier)
         func starter(job: String) async throws {
-            (try await folder.run("init", job)).expect(0, "Wrote \(job).yaml")
+            let written = try await folder.run("init", job)
+            written.expect(0, "Wrote \(job).yaml")
+            let offline = try await folder.run("plan", "--offline", "\(job).yaml")
+            let missing = offline.description.matches(of: /the input "(\w+)" has no value/).map(\.1)
+            #expect(Set(written.description.matches(of: /--set (\w+)=/).map(\.1)) == Set(missing), "\(written)")
             #expect(try folder.read("\(job).yaml").contains("$schema=playbook.schema.json"))
             (try await folder.run("validate", "--strict", "\(job).yaml")).expect(0, "valid \"\(job)\"")
             let printed = try await folder.run("init", job, "-")

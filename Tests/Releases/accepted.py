@@ -32,6 +32,24 @@ ACCEPTED = [
         "only a step that can destroy something needs --confirm, which these jobs may still pass",
     ),
     Accepted(
+        r"^921aa1c .*(under-a-lease|add-member|replace-member|space-recovery|leave-v2)",
+        r"JSON of plan \.steps\[\d+\]\.("
+        r'status: was "(may|undetermined)", is "(planned|may)"|error: was \{"kind": "undetermined".*, is "missing"'
+        r"|changed: was false, is true|effects \(length\): was 0,"
+        r'|effects\[\d+\]\.(certainty: was "may", is "will"|reason: was "step .*, is "missing"))',
+        "a step is planned on the result of the earlier ones, so the plan knows what it had left open",
+    ),
+    Accepted(
+        r"^921aa1c .*leave-v2",
+        r'JSON of plan \.steps\[6\]\.outputs\.\w+: was \d+, is "missing"',
+        "these were the counts before the migration, which the step does not find in the run",
+    ),
+    Accepted(
+        r"a failed step is rescued, and reported",
+        r'\.resume: was "etcd-playbook resume \S+", is "missing"',
+        "after a rescue, that command could only fail again; the report names it only where it can continue the run",
+    ),
+    Accepted(
         r"^a4e2f9e",
         r"\.steps\[\d+\]\.(effects \(length\): was 3, is 4|effects\[2\]\.|outputs\.members\[\d\]\.leader: was true)",
         "since 4b2da17, `defragment` moves the leadership before the leader's turn, which is one more effect",

@@ -90,8 +90,9 @@ extension StepFailure {
     static func cannotLogIn(_ name: String) -> StepFailure {
         StepFailure(
             .failed, "user \(name) cannot log in with the password that was set",
-            help: "etcd accepts no password for a user that was created without one: delete the user with user-delete, "
-                + "and add it again")
+            help:
+                "etcd accepts no password for a user that was created without one. Its certificate still works; for a "
+                + "login with a password, add another user, or delete this one with user-delete and add it again")
     }
 
     static func noRole(_ name: String) -> StepFailure {

@@ -103,7 +103,8 @@ struct LockoutGuard {
         guard !lost.isEmpty else { return nil }
         return (
             start + "\(Self.words(lost)) could no longer read and write \(keys)",
-            "first give the API server another certificate, whose user has the role root"
+            "keep that permission. If the API server now has another certificate, whose user has the role root, this guard "
+                + "cannot see that"
         )
     }
 
@@ -113,18 +114,28 @@ struct LockoutGuard {
         let condition = "the API server of Kubernetes keeps working only as \(Self.words(left, "or"))"
         guard before.isOn else {
             let limited = left.filter { !after.isRoot($0) }
-            let start = left.allSatisfy(Self.knownNames.contains) ? condition : "warning: \(condition)"
-            return ["\(start): that must be the common name of its certificate, and etcd needs --client-cert-auth"]
+            let note =
+                "\(condition): that must be the common name of its certificate, and etcd needs --client-cert-auth"
+            let warning =
+                "warning: \(note). With any other name it is locked out; with kubeadm, add "
+                + "{name: \(Self.knownNames[0]), no-password: true, roles: [root]}"
+            return [left.allSatisfy(Self.knownNames.contains) ? note : warning]
                 + (limited.count < left.count ? [] : [Self.withoutRoot])
         }
         let lost = writers(in: before).filter { !left.contains($0) }
-        guard !lost.isEmpty else { return [] }
-        return ["warning: \(Self.words(lost)) can no longer write \(KeyWords.range(seen.kubernetesKeys)); \(condition)"]
+        let compaction = KeyRange.key("compact_rev_key")
+        let stopsCompacting = left.contains { user in
+            before.isRoot(user) && !after.isRoot(user)
+                || before.allows(user, toChange: compaction) && !after.allows(user, toChange: compaction)
+        }
+        let ofKeys =
+            "warning: \(Self.words(lost)) can no longer write \(KeyWords.range(seen.kubernetesKeys)); \(condition)"
+        return (lost.isEmpty ? [] : [ofKeys]) + (stopsCompacting ? [Self.withoutRoot] : [])
     }
 
     private static let withoutRoot =
         "warning: without the role root, the API server also needs readwrite on the key compact_rev_key, and etcd 3.5.28, "
-        + "3.6.9 and later do not let it compact"
+        + "3.6.9 and later do not let it compact; the database then grows until its quota"
 
     private static func words(_ users: [String], _ junction: String = "and") -> String {
         "user " + users.joined(separator: " \(junction) user ")

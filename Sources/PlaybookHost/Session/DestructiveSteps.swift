@@ -57,7 +57,7 @@ struct DestructiveSteps {
             "the playbook now has \($0.shown)"
         }
         return edited.map { "step \($0.number), \"\($0.title)\", was \($0.shown)" }
-            + (added ?? ["the playbook is not valid now"])
+            + (added.map { $0.isEmpty ? ["the playbook no longer has that"] : $0 } ?? ["the playbook is not valid now"])
     }
 
     /// The numbers of the steps that may still run.

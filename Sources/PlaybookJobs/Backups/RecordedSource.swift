@@ -14,7 +14,11 @@ extension CommandOutput {
             guard let start = try? YAMLFile.readPiece(path, at: 0, count: 4096).bytes else {
                 throw SessionFailure(
                     .inputMissing, "\(source.name) does not exist, or cannot be read",
-                    help: "write it with: etcd-playbook do record-state to=\(source.name)")
+                    help: source.name.contains("{context}")
+                        ? "name the clusters with --context, for example --context 'prod-*'"
+                        : source.name.contains("*")
+                            ? "no file matches the pattern of --context; check it against the names of the files"
+                            : "write it with: etcd-playbook do record-state to=\(source.name)")
             }
             let isYAML = [".yaml", ".yml"].contains(where: path.hasSuffix)
             if isYAML || RecordedState.isOne(start) {

@@ -21,7 +21,7 @@ extension Page {
         let (count, changing) = (record.plans.count, record.plans.count { $0.changed == true })
         result = Result(
             subject: "Plans", word: failed.isEmpty ? "\(count) planned" : "\(failed.count) of \(count) FAILED",
-            details: ["\(changing) would change the cluster"]
+            details: ["\(changing) would or may change the cluster"]
                 + (record.skipped.isEmpty ? [] : ["\(record.skipped.count) skipped"]),
             tone: !failed.isEmpty ? .badHead : record.skipped.isEmpty ? .good : .doubtfulHead)
     }

@@ -42,7 +42,9 @@ struct InitCommand: AsyncParsableCommand {
             output.show(failure)
             throw ExitCode(failure.verdict.exitCode)
         }
-        output.console.say("Wrote \(path). To see what it would do: etcd-playbook plan \(path)")
+        let inputs = job.requiredInputs.map { " --set \($0)=\($0.uppercased())" }.joined()
+        output.console.say(
+            "Wrote \(path). To see what it would do: etcd-playbook plan \(CommandWords.quoted(path))\(inputs)")
     }
 
     private static func list(_ style: ReportStyle) -> String {

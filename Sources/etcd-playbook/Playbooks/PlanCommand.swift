@@ -35,10 +35,13 @@ struct PlanCommand: AsyncParsableCommand {
     var offline = false
 
     @Option(
+        name: .customLong("against"),
         help: ArgumentHelp(
             "Plan against a file of record-state, or a snapshot, instead of the cluster.", valueName: "file"),
         completion: .file(), transform: backupOption)
-    var against: String?
+    var states: [String] = []
+
+    private var against: String? { states.last }
 
     @OptionGroup(visibility: .hidden)
     var decryption: DecryptionOptions
@@ -91,6 +94,10 @@ struct PlanCommand: AsyncParsableCommand {
         let options = options.with(context, single: connection.singleContext != nil)
         let output = CommandOutput(
             options.output, quiet: options.quiet, hasReader: connection.singleContext != nil)
+        if states.count > 1, let against {
+            output.warn(
+                "only the last --against, \(against), is planned; for several states, write {context} in the path")
+        }
         var request = playbook.request(file)
         (request.isOffline, request.showsValues) = (offline || against != nil, showValues)
         request.clusterFile = connection.cluster

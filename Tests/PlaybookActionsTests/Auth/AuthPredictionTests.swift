@@ -225,6 +225,19 @@ struct AuthPredictionTests {
         #expect(failure { () throws(StepFailure) in _ = try action.predict(seen) }?.kind == .refused)
     }
 
+    @Test("Taking the role root from the API server's user warns that it may stop compacting")
+    func compaction() throws {
+        var seen = Self.complete()
+        seen.servesKubernetes = true
+        seen.permissions["orders"] = [Permission(.readWrite, .prefix("/registry/"))]
+        seen.users["kube-apiserver-etcd-client"] = ["orders", "root"]
+        func notes(_ role: String) throws -> [String] {
+            try bound(UserRevokeRole.self, "{user: kube-apiserver-etcd-client, role: \(role)}").predict(seen).notes
+        }
+        #expect(try notes("root").contains { $0.contains("compact_rev_key") })
+        #expect(try notes("orders") == [])
+    }
+
     @Test("auth-disable changes what is on", arguments: [true, false])
     func disable(_ isOn: Bool) throws {
         let prediction = try bound(AuthDisable.self, "{}").predict(isOn)
