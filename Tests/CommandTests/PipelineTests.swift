@@ -38,7 +38,8 @@ extension Command {
                 "all/urgent.yaml", inputs: "inputs: {key: {type: string}}\n",
                 "{action: get, with: {key: \"${{ inputs.key }}\"}}")
             let planned = try await run("plan all --detailed-exitcode --out {playbook}.plan")
-            planned.expect(2, "all/urgent.yaml: skipped: it needs a value for key", "2 planned", "1 would change")
+            planned.expect(
+                2, "all/urgent.yaml: skipped: it needs a value for key", "2 planned", "1 would or may change")
             #expect(folder.names == ["all", "keys.plan", "more-look.plan"])
             (try await run("plan all --out one.plan")).expect(64, "{playbook}")
             (try await run("plan all --set kye=a")).expect(65, "did you mean \"key\"")

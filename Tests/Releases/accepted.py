@@ -45,6 +45,11 @@ ACCEPTED = [
         "these were the counts before the migration, which the step does not find in the run",
     ),
     Accepted(
+        r"^921aa1c .*add-member",
+        r'JSON of plan \.steps\[\d\]\.outputs\.(members \(length\): was 3, is 4|equal: was true, is "missing")',
+        "these were checks of the cluster without the new member, whose data no plan can compare",
+    ),
+    Accepted(
         r"a failed step is rescued, and reported",
         r'\.resume: was "etcd-playbook resume \S+", is "missing"',
         "after a rescue, that command could only fail again; the report names it only where it can continue the run",

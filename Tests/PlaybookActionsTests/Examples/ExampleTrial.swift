@@ -58,9 +58,8 @@ struct ExampleTrial: Sendable {
     ]
 
     private static let keys = [
-        "Write a key.": ExampleTrial(steps: "- {action: delete, with: {key: /config/mode}}"),
-        "Write a key only if it does not exist.": ExampleTrial(
-            steps: "- {action: delete, with: {key: /config/limit}}"),
+        "Write one key, and another only if it does not exist.": ExampleTrial(
+            steps: "- {action: delete, with: {key: /config/mode}}\n- {action: delete, with: {key: /config/limit}}"),
         "Write bytes that are not text.": ExampleTrial(steps: "- {action: delete, with: {key: {hex: 00ff01}}}"),
         "Grant a lease of one hour with a fixed id.": ExampleTrial(
             steps: "- {action: lease-revoke, with: {id: 70cc7ae1}}"),
