@@ -371,6 +371,30 @@ extension Command {
             }
         }
 
+        @Test("Under NOSPACE, taking the lock raises no alarm at another member")
+        func raisesNoAlarm() async throws {
+            var options = ClusterOptions.three
+            options.quotaBackendBytes = 4 << 20
+            try await withEtcdCluster(options) { cluster in
+                try await withEtcdClient(EtcdConfiguration(endpoints: [cluster.endpoints[0]])) { client in
+                    try await cluster.exhaustSpace(client: client)
+                    // Only the first member keeps its alarm, although all are full.
+                    let own = try await client.memberList().header.memberID
+                    try await eventually("one alarm is left") {
+                        let others = try await client.alarms().alarms.filter { $0.memberID != own }
+                        for alarm in others { _ = try await client.disarm(.noSpace, member: alarm.memberID) }
+                        return others.isEmpty
+                    }
+                    let before = try await client.alarms().alarms.map(\.memberID)
+                    try #require(before == [own])
+                    try folder.playbook("free", "  - action: delete\n    with: {prefix: sandbox/}")
+                    let run = ["run", "free.yaml", "--confirm", "free"] + flags([cluster.endpoints[1]])
+                    (try await folder.run(run)).expect(0, "only runs on this host")
+                    #expect(try await client.alarms().alarms.map(\.memberID) == before)
+                }
+            }
+        }
+
         @Test("Where NOSPACE lets the cluster take no lock, a file locks this host until the alarm is disarmed")
         func noSpace() async throws {
             var options = ClusterOptions.one

@@ -51,7 +51,10 @@ extension RunLock {
     /// Remembers the members' endpoints.
     package func updateEndpoints(from view: ClusterView) {
         let known = view.members.compactMap { member in member.endpoint.map { (member.hexID, $0) } }
-        state.withLock { $0.endpoints = Dictionary(known, uniquingKeysWith: { first, _ in first }) }
+        state.withLock { state in
+            state.endpoints = Dictionary(known, uniquingKeysWith: { first, _ in first })
+            state.wasFull = view.hasAlarm(.noSpace)
+        }
     }
 
     /// Renews the lease through other members while a change makes one unavailable.

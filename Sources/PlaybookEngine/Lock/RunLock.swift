@@ -35,6 +35,8 @@ package final class RunLock: Sendable {
         /// Whether a restart is in progress, or may still happen. No other run may begin then, so the lock is left to
         /// expire.
         var awaitsRestart = false
+        /// Whether NOSPACE was raised when the cluster was last observed.
+        var wasFull = false
     }
 
     let client: EtcdClient
@@ -129,6 +131,7 @@ package final class RunLock: Sendable {
 
     /// - Returns: the current holder; nil if this run has acquired the lock.
     private func tryTaking() async throws(StepFailure) -> Holding? {
+        if let localPath, await isFull() { return try await take(file: localPath) }
         let sent = ContinuousClock.now
         let granted: LeaseGrantResponse
         do throws(EtcdError) { granted = try await client.leaseGrant(ttl: settings.ttl.value.wholeSeconds) } catch {
@@ -273,11 +276,23 @@ package final class RunLock: Sendable {
     /// Locks a file on this host if the cluster rejects keys and leases because of an alarm.
     private func takeLocally(after error: EtcdError) async throws(StepFailure) -> Holding? {
         guard error.code == .noSpace || error.code == .corrupt, let localPath else { throw key.failure(error) }
+        return try await take(file: localPath)
+    }
+
+    /// Whether NOSPACE is still raised. A request for a lease must not find that out: a full member that gets one raises
+    /// an alarm of its own, which no plan has shown.
+    private func isFull() async -> Bool {
+        guard state.withLock(\.wasFull) else { return false }
+        let raised = try? await client.alarms(options: .timeout(.seconds(5))).alarms
+        return raised?.contains { $0.kind == .noSpace } == true
+    }
+
+    private func take(file path: String) async throws(StepFailure) -> Holding? {
         if let other = try? await key.look(), !isLeftBehind(other) { return .key(key.name, other) }
         guard state.withLock({ $0.local == nil }) else { return nil }
-        switch try await LocalLock.take(localPath, state.withLock { $0.holder }) {
+        switch try await LocalLock.take(path, state.withLock { $0.holder }) {
         case .ours(let local): state.withLock { $0.local = local }
-        case .theirs(let holder): return .file(localPath, holder)
+        case .theirs(let holder): return .file(path, holder)
         }
         return nil
     }
