@@ -32,7 +32,7 @@ export SWIFT_BUILD = swift build -c release --static-swift-stdlib --disable-loca
 COMMIT := $(shell git describe --always --dirty --abbrev=12 --exclude '*' 2>/dev/null)
 COMMIT_OBJECT := $(addprefix .build/static/commit-,$(addsuffix .o,$(COMMIT)))
 
-.PHONY: help demo check test test-all soak build install package image test-packages lint docs examples fuzz planted-faults sanitize bench bench-quick generate check-generated libraries linters dependencies tools clean
+.PHONY: help demo check test test-all test-hosts soak build install package image test-packages lint docs examples fuzz planted-faults sanitize bench bench-quick generate check-generated libraries linters dependencies tools clean
 
 help:
 	@echo 'make demo      plan and run a playbook on a temporary cluster of three etcd processes'
@@ -41,6 +41,7 @@ help:
 	@echo '               (TEST="--filter NAME": only some; ETCD_PLAYBOOK_TEST_ETCD=PATH: with the etcd at PATH)'
 	@echo 'make test-all  also the long tests, other releases of etcd, old jobs, the public API and the examples'
 	@echo '               (PARTS="long examples": only these parts)'
+	@echo 'make test-hosts  run the documented commands on five test hosts with systemd (needs root)'
 	@echo 'make soak      random work under faults for a minute, and 100 restarts (SECONDS=$(SECONDS), SEED=…)'
 	@echo 'make build     build the command, optimised, into .build/release'
 	@echo 'make install   build it if necessary, and copy it to $$DESTDIR$$PREFIX/bin (PREFIX=$(PREFIX))'
@@ -72,6 +73,9 @@ test: tools
 
 test-all: $(if $(PARTS),tools,test)
 	@scripts/test-all.sh $(PARTS)
+
+test-hosts: tools
+	@scripts/test-hosts.sh $(TEST)
 
 # What the tests do for a few seconds, for long; another seed each time unless SEED= names one.
 soak: tools

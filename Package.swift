@@ -38,6 +38,7 @@ let package = Package(
             name: "etcd-playbook",
             dependencies: [
                 "PlaybookJobs", "ClusterBackup", "PlaybookHost", "PlaybookReports", "PlaybookActions", "PlaybookEngine",
+                "ClusterObservation",
                 "PlaybookRecord", "PlaybookLanguage", "YAMLSyntax", "BackupPlaces", "EtcdSandbox", "EtcdSnapshot",
                 "SystemTools", "EtcdClientYAML", "EtcdClient", "CProgramImage", argumentParser,
             ]
@@ -47,6 +48,7 @@ let package = Package(
             name: "PlaybookJobs",
             dependencies: [
                 "PlaybookHost", "PlaybookReports", "PlaybookActions", "ClusterBackup", "PlaybookEngine",
+                "ClusterObservation",
                 "PlaybookRecord",
                 "PlaybookLanguage", "YAMLSyntax", "BackupPlaces", "EtcdSandbox", "EtcdSnapshot", "SystemTools",
                 "EtcdClient",
@@ -54,7 +56,8 @@ let package = Package(
         .target(
             name: "PlaybookHost",
             dependencies: [
-                "PlaybookEngine", "SystemTools", "PlaybookRecord", "PlaybookLanguage", "EtcdClientYAML", "YAMLSyntax",
+                "PlaybookEngine", "ClusterObservation", "SystemTools", "PlaybookRecord", "PlaybookLanguage",
+                "EtcdClientYAML", "YAMLSyntax",
                 "EtcdClient", "Digests", "EtcdSnapshot",
             ]
         ),
@@ -62,7 +65,8 @@ let package = Package(
         .target(
             name: "PlaybookActions",
             dependencies: [
-                "ClusterBackup", "PlaybookEngine", "PlaybookRecord", "PlaybookLanguage", "SystemTools", "BackupPlaces",
+                "ClusterBackup", "PlaybookEngine", "ClusterObservation", "PlaybookRecord", "PlaybookLanguage",
+                "SystemTools", "BackupPlaces",
                 "ObjectStorage",
                 "KubernetesObjects", "EtcdSnapshot", "EtcdV2Client", "EtcdClient", "CurlHTTP", "HTTPCommon", "Digests",
             ]
@@ -71,13 +75,21 @@ let package = Package(
         .target(
             name: "ClusterBackup",
             dependencies: [
-                "PlaybookEngine", "PlaybookRecord", "PlaybookLanguage", "BackupPlaces", "EtcdSnapshot",
+                "PlaybookEngine", "ClusterObservation", "PlaybookRecord", "PlaybookLanguage", "BackupPlaces",
+                "EtcdSnapshot",
                 "KubernetesObjects",
                 "EtcdClient", "SystemTools", "Digests",
             ]),
         .target(
             name: "PlaybookEngine",
-            dependencies: ["PlaybookRecord", "PlaybookLanguage", "YAMLSyntax", "SystemTools", "EtcdClient", "Digests"]),
+            dependencies: [
+                "ClusterObservation", "PlaybookRecord", "PlaybookLanguage", "YAMLSyntax", "SystemTools", "EtcdClient",
+                "Digests",
+            ]),
+        // Reads the state of a cluster and its members. It needs a client, and knows nothing of playbooks or runs.
+        .target(
+            name: "ClusterObservation",
+            dependencies: ["PlaybookRecord", "PlaybookLanguage", "SystemTools", "EtcdClient", "Digests"]),
         .target(name: "PlaybookRecord", dependencies: ["PlaybookLanguage", "YAMLSyntax"]),
         .target(name: "PlaybookLanguage", dependencies: ["YAMLSyntax"]),
         .target(name: "YAMLSyntax", dependencies: ["CLibYAML"]),
@@ -95,7 +107,7 @@ let package = Package(
             name: "BackupPlaces",
             dependencies: ["PlaybookRecord", "ObjectStorage", "EtcdSnapshot", "SystemTools", "Digests"]),
         // Threads, files and processes of this machine.
-        .target(name: "SystemTools"),
+        .target(name: "SystemTools", dependencies: ["CSpawn"]),
         .target(name: "EtcdConcurrency", dependencies: ["EtcdClient"]),
         .target(name: "EtcdRecipes", dependencies: ["EtcdClient"]),
         .target(
@@ -143,13 +155,15 @@ let package = Package(
         .systemLibrary(name: "CLibResolv"),
         .target(name: "CProgramImage"),
         .target(name: "CChecksum"),
+        .target(name: "CSpawn"),
 
         // Shared by the tests: clusters as suite traits and in memory, runs of playbooks, temporary folders, the built
         // command.
         .target(
             name: "TestSupport",
             dependencies: [
-                "PlaybookEngine", "PlaybookRecord", "PlaybookLanguage", "EtcdSandbox", "EtcdClient", "EtcdProtos",
+                "PlaybookEngine", "ClusterObservation", "PlaybookRecord", "PlaybookLanguage", "EtcdSandbox",
+                "EtcdClient", "EtcdProtos",
                 "BackupPlaces", "ObjectStorage", "Digests", "SystemTools", protobuf,
             ],
             path: "Tests/TestSupport"),
@@ -167,7 +181,8 @@ let package = Package(
         .testTarget(
             name: "ClusterBackupTests",
             dependencies: [
-                "ClusterBackup", "BackupPlaces", "PlaybookEngine", "PlaybookRecord", "EtcdSnapshot", "EtcdSandbox",
+                "ClusterBackup", "BackupPlaces", "PlaybookEngine", "ClusterObservation", "PlaybookRecord",
+                "EtcdSnapshot", "EtcdSandbox",
                 "EtcdClient",
                 "Digests", "SystemTools", "TestSupport",
             ]),
@@ -229,14 +244,16 @@ let package = Package(
         .testTarget(
             name: "PlaybookEngineTests",
             dependencies: [
-                "PlaybookActions", "PlaybookEngine", "PlaybookRecord", "PlaybookLanguage", "YAMLSyntax", "EtcdClient",
+                "PlaybookActions", "PlaybookEngine", "ClusterObservation", "PlaybookRecord", "PlaybookLanguage",
+                "YAMLSyntax", "EtcdClient",
                 "TestSupport",
             ]
         ),
         .testTarget(
             name: "PlaybookActionsTests",
             dependencies: [
-                "PlaybookActions", "PlaybookReports", "PlaybookEngine", "PlaybookRecord", "PlaybookLanguage",
+                "PlaybookActions", "PlaybookReports", "PlaybookEngine", "ClusterObservation", "PlaybookRecord",
+                "PlaybookLanguage",
                 "ClusterBackup", "BackupPlaces", "KubernetesObjects", "YAMLSyntax", "EtcdV2Client", "EtcdClient",
                 "EtcdSandbox", "SystemTools", "TestSupport", protobuf,
             ]
@@ -248,7 +265,8 @@ let package = Package(
         .testTarget(
             name: "PlaybookHostTests",
             dependencies: [
-                "PlaybookHost", "PlaybookActions", "PlaybookEngine", "PlaybookRecord", "PlaybookLanguage",
+                "PlaybookHost", "PlaybookActions", "PlaybookEngine", "ClusterObservation", "PlaybookRecord",
+                "PlaybookLanguage",
                 "YAMLSyntax", "NameService", "EtcdClient", "EtcdSandbox", "SystemTools", "TestSupport",
             ]
         ),

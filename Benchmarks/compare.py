@@ -18,7 +18,7 @@ from growth import bench_growth, bench_sizes
 from harness import (
     Server, Table, certificate, measure, milliseconds, playbook, put_steps, rounds, with_processor)
 from incidents import bench_changes, bench_incident
-from operators import bench_backup, bench_contexts, bench_defragmentation, bench_writes
+from operators import bench_backup, bench_contexts, bench_defragmentation, bench_forwarded, bench_writes
 
 
 def client_figures(program, server, count, in_flight, ca):
@@ -184,6 +184,7 @@ def bench_files(table, options, folder):
 PARTS = {
     "backup": bench_backup, "incident": bench_incident, "changes": bench_changes,
     "defragmentation": bench_defragmentation, "contexts": bench_contexts, "writes": bench_writes,
+    "forwarded": bench_forwarded,
     "client": bench_client, "streams": bench_streams, "playbook": bench_playbook, "members": bench_members,
     "snapshot": bench_snapshot, "keys": bench_keys, "files": bench_files, "growth": bench_growth, "sizes": bench_sizes,
 }

@@ -162,6 +162,31 @@ def bench_contexts(table, options, folder):
             options.rounds, lambda: measure([options.command, *ours, "--context", "c*"], env)[:2],
             lambda: shell(f"seq 100 | xargs -P 16 -I X sh -c '{each}' 2>&1", env))
         table.add(f"{what} of 100 contexts", "s", left, right, theirs=f"`xargs -P`, etcdctl {', '.join(checks)}")
+    with open(f"{folder}/etcd-playbook/contexts.yaml", "a") as file:
+        file.write("".join(f"  c{i}: {{endpoints: {json.dumps(endpoints.split(','))}}}\n" for i in range(100, 200)))
+
+    def processor_time(count):
+        before = os.times()
+        measure([options.command, "health", "--context", ",".join(f"c{i}" for i in range(count))], env)
+        after = os.times()
+        return after.children_user + after.children_system - before.children_user - before.children_system
+
+    few, many = (statistics.median(processor_time(count) for _ in range(options.rounds)) for count in (20, 200))
+    table.note(f"Processor time of `health`: {few:.2f} s for 20 contexts, {many:.2f} s for 200; {many / few:.1f} times.")
+    server.stop()
+
+
+def bench_forwarded(table, options, folder):
+    """The members advertise a port at which nothing listens, so the endpoints are the only way to them."""
+    server = Server(folder, members=3, flags=["--advertise-client-urls=http://127.0.0.1:1"])
+    status = json.loads(measure(["etcdctl", "endpoint", "status", "-w", "json"], server.env)[2])
+    follower = next(one["Endpoint"] for one in status if one["Status"]["leader"] != one["Status"]["header"]["member_id"])
+
+    def put(*flags):
+        return measure([options.command, "do", "put", "key=forwarded", f"value={time.time()}", *flags], server.env)[:2]
+
+    left, right = rounds(5 * options.rounds, lambda: put("--endpoints", follower), put)
+    table.add("one `put` through a follower's port alone", "s", left, right, theirs="the same with all endpoints")
     server.stop()
 
 

@@ -5,11 +5,13 @@
 # Expects the command of `make build`.
 #
 #   scripts/package.sh COMMIT-OBJECT
+#   scripts/package.sh --debian COMMAND FOLDER    only the Debian package, of this command
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 command=.build/release/etcd-playbook
 output=.build/packages
+if [ "${1:-}" = --debian ]; then command=$2 output=$3; fi
 version=$(sed -nE 's/.*static let version = "([^"]+)".*/\1/p' Sources/etcd-playbook/Version.swift)
 # The same commit gives the same files.
 SOURCE_DATE_EPOCH=$(git log -1 --format=%ct 2>/dev/null || date +%s)
@@ -18,7 +20,7 @@ architecture=$(dpkg --print-architecture)
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 mkdir -p "$output"
-rm -f "$output"/*
+rm -f "$output"/{etcd-playbook[_-]*,SHA256SUMS}
 
 # Everything but the command itself, below /usr/share.
 put_shared_files() {
@@ -94,6 +96,7 @@ build_archive() {
 }
 
 build_debian
+[ "${1:-}" != --debian ] || exit 0
 build_archive "$@"
 (cd "$output" && sha256sum -- * >SHA256SUMS)
 echo "In $output:"

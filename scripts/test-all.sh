@@ -7,7 +7,7 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-parts=(api releases long system-etcd other-etcd examples diagnosis)
+parts=(api releases long system-etcd other-etcd examples diagnosis ways hosts)
 etcd=${ETCD_SANDBOX_ETCD_35:-$PWD/.tools/etcd-3.5/etcd}
 
 run() {
@@ -28,6 +28,12 @@ run() {
                 ETCD_PLAYBOOK=$(scripts/build.sh --show-bin-path)/etcd-playbook ETCD_SANDBOX_ETCD=$etcd \
                     python3 -B Tests/Diagnosis/main.py
             ;;
+        ways)
+            scripts/install-dependencies.sh haproxy socat && scripts/build.sh --product etcd-playbook &&
+                ETCD_PLAYBOOK=$(scripts/build.sh --show-bin-path)/etcd-playbook ETCD_SANDBOX_ETCD=$etcd \
+                    python3 -B Tests/Ways/main.py
+            ;;
+        hosts) scripts/test-hosts.sh ;;
     esac
 }
 
@@ -47,6 +53,10 @@ summary=() status=0
 for part in "$@"; do
     if [ "$part" = other-etcd ] && [ "${#others[@]}" = 0 ]; then
         summary+=("Part $part was left out, because ETCD_PLAYBOOK_TEST_OTHERS names no etcd")
+        continue
+    fi
+    if [ "$part" = hosts ] && [ "$(id -u)" != 0 ]; then
+        summary+=("Part $part was left out, because it needs root")
         continue
     fi
     echo "== $part"

@@ -3,8 +3,11 @@
 #include <dlfcn.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>
+#include <openssl/x509v3.h>
 #include <pthread.h>
 #include <stdio.h>
+#include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #if OPENSSL_VERSION_MAJOR < 3
@@ -20,7 +23,13 @@
     DO(EVP_PKEY_get_raw_public_key) DO(EVP_PKEY_free) DO(EVP_PKEY_CTX_new) DO(EVP_PKEY_CTX_free)   \
     DO(EVP_PKEY_derive_init) DO(EVP_PKEY_derive_set_peer) DO(EVP_PKEY_derive)                      \
     DO(EVP_CIPHER_CTX_new) DO(EVP_CIPHER_CTX_free) DO(EVP_CIPHER_CTX_ctrl)                         \
-    DO(EVP_chacha20_poly1305) DO(EVP_CipherInit_ex) DO(EVP_CipherUpdate) DO(EVP_CipherFinal_ex)
+    DO(EVP_chacha20_poly1305) DO(EVP_CipherInit_ex) DO(EVP_CipherUpdate) DO(EVP_CipherFinal_ex) \
+    DO(OSSL_LIB_CTX_new) DO(EVP_MD_fetch) DO(EVP_Q_mac) DO(CRYPTO_memcmp) DO(CRYPTO_free)          \
+    DO(d2i_X509) DO(X509_free) DO(X509_get0_notAfter) DO(ASN1_TIME_to_tm) DO(ERR_clear_error)      \
+    DO(X509_get_subject_name) DO(X509_get_issuer_name) DO(X509_NAME_get0_der) DO(X509_get_ext_d2i) \
+    DO(ASN1_STRING_get0_data) DO(ASN1_STRING_length) DO(ASN1_STRING_to_UTF8)                       \
+    DO(ASN1_OCTET_STRING_free) DO(AUTHORITY_KEYID_free) DO(d2i_X509_NAME) DO(X509_NAME_free)       \
+    DO(X509_NAME_get_index_by_NID) DO(X509_NAME_get_entry) DO(X509_NAME_ENTRY_get_data)
 
 #define FIELD(name) __typeof__(&name) name;
 static struct { FOR_EACH_FUNCTION(FIELD) } library;
@@ -90,6 +99,35 @@ void crypto_shim_sha256_end(void *computation, unsigned char *digest) {
     if (library.EVP_DigestFinal_ex(computation, digest, NULL) != 1) cannot_compute("SHA-256");
 }
 
+// Short texts, such as playbooks, are hashed whatever providers openssl.cnf activates.
+static OSSL_LIB_CTX *own_context;
+static EVP_MD *own_sha256;
+static pthread_once_t own_once = PTHREAD_ONCE_INIT;
+
+static void make_own_context(void) {
+    own_context = library.OSSL_LIB_CTX_new();
+    own_sha256 = own_context ? library.EVP_MD_fetch(own_context, "SHA256", NULL) : NULL;
+    if (!own_sha256) cannot_compute("SHA-256");
+}
+
+void crypto_shim_sha256(const void *bytes, size_t count, unsigned char *digest) {
+    pthread_once(&own_once, make_own_context);
+    if (library.EVP_Digest(bytes, count, digest, NULL, own_sha256, NULL) != 1) cannot_compute("SHA-256");
+}
+
+void crypto_shim_hmac_sha256(const void *key, size_t key_count, const void *bytes, size_t count, unsigned char *code) {
+    pthread_once(&own_once, make_own_context);
+    // An empty key must not be NULL.
+    if (!library.EVP_Q_mac(own_context, "HMAC", NULL, "SHA256", NULL, key_count ? key : "", key_count, bytes, count, code,
+                           32, NULL)) {
+        cannot_compute("HMAC");
+    }
+}
+
+int crypto_shim_is_equal(const void *left, const void *right, size_t count) {
+    return library.CRYPTO_memcmp(left, right, count) == 0;
+}
+
 void crypto_shim_sha1(const void *bytes, size_t count, unsigned char *digest) {
     if (library.EVP_Digest(bytes, count, digest, NULL, library.EVP_sha1(), NULL) != 1) cannot_compute("SHA-1");
 }
@@ -126,4 +164,67 @@ int crypto_shim_chacha20_poly1305(int seals, const unsigned char *key, const uns
                (!seals || library.EVP_CIPHER_CTX_ctrl(context, EVP_CTRL_AEAD_GET_TAG, 16, tag) == 1);
     library.EVP_CIPHER_CTX_free(context);
     return done && (size_t)(written + rest) == count;
+}
+
+void *crypto_shim_certificate_new(const unsigned char *der, size_t count) {
+    X509 *certificate = library.d2i_X509(NULL, &der, (long)count);
+    library.ERR_clear_error();
+    return certificate;
+}
+
+void crypto_shim_certificate_free(void *certificate) { library.X509_free(certificate); }
+
+int crypto_shim_certificate_expiry(void *certificate, int64_t *seconds) {
+    struct tm time = {0};
+    if (library.ASN1_TIME_to_tm(library.X509_get0_notAfter(certificate), &time) != 1) return 0;
+    *seconds = timegm(&time);
+    return 1;
+}
+
+static size_t copy(const void *bytes, size_t count, unsigned char *room, size_t size) {
+    if (count == 0 || count > size) return 0;
+    memcpy(room, bytes, count);
+    return count;
+}
+
+static size_t copy_name(const X509_NAME *name, unsigned char *room, size_t size) {
+    const unsigned char *der = NULL;
+    size_t count = 0;
+    return library.X509_NAME_get0_der(name, &der, &count) == 1 ? copy(der, count, room, size) : 0;
+}
+
+static size_t copy_string(const ASN1_STRING *text, unsigned char *room, size_t size) {
+    return text ? copy(library.ASN1_STRING_get0_data(text), (size_t)library.ASN1_STRING_length(text), room, size) : 0;
+}
+
+size_t crypto_shim_certificate_field(void *certificate, crypto_shim_field field, unsigned char *room, size_t size) {
+    if (field == CRYPTO_SHIM_SUBJECT) return copy_name(library.X509_get_subject_name(certificate), room, size);
+    if (field == CRYPTO_SHIM_ISSUER) return copy_name(library.X509_get_issuer_name(certificate), room, size);
+    size_t count;
+    if (field == CRYPTO_SHIM_KEY_ID) {
+        ASN1_OCTET_STRING *id = library.X509_get_ext_d2i(certificate, NID_subject_key_identifier, NULL, NULL);
+        count = copy_string(id, room, size);
+        library.ASN1_OCTET_STRING_free(id);
+    } else {
+        AUTHORITY_KEYID *id = library.X509_get_ext_d2i(certificate, NID_authority_key_identifier, NULL, NULL);
+        count = copy_string(id ? id->keyid : NULL, room, size);
+        library.AUTHORITY_KEYID_free(id);
+    }
+    library.ERR_clear_error();
+    return count;
+}
+
+size_t crypto_shim_common_name(const unsigned char *der, size_t count, unsigned char *room, size_t size) {
+    X509_NAME *name = library.d2i_X509_NAME(NULL, &der, (long)count);
+    int last = -1;
+    for (int next; name && (next = library.X509_NAME_get_index_by_NID(name, NID_commonName, last)) >= 0;) last = next;
+    unsigned char *text = NULL;
+    const int length =
+        last < 0 ? 0
+                 : library.ASN1_STRING_to_UTF8(&text, library.X509_NAME_ENTRY_get_data(library.X509_NAME_get_entry(name, last)));
+    const size_t copied = length > 0 ? copy(text, (size_t)length, room, size) : 0;
+    library.CRYPTO_free(text, __FILE__, __LINE__);
+    library.X509_NAME_free(name);
+    library.ERR_clear_error();
+    return copied;
 }

@@ -26,7 +26,7 @@
     DO(SSL_new) DO(SSL_free) DO(SSL_ctrl) DO(SSL_set_bio) DO(SSL_get_rbio) DO(SSL_get_wbio)                      \
     DO(SSL_set_connect_state) DO(SSL_get0_param) DO(SSL_do_handshake) DO(SSL_get0_alpn_selected)                 \
     DO(SSL_read) DO(SSL_write) DO(SSL_get_error) DO(SSL_get_verify_result)                                       \
-    DO(SSL_get0_peer_certificate) DO(PEM_write_bio_X509)                                                         \
+    DO(SSL_get_peer_cert_chain) DO(PEM_write_bio_X509)                                                           \
     DO(SSL_get0_peer_CA_list) DO(OPENSSL_sk_num) DO(OPENSSL_sk_value) DO(i2d_X509_NAME)
 
 #define FIELD(name) __typeof__(&name) name;
@@ -217,10 +217,13 @@ bool tls_shim_speaks_http2(void *session) {
 }
 
 size_t tls_shim_certificate(void *session, void *room, size_t count) {
-    X509 *certificate = library.SSL_get0_peer_certificate(session);
-    BIO *text = certificate ? library.BIO_new(library.BIO_s_mem()) : NULL;
+    const OPENSSL_STACK *chain = (const OPENSSL_STACK *)library.SSL_get_peer_cert_chain(session);
+    BIO *text = chain ? library.BIO_new(library.BIO_s_mem()) : NULL;
     if (!text) return 0;
-    const bool is_written = library.PEM_write_bio_X509(text, certificate) == 1;
+    bool is_written = true;
+    for (int place = 0; is_written && place < library.OPENSSL_sk_num(chain); place++) {
+        is_written = library.PEM_write_bio_X509(text, library.OPENSSL_sk_value(chain, place)) == 1;
+    }
     const int length = is_written ? library.BIO_read(text, room, (int)count) : 0;
     library.BIO_free(text);
     return length > 0 ? (size_t)length : 0;

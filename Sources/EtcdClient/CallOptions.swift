@@ -26,6 +26,8 @@ public struct CallOptions: Sendable {
     package var isDivisible = false
     /// The largest response to accept, in bytes; nil for the configuration's value.
     package var maxResponseBytes: Int?
+    /// Whether the connection of a page is closed afterwards, so that a load balancer chooses a server again.
+    package var closesConnection = false
 
     /// Options with these values.
     public init(

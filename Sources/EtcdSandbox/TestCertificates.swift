@@ -146,10 +146,14 @@ package struct ToolRun: Sendable {
         let files = try TemporaryFolder(prefix: "etcd-sandbox-run")
         let (inputPath, outputPath, errorPath) = (files.file("in"), files.file("out"), files.file("err"))
         try saveFile(inputPath, input)
-        let child = try await ChildProcess.started(
-            ChildLaunch(
-                executable, arguments, environment: environment ?? ProcessEnvironment.current, input: inputPath,
-                output: outputPath, errors: errorPath, folder: folder))
+        let launch = ChildLaunch(
+            executable, arguments, environment: environment ?? ProcessEnvironment.current, input: inputPath,
+            output: outputPath, errors: errorPath, folder: folder)
+        let child: ChildProcess
+        do throws(FileProblem) { child = try await .start(launch) } catch {
+            guard error.isMissing else { throw SandboxError(error) }
+            return ToolRun(status: .exited(127), output: [], errors: Array("\(error)".utf8))
+        }
         let status = await child.wait(within: limit)
         if status == nil { await child.kill() }
         return ToolRun(

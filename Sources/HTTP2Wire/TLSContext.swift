@@ -101,7 +101,7 @@ struct TLSSession {
         return true
     }
 
-    /// The server's certificate as PEM; nil if it has not shown one.
+    /// The server's certificate and the rest of its chain, as PEM; nil if it has not shown one.
     var certificate: String? {
         let pem = filled(1 << 16) { tls_shim_certificate(pointer, $0, $1) }
         return pem.isEmpty ? nil : String(decoding: pem, as: UTF8.self)
@@ -183,7 +183,7 @@ extension HTTPError {
 
 /// What a server shows of itself in the TLS handshake.
 package struct TLSGreeting: Sendable {
-    /// The server's certificate as PEM; nil if it was not accepted.
+    /// The server's certificate and the rest of its chain, as PEM; nil if it was not accepted.
     package let certificate: String?
     /// The names of the authorities whose client certificates the server accepts, as DER; empty if it names none.
     package let clientAuthorities: [[UInt8]]
@@ -209,10 +209,10 @@ package struct TLSGreeting: Sendable {
         defer { close(file) }
         guard var session = try? TLSSession(context, origin) else { return nil }
         defer { session.free() }
-        let isDone = (try? session.shakeHands(over: file, by: end)) != nil
-        let authorities = session.clientAuthorities
-        guard isDone || !authorities.isEmpty else { return nil }
-        return TLSGreeting(certificate: isDone ? session.certificate : nil, clientAuthorities: authorities)
+        // A server that rejects the client has shown its certificate before.
+        try? session.shakeHands(over: file, by: end)
+        let greeting = TLSGreeting(certificate: session.certificate, clientAuthorities: session.clientAuthorities)
+        return greeting.certificate == nil && greeting.clientAuthorities.isEmpty ? nil : greeting
     }
 
     private static func connect(to origin: HTTPOrigin, by end: UInt64) -> Int32? {

@@ -67,9 +67,11 @@ package final class Bucket: Sendable {
         repeat {
             var query = [("list-type", "2"), ("prefix", prefix), ("encoding-type", "url")]
             if let next { query.append(("continuation-token", next)) }
+            // A store with only the first version of this call knows the marker.
+            if let last = listing.continuesAfter { query += [("start-after", last), ("marker", last)] }
             let page = try await send("listing \(prefix)", .get, "", query: query)
             next = try listing.add(page.body, after: next)
-        } while next != nil
+        } while next != nil || listing.continuesAfter != nil
         return listing.entries
     }
 

@@ -18,7 +18,7 @@ package struct KeyProgram: Sendable, Equatable {
     }
 
     func keys() async throws(StoreError) -> IssuedKeys {
-        let printed = try await BlockingThread.runCancellable { isCancelled throws(StoreError) in try run(isCancelled) }
+        let printed = try await run()
         guard let document = IssuedKeys.Document.decoded(printed), document.version == 1,
             let keys = IssuedKeys(document)
         else {
@@ -30,28 +30,19 @@ package struct KeyProgram: Sendable, Equatable {
         return keys
     }
 
-    private func run(_ isCancelled: () -> Bool) throws(StoreError) -> [UInt8] {
-        let launch = PipedProcess.Launch(
-            words[0], words, environment: environment.map { "\($0.key)=\($0.value)" }, hasOwnGroup: true)
-        let process: PipedProcess
-        do throws(FileProblem) { process = try PipedProcess(launch) } catch {
-            throw problem("cannot be started: \(systemMessage(error.code))", advice: "check its path")
+    private func run() async throws(StoreError) -> [UInt8] {
+        let child: ChildProcess
+        do throws(FileProblem) {
+            child = try await .start(ChildLaunch(collecting: words[0], Array(words[1...]), environment: environment))
+        } catch { throw problem("cannot be started: \(systemMessage(error.code))", advice: "check its path") }
+        let printed = await child.collect(limit: Self.maxBytes, within: .seconds(Self.seconds), isCancellable: true)
+        switch printed.end {
+        case .ended(.exited(0)): return printed.output
+        case .ended(let status): throw problem("ended with \(status)")
+        case .tooLong: throw problem("printed too much")
+        case .late: throw problem("did not end within \(Self.seconds) seconds")
+        case .cancelled: throw .loginCancelled
         }
-        let deadline = ContinuousClock.now + .seconds(Self.seconds)
-        var printed: [UInt8] = []
-        while ContinuousClock.now < deadline, printed.count <= Self.maxBytes, !isCancelled() {
-            let moment = ContinuousClock.now + .milliseconds(100)
-            let isComplete = process.read(until: moment, readsAllErrors: false) { stream, bytes in
-                if stream == .output { printed += bytes }
-                return printed.count <= Self.maxBytes
-            }
-            guard isComplete, let status = process.exitStatus(by: moment) else { continue }
-            guard status == .exited(0) else { throw problem("ended with \(status)") }
-            return printed
-        }
-        process.kill()
-        if isCancelled() { throw .loginCancelled }
-        throw problem(printed.count > Self.maxBytes ? "printed too much" : "did not end within \(Self.seconds) seconds")
     }
 
     /// Its arguments and its output are left out, because they may have secrets.

@@ -13,6 +13,8 @@ package struct ObjectListing {
     }
 
     package private(set) var entries: [Bucket.Entry] = []
+    /// The last name so far, if the store has more but gave no token for them.
+    package private(set) var continuesAfter: String?
     private let name: String
     private let limits: Limits
     private var (pages, bytes) = (0, 0)
@@ -25,22 +27,38 @@ package struct ObjectListing {
     /// - Parameter token: the one that asked for this page.
     package mutating func add(_ body: [UInt8], after token: String?) throws(StoreError) -> String? {
         let page = XMLPart(text: String(decoding: body, as: UTF8.self)[...])
-        let new = page.elements("Contents").compactMap(Bucket.Entry.init)
+        let listed = page.elements("Contents")
+        let new = listed.compactMap(Bucket.Entry.init)
+        guard page.text.contains("</ListBucketResult>") || page.text.contains(/<ListBucketResult[^>]*\/>/),
+            new.count == listed.count
+        else { throw incomplete("the response is not a whole listing") }
+        if let last = continuesAfter.take(), new.contains(where: { $0.name == last }) {
+            throw incomplete("the store sends the same page again")
+        }
         entries += new
         pages += 1
         bytes += new.reduce(0) { $0 + $1.name.utf8.count + $1.modified.utf8.count }
         guard entries.count <= limits.objects else { throw tooLarge("\(limits.objects) objects") }
         guard bytes <= limits.bytes else { throw tooLarge("\(limits.bytes) bytes of names") }
-        guard page.elements("IsTruncated").first?.unescaped == "true",
-            let next = page.elements("NextContinuationToken").first?.unescaped
-        else { return nil }
+        guard page.elements("IsTruncated").first?.unescaped == "true" else { return nil }
+        guard pages < limits.pages else { throw tooLarge("\(limits.pages) pages") }
+        guard let next = page.elements("NextContinuationToken").first?.unescaped, !next.isEmpty else {
+            guard let last = new.last else { throw incomplete("the store has more objects, and does not say where") }
+            continuesAfter = last.name
+            return nil
+        }
         guard next != token else {
             throw StoreError(
                 .failed, "the listing of \(name) never ends: the store sends the same page again",
                 advice: "check the endpoint, and that no proxy removes the query of a request")
         }
-        guard pages < limits.pages else { throw tooLarge("\(limits.pages) pages") }
         return next
+    }
+
+    private func incomplete(_ reason: String) -> StoreError {
+        StoreError(
+            .failed, "the listing of \(name) is incomplete: \(reason)",
+            advice: "check the endpoint and any proxy in front of it, or name the object itself")
     }
 
     private func tooLarge(_ limit: String) -> StoreError {

@@ -1,3 +1,4 @@
+import ClusterObservation
 import CurlHTTP
 import HTTPCommon
 package import PlaybookEngine
@@ -7,6 +8,7 @@ package import PlaybookRecord
 /// `notify`: sends the state of the run to a webhook.
 struct Notify: Action {
     static let name = "notify"
+    static let needs = ClusterNeed.keys
     static let summary = "Send a message about the run to a webhook."
     static let discussion = """
         The step sends a POST request with a JSON object: text (the message, or a summary), playbook, run, \

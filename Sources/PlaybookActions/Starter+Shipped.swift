@@ -45,7 +45,7 @@ extension Starter {
                         Add the TLS flags and other settings that the other members have:
 
                         ${{ steps.add.outputs.command }}
-                      until: member(steps.add.outputs.id).started and member(steps.add.outputs.id).reachable
+                      until: member(steps.add.outputs.id).started
                       interval: 2s
                     timeout: 30m
 
@@ -62,6 +62,8 @@ extension Starter {
 
                   - name: All members have the same data
                     action: check-hash
+                    # Through one forwarded port, the other members cannot be asked for their hashes.
+                    when: cluster.healthy
 
                 """#),
         Starter(
@@ -962,6 +964,12 @@ extension Starter {
                     type: boolean
                     default: false
                     description: Set this if the run finds no member that failed, because an earlier run has already removed it.
+                  confirmed_down:
+                    type: boolean
+                    default: false
+                    description: >-
+                      Set this after you have checked on its host that the member is down. It is needed only if no other member can tell
+                      that, because their /metrics cannot be read.
                   backups:
                     type: path
                     default: backups
@@ -983,6 +991,7 @@ extension Starter {
                       or not member(inputs.failed).healthy
                     with:
                       member: ${{ inputs.failed }}
+                      even-if-unproven: ${{ inputs.confirmed_down }}
                       # Allows running the same command again.
                       even-if-missing: ${{ inputs.removed or cluster.healthy or exists(member(inputs.peer_url).id) }}
 
@@ -990,7 +999,7 @@ extension Starter {
                     name: Remove the others that failed
                     for-each: ${{ inputs.also_failed }}
                     action: member-remove
-                    with: {member: "${{ item }}", even-if-missing: true}
+                    with: {member: "${{ item }}", even-if-missing: true, even-if-unproven: "${{ inputs.confirmed_down }}"}
 
                   - id: add
                     name: Add the new member as a learner
@@ -1010,7 +1019,7 @@ extension Starter {
                         Add the TLS flags and other settings that the other members have:
 
                         ${{ steps.add.outputs.command }}
-                      until: member(steps.add.outputs.id).started and member(steps.add.outputs.id).reachable
+                      until: member(steps.add.outputs.id).started
                       interval: 2s
                     timeout: 30m
 
@@ -1028,6 +1037,8 @@ extension Starter {
 
                   - name: All members hold the same data
                     action: check-hash
+                    # Through one forwarded port, the other members cannot be asked for their hashes.
+                    when: cluster.healthy
 
                 """#),
         Starter(

@@ -1,9 +1,11 @@
+import ClusterObservation
 package import EtcdClient
 import EtcdSnapshot
 import PlaybookActions
 import PlaybookEngine
 package import PlaybookHost
 package import PlaybookRecord
+import SystemTools
 
 /// Looks at the member of this host if it has one, and observes the cluster.
 package struct DiagnoseJob: Sendable {
@@ -51,7 +53,9 @@ package struct DiagnoseJob: Sendable {
 
     private func localMember(_ unchecked: inout [String]) async throws(StepFailure) -> LocalMember? {
         if let settingsFile { return try await LocalMember.read(MemberSettings(path: settingsFile)) }
-        guard let settings = output.environment.nodeRoot.flatMap(MemberSettings.find) else { return nil }
+        let found = output.environment.member
+        if let gap = found.gap { unchecked.append("the member of this host: \(gap)") }
+        guard let settings = found.found else { return nil }
         do throws(StepFailure) { return try await LocalMember.read(settings) } catch {
             unchecked.append("the member of this host: \(error.message)")
             return nil
@@ -76,7 +80,8 @@ package struct DiagnoseJob: Sendable {
             var unique: Set<EtcdEndpoint> = []
             client.setEndpoints(list.filter { unique.insert($0).inserted })
             do throws(StepFailure) {
-                return (try await ClusterProbe(ClusterReader(outsideOfRuns: client), metrics: metrics).view(), nil)
+                let probe = ClusterProbe(client, metrics: metrics)
+                return (try await StepFailure.observing(probe.view), nil)
             } catch {
                 if error.code == .notSupportedForLearner {
                     throw StepFailure(error.kind, error.message, help: "name a voter in --endpoints")

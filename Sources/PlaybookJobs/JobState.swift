@@ -21,6 +21,21 @@ package struct JobState: Sendable {
         "etcd-playbook resume \(run)" + (stateDir.map { " --state-dir \(CommandWords.quoted(absolutePath($0)))" } ?? "")
     }
 
+    /// The same for a run of the packaged systemd unit, which has its own user, variables and journals; nil for other runs.
+    func resumption(of run: String, typedFor environment: HostEnvironment) -> String? {
+        guard let file = environment[Self.unitVariable], let folder = try? StateFolder(stateDir, environment) else {
+            return nil
+        }
+        return CommandWords.line([
+            "sudo", "systemd-run", "--quiet", "--collect", "--pty", "--pipe", "--uid=\(JournalPerson.current.user)",
+            "-p", "KillMode=mixed", "-p", "EnvironmentFile=-\(file)", "-E", "\(Self.unitVariable)=\(file)",
+            "etcd-playbook", "resume", run, "--state-dir", absolutePath(folder.parent),
+        ])
+    }
+
+    /// The unit sets it to the file of its variables.
+    private static let unitVariable = "ETCD_PLAYBOOK_UNIT_ENV"
+
     /// Creates the journal of a run that may start; an unused one is deleted.
     func begin(_ run: String, _ output: CommandOutput) async -> Result<JournalFile, SessionFailure> {
         let folder: StateFolder
@@ -62,13 +77,15 @@ package struct JobState: Sendable {
 extension RunOrigin {
     /// What is needed to resume a run.
     init(
-        _ request: SessionRequest, _ inputs: GivenInputs, by person: JournalPerson, isConfirmed: Bool, mayDestroy: Bool
+        _ request: SessionRequest, _ inputs: GivenInputs, _ environment: HostEnvironment, by person: JournalPerson,
+        isConfirmed: Bool, mayDestroy: Bool
     ) {
         self.init()
         self.inputs = inputs.withoutWebhooks
         folder = absolutePath(".")
         self.person = person
         connection = Connection(request)
+        if request.context == nil, request.clusterFile == nil { connection.variables = environment.addressOfCluster }
         allowsCommands = request.allowsCommands
         hasTypedCommand = request.hasTypedCommand ? true : nil
         allowsLiteralSecrets = request.allowsLiteralSecrets

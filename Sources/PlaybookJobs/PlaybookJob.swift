@@ -126,6 +126,9 @@ package struct PlaybookJob: Sendable {
         if let stale = staleness(of: plan, session.setting) {
             return Outcome(record: Runner.refuse(plan, session.setting, because: stale))
         }
+        if let folder = request.stamps, let context = request.context?.name, plan.blocker == nil {
+            try Fleet.claim(filesOf: Runner.record(of: plan, session.setting), for: context, in: folder)
+        }
         // The changes of a rehearsal are temporary.
         let confirmations =
             copied != nil ? Confirmations(yes: true, name: session.setting.identity.name) : confirmations
@@ -157,7 +160,8 @@ package struct PlaybookJob: Sendable {
         var setting = attended(session.setting, plan, confirmations, at: terminal)
         guard plan.blocker == nil else { return Outcome(record: await Runner.run(plan, setting)) }
         setting.origin = RunOrigin(
-            request, session.inputs, by: await start.value().person, isConfirmed: setting.isConfirmed,
+            request, session.inputs, output.environment, by: await start.value().person,
+            isConfirmed: setting.isConfirmed,
             mayDestroy: plan.mayDestroy && !isUnconfirmed || confirmations.name != nil)
         if isUnconfirmed {
             setting.origin.lacksConfirmation = true
@@ -241,7 +245,11 @@ package struct PlaybookJob: Sendable {
         let hasJournal = access(journal.path, F_OK) == 0
         if record.verdict == .done || record.isShort || !hasJournal { try? state.folder(output).removePlaybook(of: id) }
         guard copied == nil, hasJournal, !record.isShort else { return Outcome(record: record) }
-        return Outcome(record: record, next: NextStep(after: record, state.resumption(of: id), setting.history?.end))
+        return Outcome(
+            record: record,
+            next: NextStep(
+                after: record, state.resumption(of: id), typed: state.resumption(of: id, typedFor: output.environment),
+                setting.history?.end))
     }
 
     /// Keeps a copy of the playbook for `resume`. A playbook that a command has written is kept already.

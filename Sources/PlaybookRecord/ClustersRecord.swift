@@ -16,10 +16,12 @@ package struct ClustersRecord: Sendable, Codable {
         package var report: RunRecord?
         /// The plans of a folder of playbooks.
         package var plans: PlansRecord?
-        /// The result of `health`, `diagnose` or `check-upgrade`.
+        /// The result of `health`, `diagnose`, `check-upgrade`, `usage` or `lock show`.
         package var health: HealthRecord?
         package var diagnosis: DiagnosisRecord?
         package var upgrade: UpgradeRecord?
+        package var usage: UsageRecord?
+        package var lock: LockRecord?
         /// Why there is no result.
         package var error: FailureRecord?
 

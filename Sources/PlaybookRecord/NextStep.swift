@@ -9,9 +9,10 @@ package struct NextStep: Sendable {
     /// - Parameters:
     ///   - record: a run that has begun.
     ///   - command: the command that resumes the run, without further flags.
+    ///   - typed: the same as a person must type it; nil if that is no different.
     ///   - before: how the run had ended before this process resumed it; nil if it had not.
     /// - Returns: nil if the run has come to its end, also if its playbook continued after failures.
-    package init?(after record: RunRecord, _ command: String, _ before: JournalEnd?) {
+    package init?(after record: RunRecord, _ command: String, typed: String? = nil, _ before: JournalEnd?) {
         guard record.verdict.mayBeResumed, record.verdict != .failed || record.error != nil else { return nil }
         let confirmation =
             record.error?.next == .confirm ? " --confirm \(CommandWords.quoted(record.playbook.name))" : ""
@@ -21,7 +22,7 @@ package struct NextStep: Sendable {
             lines = ["This run cannot be resumed. To start a new run, run the playbook again."]
             return
         }
-        lines = ["To resume: \(command)\(confirmation)"]
+        lines = ["To resume: \(typed ?? command)\(confirmation)"]
         if record.steps.contains(where: { $0.error?.next == .assume }) {
             lines.append("Check the cluster first. Add --assume done if the change was applied, or --assume undone.")
         } else if record.error?.kind == Verdict.failed.rawValue, record.error == before?.error {

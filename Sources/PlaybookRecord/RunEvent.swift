@@ -14,6 +14,8 @@ package enum RunEvent: Sendable, Codable {
     case asked(step: Int, String)
     /// What else the operator must read while a step waits. For programs, it is a note.
     case told(step: Int, String)
+    /// What the progress display shows at once and in full, unless it is off. For programs, it is a note.
+    case remark(step: Int, String)
     case note(step: Int, String)
     case stepEnded(StepRecord)
 

@@ -14,6 +14,8 @@ package struct UpgradeRecord: Sendable, Codable {
     /// Whether nothing prevents the upgrade.
     package var ready: Bool
     package var findings: [UpgradeFinding]
+    /// What could not be read, with the reason; nil if there is nothing.
+    package var unchecked: [String]?
     /// Why the cluster could not be checked.
     package var error: FailureRecord?
     /// The release of Kubernetes that the check is for; nil if there is none.

@@ -8,6 +8,7 @@ import PlaybookJobs
 import PlaybookRecord
 import PlaybookReports
 import Synchronization
+import SystemTools
 
 /// The root command; each subcommand has its own file.
 @main
@@ -60,6 +61,7 @@ struct EtcdPlaybookCommand: AsyncParsableCommand {
             exit(withError: ExitCode(Verdict.configuration.exitCode))
         }
         if let failure = argumentWithoutText() { exit(withError: failure) }
+        ChildLaunch.withhold { ContextFile.secretVariables(.current()) }
         let arguments = arguments
         loadLibraries(for: arguments)
         let failure = Mutex<(any Error)?>(nil)

@@ -24,8 +24,8 @@ extension ReportingCommand {
     @concurrent func run() async throws { try await report() }
 
     /// Makes the record, shows it, and throws the exit code unless it is 0.
-    func report() async throws {
-        let output = CommandOutput(options)
+    func report(to output: CommandOutput? = nil) async throws {
+        let output = output ?? CommandOutput(options)
         let record: Record
         do throws(SessionFailure) {
             record = try await output.untilStopped { () async throws(SessionFailure) in try await self.record(output) }

@@ -17,6 +17,7 @@ enum Rooms {
             "etcd-playbook",
             [
                 "PlaybookJobs", "ClusterBackup", "PlaybookHost", "PlaybookReports", "PlaybookActions", "PlaybookEngine",
+                "ClusterObservation",
                 "PlaybookRecord", "PlaybookLanguage", "BackupPlaces", "EtcdSandbox", "EtcdSnapshot", "SystemTools",
                 "EtcdClientYAML", "YAMLSyntax", "EtcdClient", "CProgramImage",
             ]),
@@ -24,6 +25,7 @@ enum Rooms {
             "PlaybookJobs",
             [
                 "PlaybookHost", "PlaybookReports", "PlaybookActions", "ClusterBackup", "PlaybookEngine",
+                "ClusterObservation",
                 "PlaybookRecord",
                 "PlaybookLanguage", "YAMLSyntax", "BackupPlaces", "EtcdSandbox", "EtcdSnapshot", "SystemTools",
                 "EtcdClient",
@@ -31,27 +33,34 @@ enum Rooms {
         Room(
             "PlaybookHost",
             [
-                "PlaybookEngine", "SystemTools", "PlaybookRecord", "PlaybookLanguage", "EtcdClientYAML", "YAMLSyntax",
+                "PlaybookEngine", "ClusterObservation", "SystemTools", "PlaybookRecord", "PlaybookLanguage",
+                "EtcdClientYAML", "YAMLSyntax",
                 "EtcdClient", "Digests", "EtcdSnapshot",
             ]),
         Room("PlaybookReports", ["PlaybookRecord", "PlaybookLanguage", "YAMLSyntax"]),
         Room(
             "PlaybookActions",
             [
-                "PlaybookEngine", "PlaybookRecord", "PlaybookLanguage", "YAMLSyntax", "SystemTools", "EtcdSnapshot",
+                "PlaybookEngine", "ClusterObservation", "PlaybookRecord", "PlaybookLanguage", "YAMLSyntax",
+                "SystemTools", "EtcdSnapshot",
                 "KubernetesObjects", "ClusterBackup",
                 "BackupPlaces", "ObjectStorage", "EtcdV2Client", "EtcdClient", "CurlHTTP", "HTTPCommon", "Digests",
             ]),
         Room(
             "ClusterBackup",
             [
-                "PlaybookEngine", "PlaybookRecord", "PlaybookLanguage", "BackupPlaces", "EtcdSnapshot",
+                "PlaybookEngine", "ClusterObservation", "PlaybookRecord", "PlaybookLanguage", "BackupPlaces",
+                "EtcdSnapshot",
                 "KubernetesObjects",
                 "EtcdClient", "SystemTools", "Digests",
             ]),
         Room(
             "PlaybookEngine",
-            ["PlaybookRecord", "PlaybookLanguage", "YAMLSyntax", "SystemTools", "EtcdClient", "Digests"]),
+            [
+                "ClusterObservation", "PlaybookRecord", "PlaybookLanguage", "YAMLSyntax", "SystemTools", "EtcdClient",
+                "Digests",
+            ]),
+        Room("ClusterObservation", ["PlaybookRecord", "PlaybookLanguage", "SystemTools", "EtcdClient", "Digests"]),
         Room("BackupPlaces", ["PlaybookRecord", "ObjectStorage", "EtcdSnapshot", "SystemTools", "Digests"]),
         Room("PlaybookRecord", ["PlaybookLanguage", "YAMLSyntax"]),
         Room("PlaybookLanguage", ["YAMLSyntax"]),
@@ -75,7 +84,7 @@ enum Rooms {
         Room("CurlHTTP", ["HTTPCommon", "CLibCurl"]),
         Room("HTTPCommon"),
         Room("EtcdProtos"),
-        Room("SystemTools"),
+        Room("SystemTools", ["CSpawn"]),
         Room("ProtobufFields"),
         Room("Digests", ["CLibCrypto", "CChecksum"]),
         Room("NameService", ["CLibResolv"]),
@@ -90,6 +99,7 @@ enum Rooms {
         Room("CLibResolv"),
         Room("CProgramImage"),
         Room("CChecksum"),
+        Room("CSpawn"),
     ]
 
     /// Other packages' modules, and the rooms that may import them.

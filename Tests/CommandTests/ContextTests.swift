@@ -93,7 +93,8 @@ extension Command {
         func wrong() async throws {
             (try await run("health", "--context", "nwe")).expect(78, "has no context \"nwe\"", "did you mean \"new\"?")
             (try await run("context", "use", "other")).expect(78, "has no context \"other\"")
-            (try await run("usage", "--context", "old,new")).expect(64, "works on one cluster", "take several")
+            (try await run("lock", "break", "id", "--context", "old,new")).expect(
+                64, "works on one cluster", "take several")
             (try await run("health", "--context", "old", "--cluster", "c.yaml")).expect(64, "cannot be combined")
             (try await run("health", "--context", ",")).expect(64, "--context is empty")
             try folder.write(

@@ -73,7 +73,9 @@ extension Command {
 
         @Test("A listing without an end is refused")
         func listing() async throws {
-            let page = "<IsTruncated>true</IsTruncated><NextContinuationToken>a</NextContinuationToken>"
+            let page =
+                "<ListBucketResult><IsTruncated>true</IsTruncated><NextContinuationToken>a</NextContinuationToken>"
+                + "</ListBucketResult>"
             let store = try RawServer { connection in
                 while connection.readHead() != nil {
                     connection.write("HTTP/1.1 200 OK\r\nContent-Length: \(page.utf8.count)\r\n\r\n\(page)")

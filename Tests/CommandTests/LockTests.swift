@@ -146,13 +146,15 @@ extension Command {
             try await eventually("it waits for the lock") {
                 waiting.status != nil || (try? folder.read("k.jsonl"))?.contains("for the run lock") == true
             }
+            // Both runs can start in the same second, so the order of their ids says nothing.
+            let begun = try #require(try folder.read("k.jsonl").firstMatch(of: /"run":"([^"]+)"/))
+            let id = String(begun.1)
+            // Its first line is written while the run waits.
+            try await eventually("it has a journal") { (try? folder.read("state/runs/\(id).jsonl")) != nil }
             await waiting.kill()
             first.signal(SIGINT)
             #expect(await first.wait()?.code == 130)
             let before = try await revision(endpoints)
-            // Both runs can start in the same second, so the order of their ids says nothing.
-            let begun = try #require(try folder.read("k.jsonl").firstMatch(of: /"run":"([^"]+)"/))
-            let id = String(begun.1)
             (try await folder.run(["show", id, "--state-dir", "state"])).expect(
                 0, "INTERRUPTED", "the cluster is unchanged", "resume \(id)")
             #expect(try await revision(endpoints) == before)
@@ -381,7 +383,12 @@ extension Command {
                     // Only the first member keeps its alarm, although all are full.
                     let own = try await client.memberList().header.memberID
                     try await eventually("one alarm is left") {
-                        let others = try await client.alarms().alarms.filter { $0.memberID != own }
+                        // A member raises its own alarm when it refuses a write.
+                        _ = try? await client.put(
+                            PutRequest(key: "large", value: String(repeating: "x", count: 1 << 20)))
+                        let raised = try await client.alarms().alarms
+                        guard raised.contains(where: { $0.memberID == own }) else { return false }
+                        let others = raised.filter { $0.memberID != own }
                         for alarm in others { _ = try await client.disarm(.noSpace, member: alarm.memberID) }
                         return others.isEmpty
                     }

@@ -28,7 +28,7 @@ struct SHA256HasherTests {
         #expect(hasher.finalize().hexadecimal == Self.examples[0].2, "a finished hasher starts anew")
     }
 
-    /// Short texts are hashed without libcrypto, long ones and those that come in pieces with it.
+    /// Short texts are hashed in one call, and long ones like those that come in pieces.
     @Test("Both ways to hash agree at all ends of blocks, and where one takes over from the other")
     func agrees() {
         for length in Array(0...260) + Array(65_470...65_540) {

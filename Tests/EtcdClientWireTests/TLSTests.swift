@@ -125,7 +125,8 @@ extension TransportTests {
                 #expect(await tlsFailure(byName, url)?.message.contains("is not for \"server\"") == true)
                 let shown = await ClientSettings(tls: byName).certificate(
                     of: .server(url), within: .seconds(10))
-                #expect(shown == nil)
+                // Checks must see the date of a certificate that is refused, too.
+                #expect(shown?.hasPrefix("-----BEGIN CERTIFICATE-----") == true)
             }
         }
 

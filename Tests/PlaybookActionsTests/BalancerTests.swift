@@ -1,3 +1,4 @@
+import ClusterObservation
 import EtcdClient
 import EtcdSandbox
 import PlaybookActions
@@ -31,6 +32,45 @@ struct BalancersOnClusters {
                 #expect(record.verdict == .refused, "\(record.problems)")
                 #expect(record.steps[0].guards.contains { $0.name == "removable" && $0.ruling == .refuses })
                 #expect(try await client.memberList().members.count == 3)
+            }
+        }
+    }
+
+    @Test("Through one forwarded port, checks pass, and work on each member says what it needs")
+    func forwardedPort() async throws {
+        try await withEtcdCluster(.three) { cluster in
+            for (index, member) in cluster.members.enumerated() {
+                // Nothing listens there.
+                try await member.restart(extraArguments: ["--advertise-client-urls=http://127.0.0.1:\(index + 1)"])
+            }
+            let (leader, down) = (try await cluster.leader(), try await cluster.followers()[0])
+            try await withEtcdClient(EtcdConfiguration(endpoints: [leader.clientURL])) { client in
+                let session = PlaybookSession(client: client, catalog: .all)
+                let health = try await session.run("- action: check-health")
+                #expect(health.verdict == .done, "\(health.problems)")
+                #expect(health.steps[0].notes.count { $0.contains("was not checked further") } == 2)
+                let work = try await session.run("- {action: defragment, with: {min-reclaim: 0B}}")
+                #expect(
+                    work.verdict == .refused && work.problems.contains("this host cannot reach"), "\(work.problems)")
+                await down.kill()
+                let later = try await session.run("- action: check-health")
+                #expect(later.verdict == .failed && later.problems.contains(down.name), "\(later.problems)")
+            }
+        }
+    }
+
+    @Test("A member is worked on at its own URL, whichever member a balancer leads to")
+    func ownAddresses() async throws {
+        try await withEtcdCluster(.three) { cluster in
+            let first = cluster.members[0]
+            let balancer = try RawServer { connection in
+                if let start = connection.read(exactly: 3) { connection.relay(start, to: first.clientURL) }
+            }
+            defer { withExtendedLifetime(balancer) {} }
+            try await withEtcdClient(EtcdConfiguration(endpoints: ["http://127.0.0.1:\(balancer.port)"])) { client in
+                let view = try await ClusterObserver(client).observe()
+                #expect(Set(view.members.compactMap { $0.endpoint?.description }) == Set(cluster.endpoints))
+                #expect(!view.isIndirect)
             }
         }
     }

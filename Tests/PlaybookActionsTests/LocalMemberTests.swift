@@ -1,3 +1,4 @@
+import ClusterObservation
 import EtcdSandbox
 import EtcdSnapshot
 import Foundation
@@ -46,7 +47,7 @@ struct LocalMemberTests {
             try writeFile(root.path + path, Array(text.utf8))
         }
         try write("ETCD_LISTEN_PEER_URLS=http://10.0.0.3:2380\n", to: "/etc/default/etcd")
-        #expect(MemberSettings.find(below: root.path)?.statesDataFolder == false)
+        #expect(MemberSettings.find(below: root.path).found?.statesDataFolder == false)
 
         let unit = """
             [Service]
@@ -57,13 +58,13 @@ struct LocalMemberTests {
             ExecStart=/usr/bin/etcd $DAEMON_ARGS
             """
         try write(unit, to: "/lib/systemd/system/etcd.service")
-        let packaged = try #require(MemberSettings.find(below: root.path))
+        let packaged = try #require(MemberSettings.find(below: root.path).found)
         #expect(packaged.statesDataFolder && packaged.dataFolder == root.path + "/var/lib/etcd/default")
         #expect(packaged.name == hostName() && packaged.peerListeners == ["http://10.0.0.3:2380"])
         #expect(packaged.arguments.isEmpty && !packaged.hasOpenValues)
 
         try write("[Service]\nEnvironment=ETCD_DATA_DIR=/data/etcd\n", to: "/etc/systemd/system/etcd.service.d/d.conf")
-        #expect(MemberSettings.find(below: root.path)?.dataFolder == root.path + "/data/etcd")
+        #expect(MemberSettings.find(below: root.path).found?.dataFolder == root.path + "/data/etcd")
     }
 
     @Test("A variable without a value is not left out of a unit's command")

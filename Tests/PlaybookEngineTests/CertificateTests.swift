@@ -1,3 +1,4 @@
+import ClusterObservation
 import EtcdSandbox
 import PlaybookEngine
 import PlaybookRecord

@@ -385,6 +385,21 @@ struct ResumableRunTests {
         #expect(deleted.count == 99 && deleted.last == "20250101T000201Z-old")
     }
 
+    @Test("A recent failure outlasts any number of later runs, and hides no older journal from them")
+    func keepsFailures() async throws {
+        try await run("20300316T000000Z", "good", .done)
+        try await run("20300310T000000Z", "bad", .failed)
+        func copy(_ run: String, to times: [String]) throws {
+            for time in times {
+                try FileManager.default.copyItem(atPath: state.path(of: run), toPath: state.path(of: "\(time)-copy"))
+            }
+        }
+        try copy("20300316T000000Z-good", to: (100..<600).map { "20300315T000\($0)Z" })
+        try copy("20300310T000000Z-bad", to: (100..<300).map { "20300311T000\($0)Z" } + ["20300201T000000Z"])
+        #expect(state.prune(.ofRuns, now: now) == ["20300315T000100Z-copy", "20300201T000000Z-copy"])
+        #expect(try state.list().count == 701)
+    }
+
     @Test("A run from a time when the clock was ahead is not the latest one")
     func wrongClock() async throws {
         try await run("20400101T000000Z", "ahead", .done)

@@ -145,8 +145,9 @@ package struct AgeHeader {
                 guard let key = Sealing.open(stanza.body[...], key: wrapping, nonce: AgeEncryption.noNonce) else {
                     continue
                 }
-                let expected = HMACSHA256.hash(signed, key: AgeEncryption.derive(key, salt: [], "header"))
-                guard expected == code else { throw .damaged }
+                guard HMACSHA256.matches(code, signed, key: AgeEncryption.derive(key, salt: [], "header")) else {
+                    throw .damaged
+                }
                 return key
             }
         }

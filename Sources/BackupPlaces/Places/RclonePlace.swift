@@ -85,7 +85,7 @@ struct RclonePlace: Place {
         guard let facts = try await size(of: name) else { throw missing(name) }
         let child = try await start(["cat"], [name])
         var received: Int64 = 0
-        while case let piece = await child.read(), !piece.isEmpty {
+        while case let piece = await child.process.read(), !piece.isEmpty {
             received += Int64(piece.count)
             try await take(piece, facts)
         }
@@ -127,7 +127,7 @@ struct RclonePlace: Place {
 
     private final class Upload: UnfinishedFile {
         private let place: RclonePlace
-        private let child: StreamingChild
+        private let child: Command
         private let part: String
         private let name: String
         private let replaces: Bool
@@ -135,7 +135,7 @@ struct RclonePlace: Place {
         private var written: Int64 = 0
 
         init(
-            place: RclonePlace, child: StreamingChild, part: String, name: String, replaces: Bool,
+            place: RclonePlace, child: Command, part: String, name: String, replaces: Bool,
             metadata: [String: String]
         ) {
             (self.place, self.child, self.part) = (place, child, part)
@@ -144,7 +144,7 @@ struct RclonePlace: Place {
 
         func write(_ bytes: [UInt8]) async throws(BackupProblem) {
             written += Int64(bytes.count)
-            guard await !child.write(bytes) else { return }
+            guard await !child.process.write(bytes) else { return }
             _ = try await place.finish(child, name)
             throw place.unwritten(name)
         }
@@ -158,7 +158,7 @@ struct RclonePlace: Place {
             if !replaces { try await place.check(name, replacing: false) }
             if !metadata.isEmpty, let notes = try? JSONEncoder().encode(metadata) {
                 let writer = try await place.start(["rcat"], [RclonePlace.hidden(name, "notes")])
-                guard await writer.write(Array(notes)), try await place.finish(writer, name) else {
+                guard await writer.process.write(Array(notes)), try await place.finish(writer, name) else {
                     throw place.unwritten(name)
                 }
             }
@@ -184,7 +184,7 @@ struct RclonePlace: Place {
         }
 
         func discard() async {
-            await child.stop()
+            await child.process.terminate()
             // In a task of its own, because this one may be cancelled.
             await Task { [place, part] in
                 _ = try? await place.output(
@@ -198,13 +198,19 @@ struct RclonePlace: Place {
 
     // MARK: The program
 
+    /// A command of rclone that runs.
+    private struct Command {
+        let process: ChildProcess
+        let errors: UnnamedFile
+    }
+
     /// Runs a command of rclone, and returns its output; nil if the file or folder does not exist.
     private func output(_ flags: [String], _ names: String...) async throws(BackupProblem) -> [UInt8]? {
         let child = try await start(flags, names)
         var bytes: [UInt8] = []
-        while case let piece = await child.read(), !piece.isEmpty {
+        while case let piece = await child.process.read(), !piece.isEmpty {
             guard bytes.count + piece.count <= 1 << 30 else {
-                await child.stop()
+                await child.process.terminate()
                 throw BackupProblem(
                     .place, "the listing of \(address(names.last ?? "")) exceeds the limit of 1 GiB",
                     advice: "keep the backups in a folder of their own")
@@ -214,18 +220,26 @@ struct RclonePlace: Place {
         return try await finish(child, names.last ?? "") ? bytes : nil
     }
 
-    private func start(_ flags: [String], _ names: [String]) async throws(BackupProblem) -> StreamingChild {
+    private func start(_ flags: [String], _ names: [String]) async throws(BackupProblem) -> Command {
         if let problem = Self.problem(remote) { throw BackupProblem(.configuration, problem) }
         let arguments = flags + ["--ask-password=false", "--"] + names.map { "\(remote):\($0)" }
-        do throws(FileProblem) {
-            return try await StreamingChild(
-                "rclone", arguments, environment: environment, takesInput: flags[0] == "rcat")
-        } catch { throw BackupProblem(error) }
+        let errors: UnnamedFile
+        do throws(FileProblem) { errors = try UnnamedFile() } catch { throw BackupProblem(error) }
+        var launch = ChildLaunch("rclone", arguments, environment: environment, errors: errors.path)
+        if flags[0] == "rcat" { launch.input = .pipe } else { launch.output = .pipe }
+        do throws(FileProblem) { return Command(process: try await .start(launch), errors: errors) } catch {
+            guard error.isMissing else { throw BackupProblem(error) }
+            throw BackupProblem(
+                .configuration, "\(address(names.last ?? "")) needs the program rclone, which is not on PATH",
+                advice: "install it, as with apt install rclone, and define the remote with rclone config")
+        }
     }
 
     /// Waits for a command; false if it has not found its file.
-    private func finish(_ child: StreamingChild, _ name: String) async throws(BackupProblem) -> Bool {
-        let (status, errors) = await child.finish()
+    private func finish(_ child: Command, _ name: String) async throws(BackupProblem) -> Bool {
+        let status = await child.process.finish()
+        let errors = String(
+            decoding: ((try? child.errors.read(from: 0, count: 256 << 10)) ?? []).suffix(4096), as: UTF8.self)
         let last = errors.split(whereSeparator: \.isNewline).last?.replacing(
             /^[0-9\/]+ [0-9:]+ ([A-Z]+ ?: )?/, with: "")
         let words = "rclone failed for \(address(name)): " + (last.map { String($0.prefix(400)) } ?? "\(status)")
@@ -233,10 +247,6 @@ struct RclonePlace: Place {
         case .exited(0): return true
         case .exited(3), .exited(4): return false
         case _ where Task.isCancelled: throw BackupProblem(.cancelled, "rclone was stopped")
-        case .exited(127):
-            throw BackupProblem(
-                .configuration, "\(address(name)) needs the program rclone, which is not on PATH",
-                advice: "install it, as with apt install rclone, and define the remote with rclone config")
         case _ where errors.contains("in config file"):
             throw BackupProblem(
                 .configuration, "rclone has no remote \"\(remote)\" for this user",

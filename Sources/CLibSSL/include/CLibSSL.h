@@ -72,7 +72,7 @@ size_t tls_shim_take(void *session, void *room, size_t count);
 tls_shim_progress tls_shim_shake_hands(void *session);
 /// Whether the server has agreed to HTTP/2 (ALPN).
 bool tls_shim_speaks_http2(void *session);
-/// Writes the server's certificate as PEM; returns its length, or 0 if there is none.
+/// Writes the server's certificate and the rest of its chain as PEM; returns the length, or 0 if there is none.
 size_t tls_shim_certificate(void *session, void *room, size_t count);
 /// Writes the name of an authority whose client certificates the server accepts, as DER. Returns its length; 0 after the
 /// last one.

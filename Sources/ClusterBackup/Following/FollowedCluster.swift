@@ -1,4 +1,5 @@
 import BackupPlaces
+import ClusterObservation
 package import EtcdClient
 package import PlaybookEngine
 import PlaybookRecord

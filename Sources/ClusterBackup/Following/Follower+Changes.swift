@@ -3,6 +3,7 @@ package import EtcdClient
 import EtcdSnapshot
 import PlaybookEngine
 import PlaybookRecord
+import SystemTools
 
 /// The steps from the cluster to the folder of this host.
 extension Follower {

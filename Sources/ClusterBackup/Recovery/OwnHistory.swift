@@ -1,4 +1,5 @@
 import BackupPlaces
+import ClusterObservation
 package import EtcdClient
 import EtcdSnapshot
 package import PlaybookEngine

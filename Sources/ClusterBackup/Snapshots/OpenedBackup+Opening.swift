@@ -1,4 +1,5 @@
 package import BackupPlaces
+package import ClusterObservation
 package import EtcdClient
 import EtcdSnapshot
 package import PlaybookEngine

@@ -1,3 +1,4 @@
+package import ClusterObservation
 package import EtcdClient
 package import PlaybookEngine
 import PlaybookRecord

@@ -8,6 +8,7 @@ package struct ClientSettings: Sendable {
     var maxReceiveBytes: Int
     var backoff: Backoff
     var maxRetries: Int
+    var learnerRetries = 0
     /// Whether calls fail if no endpoint can be connected to, instead of waiting for one.
     var failsFast: Bool
     var endpointPolicy: EndpointPolicy
@@ -36,6 +37,7 @@ package struct ClientSettings: Sendable {
             base: configuration.backoffWaitBetween.given ?? .milliseconds(25),
             jitterFraction: configuration.backoffJitterFraction ?? 0.1)
         maxRetries = configuration.maxUnaryRetries ?? 100
+        learnerRetries = configuration.learnerRetries
         failsFast = configuration.failsFast
         endpointPolicy = configuration.endpointPolicy
         circuitBreaking = configuration.circuitBreaking?.bounded

@@ -160,7 +160,7 @@ extension EtcdClient {
             waitsForReady: options.waitsForReady ?? (pin == nil && !core.settings.failsFast),
             hasDeadline: deadline != nil,
             canRenewToken: traits.token != .never && core.tokens.hasCredentials,
-            requiresLeader: options.requireLeader)
+            requiresLeader: options.requireLeader, learnerRetries: core.settings.learnerRetries)
     }
 
     private func deadline(_ options: CallOptions) -> ContinuousClock.Instant? {
@@ -179,7 +179,7 @@ extension EtcdClient {
             endpoint: endpoint, deadline: deadline, metadata: metadata,
             maxSendBytes: core.settings.maxSendBytes,
             maxReceiveBytes: min(options.maxResponseBytes ?? .max, core.settings.maxReceiveBytes))
-        call.isChange = traits.policy != .repeatable
+        (call.isChange, call.closesConnection) = (traits.policy != .repeatable, options.closesConnection)
         return call
     }
 }

@@ -17,10 +17,12 @@ package struct RetryState: Sendable {
         package var canRenewToken: Bool
         /// Whether to fail instead of waiting for a member without a leader.
         package var requiresLeader: Bool
+        /// How often to try again after learners have refused the call at all endpoints.
+        package var learnerRetries: Int
 
         package init(
             policy: RetryPolicy, maxRetries: Int, endpointCount: Int, waitsForReady: Bool, hasDeadline: Bool,
-            canRenewToken: Bool, requiresLeader: Bool = false
+            canRenewToken: Bool, requiresLeader: Bool = false, learnerRetries: Int = 0
         ) {
             self.policy = policy
             self.maxRetries = maxRetries
@@ -29,6 +31,7 @@ package struct RetryState: Sendable {
             self.hasDeadline = hasDeadline
             self.canRenewToken = canRenewToken
             self.requiresLeader = requiresLeader
+            self.learnerRetries = learnerRetries
         }
     }
 
@@ -107,7 +110,9 @@ package struct RetryState: Sendable {
 
     private mutating func decideAboutLearner() -> Decision {
         refusalsByLearners += 1
-        guard refusalsByLearners < rules.endpointCount else { return .giveUp }
+        guard refusalsByLearners < rules.endpointCount + min(rules.learnerRetries, rules.maxRetries) else {
+            return .giveUp
+        }
         return .again(earlierPauses: nil, elsewhere: true)
     }
 

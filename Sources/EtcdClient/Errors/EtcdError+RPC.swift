@@ -91,7 +91,7 @@ extension EtcdError {
     package var isUnreachable: Bool { attempt?.isUnreachable ?? false }
 
     /// Whether a server responded to the attempt.
-    var isFromServer: Bool { attempt?.isFromServer ?? false }
+    package var isFromServer: Bool { attempt?.isFromServer ?? false }
 
     /// Whether the server rejected the token of the attempt, or requires one.
     var isAboutToken: Bool { code == .userEmpty || code == .invalidAuthToken || code == .authOldRevision }

@@ -142,7 +142,7 @@ package enum LegacyKeys: Sendable, Hashable {
 }
 
 extension EtcdClient {
-    /// The certificate of the server at `endpoint`, as PEM; nil without TLS, or if the server does not respond in time.
+    /// The certificate chain of the server at `endpoint`, as PEM; nil without TLS, or if the server does not respond in time.
     package func certificate(of endpoint: EtcdEndpoint, within limit: Duration) async -> String? {
         await core.settings.certificate(of: endpoint, within: limit)
     }

@@ -29,10 +29,17 @@ extension HTTPOrigin {
 }
 
 extension ClientSettings {
-    /// The server's certificate as PEM; nil if there is none, if it is not accepted, or if the server does not respond in
-    /// time.
+    /// The server's certificate and the rest of its chain, as PEM, also if the client does not accept it; nil if there is
+    /// none, or if the server does not respond in time.
     package func certificate(of endpoint: EtcdEndpoint, within limit: Duration) async -> String? {
-        await greeting(of: endpoint, within: limit)?.certificate
+        let end = ContinuousClock.now + limit
+        if let accepted = await greeting(of: endpoint, within: limit)?.certificate { return accepted }
+        guard endpoint.usesTLS, ContinuousClock.now < end else { return nil }
+        // Nothing is sent to a server that is not verified, not even the client's certificate.
+        var unverified = tls
+        (unverified.skipsVerification, unverified.certFile, unverified.keyFile) = (true, nil, nil)
+        let rest = ContinuousClock.now.duration(to: end)
+        return await TLSGreeting.read(from: HTTPOrigin(endpoint), unverified, within: rest)?.certificate
     }
 
     /// The names of the authorities whose client certificates the server accepts, as DER; empty if it names none, nil if

@@ -70,6 +70,8 @@ package struct RPCCall: Sendable {
     package var metadata: [(name: String, value: String)]
     /// Whether it changes something, so that it must not be sent to a server that may not respond.
     package var isChange = false
+    /// Whether the connection of a page is closed afterwards.
+    package var closesConnection = false
     /// The largest request message in bytes; a larger one is rejected before it is sent.
     package var maxSendBytes: Int
     /// The largest response message in bytes; a larger one ends the call.

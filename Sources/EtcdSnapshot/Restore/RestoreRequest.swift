@@ -322,8 +322,10 @@ enum RestoreNotes {
             return stat(path, &facts) == 0 && facts.st_uid == 0
         }
         guard !paths.isEmpty else { return [] }
+        // The names of members come from the snapshot.
+        let words = paths.map { $0.contains(/[^\w\/.@:+-]/) ? "'\($0.replacing("'", with: #"'\''"#))'" : $0 }
         return [
-            "The files belong to root. If etcd runs as the user etcd, run: chown -R etcd: \(paths.joined(separator: " "))"
+            "The files belong to root. If etcd runs as the user etcd, run: chown -R etcd: \(words.joined(separator: " "))"
         ]
     }
 }

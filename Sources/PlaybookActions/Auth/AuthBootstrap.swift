@@ -1,3 +1,4 @@
+import ClusterObservation
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -6,6 +7,7 @@ import PlaybookRecord
 /// `auth-bootstrap`: creates the declared users and roles, and enables authentication.
 struct AuthBootstrap: Action {
     static let name = "auth-bootstrap"
+    static let needs = ClusterNeed.quorum
     static let summary = "Make users and roles match a declaration, and enable authentication."
     static let discussion = """
         Each declared role gets exactly the declared permissions, and each declared user exactly the declared \

@@ -1,3 +1,4 @@
+import ClusterObservation
 import PlaybookEngine
 import PlaybookLanguage
 import PlaybookRecord
@@ -5,6 +6,7 @@ import PlaybookRecord
 /// `auth-disable`: disables authentication.
 struct AuthDisable: Action {
     static let name = "auth-disable"
+    static let needs = ClusterNeed.quorum
     static let summary =
         "Disable authentication: everyone who can reach the cluster can then read and change everything."
     static let discussion = """

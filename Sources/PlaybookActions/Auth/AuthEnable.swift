@@ -1,3 +1,4 @@
+import ClusterObservation
 import PlaybookEngine
 import PlaybookLanguage
 import PlaybookRecord
@@ -5,6 +6,7 @@ import PlaybookRecord
 /// `auth-enable`: enables authentication.
 struct AuthEnable: Action {
     static let name = "auth-enable"
+    static let needs = ClusterNeed.quorum
     static let summary = "Enable authentication."
     static let discussion = """
         If authentication is already on, nothing changes. With root-password, the step creates root if it does not \

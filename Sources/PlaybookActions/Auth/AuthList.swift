@@ -1,3 +1,4 @@
+import ClusterObservation
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -6,6 +7,7 @@ import PlaybookRecord
 /// `auth-list`: reads all users and roles.
 struct AuthList: Action {
     static let name = "auth-list"
+    static let needs = ClusterNeed.quorum
     static let otherNames = ["user-list", "role-list", "auth-status"]
     static let summary = "Output every user with its roles, and every role with its permissions."
     static let discussion = "If authentication is enabled, this needs the role root."

@@ -1,3 +1,4 @@
+import ClusterObservation
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -5,6 +6,7 @@ import PlaybookLanguage
 /// `role-add`.
 struct RoleAdd: AuthEdit {
     static let name = "role-add"
+    static let needs = ClusterNeed.quorum
     static let summary = "Add a role without permissions."
     static let discussion = """
         An existing role stays unchanged, with its permissions. Use role-grant-permission to add permissions.

@@ -1,3 +1,4 @@
+import ClusterObservation
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -5,6 +6,7 @@ import PlaybookLanguage
 /// `role-delete`.
 struct RoleDelete: AuthEdit {
     static let name = "role-delete"
+    static let needs = ClusterNeed.quorum
     static let summary = "Delete a role and revoke it from all users."
     static let discussion = """
         If the role does not exist, the step succeeds. The role root is not deleted while authentication is on.

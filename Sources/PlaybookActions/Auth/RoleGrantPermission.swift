@@ -1,3 +1,4 @@
+import ClusterObservation
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -5,6 +6,7 @@ import PlaybookLanguage
 /// `role-grant-permission`.
 struct RoleGrantPermission: AuthEdit {
     static let name = "role-grant-permission"
+    static let needs = ClusterNeed.quorum
     static let summary = "Allow a role to read or write keys."
     static let discussion = """
         A permission for exactly the same keys is replaced. Other permissions of the role stay unchanged. If the \

@@ -1,3 +1,4 @@
+import ClusterObservation
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -5,6 +6,7 @@ import PlaybookLanguage
 /// `role-revoke-permission`.
 struct RoleRevokePermission: AuthEdit {
     static let name = "role-revoke-permission"
+    static let needs = ClusterNeed.quorum
     static let summary = "Revoke a permission from a role."
     static let discussion = """
         The step revokes the permission for exactly these keys, whether it allows reading, writing or both. If \

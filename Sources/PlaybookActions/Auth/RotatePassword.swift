@@ -1,3 +1,4 @@
+import ClusterObservation
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -6,6 +7,7 @@ import PlaybookRecord
 /// `rotate-password`: sets a new password for the one of two application users that is not in use.
 struct RotatePassword: Action {
     static let name = "rotate-password"
+    static let needs = ClusterNeed.quorum
     static let summary = "Set a new password for the unused one of an application's two users."
     static let discussion = """
         Changing a password ends the sessions of its user. An application therefore has two users with the same \

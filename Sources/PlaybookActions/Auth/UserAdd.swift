@@ -1,3 +1,4 @@
+import ClusterObservation
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -5,6 +6,7 @@ import PlaybookLanguage
 /// `user-add`.
 struct UserAdd: AuthEdit {
     static let name = "user-add"
+    static let needs = ClusterNeed.quorum
     static let summary = "Add a user."
     static let discussion = """
         An existing user stays unchanged, including its password; use user-passwd to set a password. With \

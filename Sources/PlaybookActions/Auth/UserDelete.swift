@@ -1,3 +1,4 @@
+import ClusterObservation
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -5,6 +6,7 @@ import PlaybookLanguage
 /// `user-delete`.
 struct UserDelete: AuthEdit {
     static let name = "user-delete"
+    static let needs = ClusterNeed.quorum
     static let summary = "Delete a user and end its sessions."
     static let discussion = """
         If the user does not exist, the step succeeds. The guard no-lockout refuses to delete the run's own user, and \

@@ -1,3 +1,4 @@
+import ClusterObservation
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -5,6 +6,7 @@ import PlaybookLanguage
 /// `user-grant-role`.
 struct UserGrantRole: AuthEdit {
     static let name = "user-grant-role"
+    static let needs = ClusterNeed.quorum
     static let summary = "Grant a role to a user."
     static let discussion = """
         If the user already holds the role, nothing changes. If the user or the role does not exist, the step \

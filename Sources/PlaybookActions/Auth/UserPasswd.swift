@@ -1,3 +1,4 @@
+import ClusterObservation
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -5,6 +6,7 @@ import PlaybookLanguage
 /// `user-passwd`.
 struct UserPasswd: AuthEdit {
     static let name = "user-passwd"
+    static let needs = ClusterNeed.quorum
     static let otherNames = ["user-password", "passwd"]
     static let summary = "Set a user's password."
     static let discussion = """

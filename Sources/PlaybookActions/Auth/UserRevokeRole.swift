@@ -1,3 +1,4 @@
+import ClusterObservation
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -5,6 +6,7 @@ import PlaybookLanguage
 /// `user-revoke-role`.
 struct UserRevokeRole: AuthEdit {
     static let name = "user-revoke-role"
+    static let needs = ClusterNeed.quorum
     static let summary = "Revoke a role from a user."
     static let discussion = """
         If the user does not hold the role, or does not exist, the step succeeds. The guard no-lockout refuses to \

@@ -1,3 +1,4 @@
+import ClusterObservation
 import PlaybookEngine
 import PlaybookLanguage
 import PlaybookRecord
@@ -9,8 +10,9 @@ struct CheckCertificates: Action {
     static let otherNames = ["certificates", "check-tls", "tls"]
     static let summary = "Fail if a certificate of the cluster or its CA expires soon."
     static let discussion = """
-        The step reads the certificates that the members show to clients, the client's own certificate, and the \
-        CAs in the client's trusted-ca-file. Certificates between members are not visible from outside.
+        The step reads the certificates that the members show to clients, the client's own certificate, their \
+        intermediate CAs, and the CAs in the client's trusted-ca-file. It warns about each member whose certificate it \
+        cannot read. Certificates between members are not visible from outside.
 
         With issued-by:, it also fails unless that CA issued the certificates of all members and of the client. \
         This shows the progress of a CA replacement. The CAs themselves may then expire.
@@ -103,7 +105,10 @@ struct CheckCertificates: Action {
         let end = seen.now.milliseconds + validFor.nanoseconds / 1_000_000
         // An old authority may expire if it is being replaced.
         let isReplaced = issuedBy != nil || accepted != nil
-        let late = all.filter { $0.certificate.expires.milliseconds < end && !($0.isAuthority && isReplaced) }
+        let late = all.filter {
+            $0.certificate.expires.milliseconds < end
+                && !(isReplaced && seen.view.authorities.contains($0.certificate) && $0.isAuthority)
+        }
         guard late.isEmpty else {
             let list = late.map { "\($0.owner) on \($0.day)" }.joined(separator: ", ")
             throw StepFailure(
@@ -111,15 +116,22 @@ struct CheckCertificates: Action {
                 help: "renew them; for a CA, see the playbook replace-ca")
         }
         if let authority = seen.authority {
-            let others = all.filter { !$0.isAuthority && !$0.certificate.isIssued(by: authority) }
+            let others = all.filter { !$0.isAuthority && !$0.isIssued(by: authority) }
             guard others.isEmpty else {
                 let list = others.map { "\($0.owner) (\($0.certificate.issuerName))" }.joined(separator: ", ")
                 throw StepFailure(
                     .failed, "certificates are still from another CA: \(list)",
                     help: "replace their files with ones from \(authority.name); members read them again by themselves")
             }
+            // Removing the old CA would lock such a member out.
+            if let down = seen.view.members.first(where: { $0.certificateGap != nil && !seen.view.isOutOfReach($0) }) {
+                throw StepFailure(
+                    .failed,
+                    "the certificate of \(down.reference) may still be from another CA: \(down.certificateGap ?? "")",
+                    help: "bring that member back, or remove it, and check again")
+            }
         }
-        let notes = try checkAccepted(seen)
+        let notes = try seen.view.certificateGaps.map { "warning: \($0)" } + checkAccepted(seen)
         var outputs = Outputs()
         outputs.certificates = all.map(CertificateSummary.init)
         return Prediction(outputs: outputs, notes: notes)
@@ -181,7 +193,7 @@ extension Certificate {
 extension ClusterView {
     /// Whether an authority issued a certificate that is in use.
     fileprivate func hasIssued(_ authority: Certificate) -> Bool {
-        certificates.contains { !$0.isAuthority && $0.certificate.isIssued(by: authority) }
+        certificates.contains { !$0.isAuthority && $0.isIssued(by: authority) }
     }
 }
 

@@ -1,7 +1,9 @@
+import ClusterObservation
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
 import PlaybookRecord
+import SystemTools
 
 /// `check-hash`: fails unless all members have the same data.
 struct CheckHash: Action {
@@ -59,6 +61,7 @@ struct CheckHash: Action {
 
     private func hashes(_ cluster: ClusterReader) async throws(StepFailure) -> [MemberHash] {
         let view = try await cluster.view()
+        try view.expectInReach(view.voters, or: .failed)
         if let revision { return try await hashes(of: view, revision, cluster) }
         // Members cache the hash of a compacted revision as it was before the compaction, until they restart. The
         // latest revision, requested as 0, is always calculated again.
@@ -86,25 +89,25 @@ struct CheckHash: Action {
     private func hash(
         of member: MemberView, _ revision: Int64, _ cluster: ClusterReader
     ) async throws(StepFailure) -> MemberHash {
-        guard let endpoint = member.endpoint else {
+        guard member.endpoint != nil else {
             throw StepFailure(.failed, "cannot read the hash of \(member.reference): \(member.healthProblem)")
         }
-        let response = try await hash(at: endpoint, revision, cluster)
+        let response = try await response(of: member, revision, cluster)
         let hashed = response.hashRevision > 0 ? response.hashRevision : revision
         return MemberHash(member, hashed == 0 ? response.header.revision : hashed, response)
     }
 
     // A follower may not have reached the revision of another member yet.
-    private func hash(
-        at endpoint: EtcdEndpoint, _ revision: Int64, _ cluster: ClusterReader
+    private func response(
+        of member: MemberView, _ revision: Int64, _ cluster: ClusterReader
     ) async throws(StepFailure) -> HashKVResponse {
         for _ in 1..<Self.looks {
-            do throws(StepFailure) { return try await cluster.hash(at: endpoint, revision: revision) } catch {
+            do throws(StepFailure) { return try await cluster.hash(of: member, revision: revision) } catch {
                 guard error.code == .futureRevision, self.revision == nil else { throw error }
                 try await cluster.sleep(.milliseconds(200))
             }
         }
-        return try await cluster.hash(at: endpoint, revision: revision)
+        return try await cluster.hash(of: member, revision: revision)
     }
 
     private static func agree(_ hashes: [MemberHash]) -> Bool {

@@ -1,3 +1,4 @@
+import ClusterObservation
 import PlaybookEngine
 import PlaybookLanguage
 import PlaybookRecord
@@ -13,8 +14,8 @@ struct CheckHealth: Action {
         blocked. A database that fills 80% of its quota and a certificate that expires within 30 days are \
         reported, but do not fail the step.
 
-        If the members take clients only from their own hosts, as those of k0s do, the step checks the member of \
-        this host. The others must keep sending messages to it.
+        If this host can reach only some members, as through a forwarded port or on k0s, the step checks those. The \
+        others must keep sending messages to them.
         """
     static let examples = [
         ActionExample(
@@ -46,6 +47,7 @@ struct CheckHealth: Action {
 
     func predict(_ seen: ClusterView) throws(StepFailure) -> Prediction<Outputs> {
         if maxLag != nil || maxLatency != nil { for member in seen.members { try member.expectShown() } }
+        if maxLag != nil || maxLatency != nil { try seen.expectInReach(seen.members, or: .failed) }
         let complaints = self.complaints(seen)
         guard complaints.isEmpty else {
             throw StepFailure(
@@ -55,16 +57,18 @@ struct CheckHealth: Action {
         var outputs = Outputs()
         outputs.healthy = true
         outputs.members = seen.members.map { MemberHealth($0, seen) }
-        let remote = seen.members.filter(seen.worksOnItsHost).map {
-            "\($0.reference) sends messages to this member; only a run on its own host can check more"
+        let remote = seen.members.filter(seen.worksOutOfReach).map {
+            seen.isConfinedToItsHost($0)
+                ? "\($0.reference) sends messages to this member; only a run on its own host can check more"
+                : "warning: \($0.reference) sends messages to the others, and was not checked further: \($0.healthProblem)"
         }
         return Prediction(outputs: outputs, notes: [seen.fullest].compactMap { $0 } + remote + seen.warnings())
     }
 
     private func complaints(_ view: ClusterView) -> [String] {
         // The CORRUPT alarm is reported with the other alarms below.
-        var complaints = view.members.filter { !$0.isServing && !view.worksOnItsHost($0) }.map { member in
-            let silence = view.isConfinedToItsHost(member) ? ", and no message from it was seen here" : ""
+        var complaints = view.members.filter { !$0.isServing && !view.worksOutOfReach($0) }.map { member in
+            let silence = view.isOutOfReach(member) ? ", and no message from it was seen here" : ""
             return "\(member.reference): \(member.healthProblem)\(silence)"
         }
         if !view.isLed { complaints.append(view.missingLeader) }
@@ -92,10 +96,17 @@ struct CheckHealth: Action {
     }
 
     private static func help(_ view: ClusterView) -> String? {
-        guard view.hasQuorum else { return ClusterView.lostQuorum }
-        let silent = view.members.filter { !$0.isReachable && !view.worksOnItsHost($0) }
+        guard view.hasQuorum else { return view.helpWithoutQuorum }
+        if view.members.contains(where: \.respondsWithError) { return ClusterView.respondingWithErrors }
+        let silent = view.members.filter { !$0.isReachable && !view.worksOutOfReach($0) }
         if silent.contains(where: { view.isConfinedToItsHost($0) && $0.peerReport == nil }) {
             return "run etcd-playbook health on the host of that member"
+        }
+        if silent.contains(where: view.mayWorkOutOfReach) { return ClusterView.reachEachMember }
+        // A member that the others hear from needs no replacement.
+        if !silent.isEmpty, silent.allSatisfy(\.isWorking) {
+            return
+                "the other members hear from it: check its client port, its certificate and the network from this host"
         }
         return silent.isEmpty ? nil : ClusterView.lostMember
     }
@@ -130,7 +141,7 @@ extension ClusterView {
 struct MemberHealth: OutputRecord {
     @Output("The member's name.") var name: String?
     @Output("The member's id, in hexadecimal.") var id: String?
-    @Output("Whether it is healthy; missing if it takes clients only from another host.") var healthy: Bool?
+    @Output("Whether it is healthy; missing if this host has no way to it.") var healthy: Bool?
     @Output("leader, follower or learner.") var role: String?
     @Output("How many raft entries it is behind the leader.") var lag: Int64?
     @Output("Its response time.") var latency: PlaybookDuration?
@@ -143,7 +154,7 @@ struct MemberHealth: OutputRecord {
     init(_ member: MemberView, _ view: ClusterView) {
         name = member.name
         id = member.hexID
-        let isSeen = !view.worksOnItsHost(member)
+        let isSeen = !view.worksOutOfReach(member)
         healthy = isSeen ? member.isHealthy : nil
         role = member.role(in: view)
         lag = member.withheld == nil && isSeen ? Int64(clamping: view.lag(of: member)) : nil

@@ -1,5 +1,6 @@
 import BackupPlaces
 import ClusterBackup
+import ClusterObservation
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -176,13 +177,12 @@ struct RecordState: Action {
         UInt32]
     {
         var hashes: [UInt64: UInt32] = [:]
-        for member in view.healthyVoters {
-            guard let endpoint = member.endpoint else { continue }
+        for member in view.healthyVoters where member.endpoint != nil {
             // Members cache an outdated hash of a compacted revision; that of the newest one is always calculated.
             do throws(StepFailure) {
-                var answer = try await cluster.hash(at: endpoint, revision: 0)
+                var answer = try await cluster.hash(of: member, revision: 0)
                 if answer.header.revision != view.revision {
-                    answer = try await cluster.hash(at: endpoint, revision: view.revision)
+                    answer = try await cluster.hash(of: member, revision: view.revision)
                 }
                 hashes[member.id] = answer.hash
             } catch { guard error.code == .futureRevision || error.code == .compacted else { throw error } }

@@ -1,3 +1,4 @@
+import ClusterObservation
 import PlaybookEngine
 import PlaybookLanguage
 import PlaybookRecord

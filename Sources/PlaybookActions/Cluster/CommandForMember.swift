@@ -31,9 +31,25 @@ extension MemberCommand {
             "warning: \($0) stays as it is in the command; placeholders are {name}, {host} and {id}"
         }
     }
+
+    /// The warning for a command that lets a package restart etcd, and then reboots while the new process serves.
+    var notesOnReboot: [String] {
+        let line = words.joined(separator: " ")
+        guard let patch = line.firstRange(of: /\b(apt|apt-get|dnf|yum|zypper)\b/),
+            let reboot = line[patch.upperBound...].firstRange(of: /\b(reboot|shutdown)\b/),
+            !line[patch.upperBound..<reboot.lowerBound].contains("stop")
+        else { return [] }
+        return [
+            "warning: a new package can restart etcd before the reboot, and the next host must not follow then; "
+                + "write \"sudo systemctl stop etcd\" before the reboot"
+        ]
+    }
 }
 
 extension StartedCommand {
+    /// Whether it has ended as ssh does when it loses its connection, as in a reboot.
+    var hasLostConnection: Bool { status == .exited(255) }
+
     /// Whether it has ended with another exit code than 0.
     var hasFailed: Bool { status.map { $0 != .exited(0) } ?? false }
 
@@ -46,5 +62,5 @@ extension StartedCommand {
     }
 }
 
-/// How long a failed command may still take effect. `ssh HOST reboot` ends with 255 before etcd stops.
+/// How long a failed command may still take effect.
 let graceOfFailedCommand = Duration.seconds(15)

@@ -1,3 +1,4 @@
+import ClusterObservation
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -6,6 +7,7 @@ import PlaybookRecord
 /// `member-add`: adds a member to the cluster, as a learner by default.
 struct MemberAdd: Action {
     static let name = "member-add"
+    static let needs = ClusterNeed.quorum
     static let summary = "Add a member to the cluster, as a learner by default."
     static let discussion = """
         Without command, this step only registers the member. Start etcd on its host yourself afterwards, with the \

@@ -1,3 +1,4 @@
+import ClusterObservation
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -7,12 +8,14 @@ import YAMLSyntax
 /// `member-promote`: makes a learner a voter.
 struct MemberPromote: Action {
     static let name = "member-promote"
+    static let needs = ClusterNeed.quorum
     static let summary = "Promote a learner to a voter after it has caught up with the leader."
     static let discussion = """
         If the member is already a voter, nothing changes. etcd promotes a learner that has nine tenths of the \
         leader's log, which can still be far behind, and does not check whether the learner is running. This step \
         also requires that the learner responds and is at most 5000 entries behind. With wait: true (the default), \
-        it waits for this until the step's timeout, also for a new member that has not started yet.
+        it waits for this until the step's timeout, also for a new member that has not started yet. Through a \
+        forwarded port or a load balancer, the learner cannot be asked: the other members must then hear from it.
         """
     static let examples = [
         ActionExample(
@@ -70,7 +73,7 @@ struct MemberPromote: Action {
             throw StepFailure(
                 .failed, "\(target.reference) has not been started", help: "start it, or set wait: true")
         }
-        if !wait, let late = Self.lateness(of: target, in: seen) { throw .late(late) }
+        if !wait, !seen.isOutOfReach(target), let late = Self.lateness(of: target, in: seen) { throw .late(late) }
         let effect = Effect("promote", .memberPromote(target.reference), before: "learner", after: "voter")
         let fragile = "warning: a cluster of two voters stops if either of them fails: add a third one soon"
         return Prediction(
@@ -86,7 +89,7 @@ struct MemberPromote: Action {
         while true {
             do throws(StepFailure) {
                 if isWaiting { try await performer.reader.sleep(.milliseconds(500)) }
-                let view = try await performer.reader.view()
+                let view = try await Self.view(with: target, performer.reader)
                 if let started = view.member(target.id), started.isStarted, !target.isStarted {
                     guard case .one(started) = view.find(member) else { throw .otherName(started, member) }
                 }
@@ -113,6 +116,20 @@ struct MemberPromote: Action {
         }
     }
 
+    /// The cluster, with what the others hear from a learner that this host has no way to.
+    private static func view(with learner: MemberView, _ cluster: ClusterReader) async throws(StepFailure)
+        -> ClusterView
+    {
+        let view = try await cluster.view()
+        guard view.member(learner.id).map(view.isOutOfReach) == true else { return view }
+        let heard = try await cluster.view(quotas: true)
+        // Without metrics, waiting would not show more.
+        if heard.members.allSatisfy({ !$0.isReachable || $0.metricsGap != nil }) {
+            try heard.expectInReach(heard.members.filter { $0.id == learner.id })
+        }
+        return heard
+    }
+
     private static func endpoints(in view: ClusterView, with promoted: MemberView) -> String {
         view.members.filter { !$0.isLearner || $0.id == promoted.id }.sorted { $0.name < $1.name }
             .flatMap(\.clientURLs).joined(separator: ",")
@@ -121,7 +138,9 @@ struct MemberPromote: Action {
     /// Why the learner must not be promoted yet. etcd would also promote one that has stopped after it had caught up.
     private static func lateness(of learner: MemberView, in view: ClusterView) -> String? {
         guard let now = view.member(learner.id) else { return nil }
-        guard now.isReachable else { return "\(now.reference) does not respond: \(now.healthProblem)" }
+        guard now.isReachable || view.worksOutOfReach(now) else {
+            return "\(now.reference) does not respond: \(now.healthProblem)"
+        }
         let late = view.laggingMembers(among: [now])
         return late.isEmpty ? nil : view.words(ofLag: late)
     }

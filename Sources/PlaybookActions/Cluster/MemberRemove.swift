@@ -1,3 +1,4 @@
+import ClusterObservation
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -6,6 +7,7 @@ import PlaybookRecord
 /// `member-remove`: removes a member permanently.
 struct MemberRemove: Action {
     static let name = "member-remove"
+    static let needs = ClusterNeed.quorum
     static let summary = "Remove a member from the cluster permanently."
     static let discussion = """
         The data of a removed member cannot be used to rejoin. If the cluster has no such member, the step fails, \

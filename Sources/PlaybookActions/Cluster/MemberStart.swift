@@ -23,7 +23,10 @@ struct MemberStart: Sendable {
         let end = ContinuousClock.now + limit
         var failed: ContinuousClock.Instant?
         while true {
-            if command.hasFailed { failed = failed ?? .now }
+            if command.hasFailed, failed == nil {
+                failed = .now
+                performer.remark("\(name): \(await command.words())")
+            }
             // The member list shows its name once it has joined, also if this host cannot reach it.
             let members = try? await performer.reader.members()
             if members?.contains(where: { $0.id == id && $0.isStarted }) == true {

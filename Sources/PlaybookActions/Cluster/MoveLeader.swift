@@ -1,3 +1,4 @@
+import ClusterObservation
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -40,6 +41,7 @@ struct MoveLeader: Action {
     func predict(_ seen: ClusterView) throws(StepFailure) -> Prediction<Outputs> {
         if seen.withholdsLeader { for voter in seen.voters { try voter.expectShown() } }
         guard let leader = seen.leader else { throw StepFailure(.failed, "no leader to move: \(seen.missingLeader)") }
+        if to == nil, Self.successor(of: leader, in: seen) == nil { try seen.expectInReach(seen.voters) }
         guard
             let target = try to.map({ selector throws(StepFailure) in try seen.require(selector) })
                 ?? Self.successor(of: leader, in: seen)
@@ -50,6 +52,7 @@ struct MoveLeader: Action {
         guard target.id != leader.id else {
             return Prediction(outputs: outputs, notes: ["\(target.reference) is already the leader"])
         }
+        try seen.expectInReach([leader, target])
         guard leader.isReachable else { throw .leaderNotReached(leader, "only the leader can transfer leadership") }
         let effect = Effect(
             "move", .leader(to: target.reference), before: "\(leader.reference)", after: "\(target.reference)",

@@ -1,3 +1,4 @@
+import ClusterObservation
 import PlaybookEngine
 import PlaybookLanguage
 import PlaybookRecord
@@ -89,21 +90,4 @@ struct ReadinessCheck {
             help: "check the members with etcd-playbook health, then resume; finished members are skipped",
             next: .resume)
     }
-}
-
-/// Since when the current leader has led. Each election has a term of its own, so a leader with the same term has led all the
-/// time.
-struct LeaderStability {
-    private var leadership: [UInt64] = []
-    private var since: ContinuousClock.Instant?
-
-    mutating func see(_ view: ClusterView, at now: ContinuousClock.Instant) {
-        let term = view.members.compactMap(\.status?.raftTerm).max() ?? 0
-        let seen = view.leader.map { [$0.id, term] } ?? []
-        guard seen != leadership || since == nil else { return }
-        leadership = seen
-        since = seen.isEmpty ? nil : now
-    }
-
-    func duration(at now: ContinuousClock.Instant) -> Duration { since.map { $0.duration(to: now) } ?? .zero }
 }

@@ -1,3 +1,4 @@
+import ClusterObservation
 import PlaybookEngine
 import PlaybookLanguage
 import PlaybookRecord
@@ -16,9 +17,14 @@ struct Restart: Action {
         replaced; {host} is the host of the member's first peer URL. Without a command, the step shows message for \
         each member, and waits for the operator.
 
-        The cluster decides whether a restart has happened, not the exit code: the start time on the member's \
-        /metrics page must change, and the member must serve again. The step stops if the member does not restart or \
-        does not come back, or if the command restarts another one. resume restarts no member twice.
+        The cluster decides whether a restart has happened, not the exit code. A member is back when the start time on \
+        its /metrics page has changed, it has served for stay-up, and it still knows the same voters. The step stops if \
+        the member does not restart or does not come back, or if the command restarts another one. resume restarts no \
+        member twice.
+
+        If ssh loses its connection (exit code 255) when etcd has already restarted, the host may be about to reboot. \
+        The member must then stay up for 2 minutes by default, or restart once more. A command that installs packages \
+        and then reboots should stop etcd before the reboot, so that nothing needs to be guessed.
         """
     static let examples = [
         ActionExample(
@@ -53,6 +59,8 @@ struct Restart: Action {
     @Argument("The members: all, or a list.") var members: AllOrList<MemberSelector> = .all
     @Argument("Only members for which this is true; it can use member.") var `where`: MemberExpression?
     @Argument("The time limit for one member.") var memberTimeout = PlaybookDuration.minutes(5)
+    @Argument("How long the new process must serve before the member counts as back; 1s by default.")
+    var stayUp: PlaybookDuration?
     @Argument("The conditions for continuing with the next member.") var settle: ReadinessCheck.Settle?
     @Argument("Accept that the cluster has no quorum in the meantime, as is always the case with one or two members.")
     var allowDowntime = false
@@ -92,6 +100,7 @@ struct Restart: Action {
             } else if let reason = try reasonToLeave(member, view, cluster) {
                 seen.notes.append("skipped: \(member.reference): \(reason)")
             } else {
+                try await cluster.expectOwnAddress(of: member, in: view)
                 try expectProof(for: member, view, cluster)
                 seen.targets.append(member)
             }
@@ -108,7 +117,7 @@ struct Restart: Action {
         seen.notes +=
             cluster.isRehearsal
             ? ["the rehearsal restarts its copy, and does not check until"]
-            : command.notes + cluster.notesOnProgram(of: command.words)
+            : command.notes + command.notesOnReboot + cluster.notesOnProgram(of: command.words)
         return seen
     }
 
@@ -136,6 +145,12 @@ struct Restart: Action {
             names.append(member.name)
         }
         for member in seen.finished {
+            // A member that came back alone must not pass for restarted because the run is resumed.
+            if cluster.earlierCalls.contains(where: { $0.intent.quorum?.voters ?? 1 > 1 }),
+                (try? await cluster.members(knownTo: member))?.count == 1
+            {
+                throw .standsAlone("\(member.reference) was restarted before the run was interrupted")
+            }
             try await watch(member, view, performer).awaitCondition()
             try await passGate(after: member)
         }
@@ -272,6 +287,7 @@ struct Restart: Action {
         return RestartWatch(
             member: member, before: view, message: text, until: performer.reader.isRehearsal ? nil : until,
             limit: memberTimeout.duration, conditionLimit: min(gate.timeout, memberTimeout.duration),
+            stayUp: stayUp?.duration,
             performer: performer)
     }
 }

@@ -1,3 +1,5 @@
+import ClusterObservation
+import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
 import PlaybookRecord
@@ -17,8 +19,13 @@ struct RestartProof {
     /// Without a start time, the member was down or `until` was false.
     func holds(for member: MemberView, in view: ClusterView, _ cluster: ClusterReader) -> Bool {
         guard let since else { return member.isHealthy && isMet(for: member, in: view, cluster) }
-        guard let now = member.runningSince else { return false }
-        return max(now.since(since), since.since(now)) > Self.leastDifference
+        return Self.differ(since, member.runningSince)
+    }
+
+    /// Whether two start times are those of different processes.
+    static func differ(_ first: Timestamp?, _ second: Timestamp?) -> Bool {
+        guard let first, let second else { return false }
+        return max(first.since(second), second.since(first)) > leastDifference
     }
 
     /// Whether `until` is true, or absent.
@@ -39,6 +46,8 @@ struct RestartWatch: Sendable {
     let limit: Duration
     /// The time limit for `until` after it.
     let conditionLimit: Duration
+    /// How long the new process must serve; nil for the usual times.
+    let stayUp: Duration?
     let performer: Performer
 
     private var cluster: ClusterReader { performer.reader }
@@ -61,6 +70,7 @@ struct RestartWatch: Sendable {
             // A run that is told to stop keeps its lock until the member is back.
             return try await performer.finishing { try await run(words, effect) }
         }
+        if result.isDone { try await expectSameVoters() }
         if let other = result.other {
             let what = result.isDone ? "as well as" : "instead of"
             throw StepFailure(
@@ -69,6 +79,26 @@ struct RestartWatch: Sendable {
                     + "\(other.name) has restarted")
         }
         try await awaitCondition()
+    }
+
+    /// A member that starts with `--force-new-cluster` removes all others, and then looks healthy.
+    private func expectSameVoters() async throws(StepFailure) {
+        let asked = (try? await cluster.view().member(member.id)).flatMap { $0.isReachable ? $0 : nil } ?? member
+        guard !asked.isLearner, before.voters.count > 1 else { return }
+        let listed: [Member]
+        do { listed = try await cluster.members(knownTo: asked) } catch {
+            return performer.note("warning: the member list of \(member.reference) was not checked: \(error.message)")
+        }
+        let lost = before.voters.filter { voter in !listed.contains { $0.id == voter.id } }
+        guard !lost.isEmpty else { return }
+        let what =
+            "after its restart, \(member.reference) no longer lists \(lost.map(\.name).joined(separator: " and "))"
+        guard listed.count == 1 else {
+            throw StepFailure(
+                .failed, what, help: "find out who has changed the members; if that was intended, resume", next: .resume
+            )
+        }
+        throw .standsAlone(what)
     }
 
     private func made(_ result: Result, _ effect: Effect) -> [Effect] {
@@ -85,37 +115,27 @@ struct RestartWatch: Sendable {
 
     // MARK: Waiting
 
-    /// The time in which the old process did not serve, and the new one not yet.
-    private struct Absence {
-        private var lastServed = Timestamp.now()
-        private var hasLeft = false
-        private(set) var back: Timestamp?
-
-        mutating func see(isHealthy: Bool, isNew: Bool) {
-            if isNew || !isHealthy { hasLeft = true } else if !hasLeft { lastServed = .now() }
-            back = isNew && isHealthy ? back ?? .now() : nil
-        }
-
-        func note(_ effect: Effect, _ performer: Performer) {
-            let seconds = (back ?? .now()).since(lastServed) / .seconds(1)
-            performer.noteAbsence(effect, from: lastServed, seconds: hasLeft ? max(seconds, 0) : 0)
-        }
-    }
-
     /// - Returns: whether the old process still serves.
-    private func look(_ view: ClusterView?, _ absence: inout Absence) -> Bool {
+    private func look(_ view: ClusterView?, _ comeback: inout Comeback) -> Bool {
         guard let view, let now = view.member(member.id) else {
-            absence.see(isHealthy: false, isNew: false)
+            comeback.see(.away, at: .now)
             return false
         }
         let isNew = RestartProof(member.runningSince, until).holds(for: now, in: view, cluster)
-        absence.see(isHealthy: now.isHealthy, isNew: isNew)
+        comeback.see(!now.isHealthy ? .away : isNew ? .new(started: now.runningSince) : .old, at: .now)
         return now.isHealthy && !isNew
     }
 
+    private func note(_ comeback: Comeback, _ effect: Effect) {
+        let (start, length) = comeback.absence(at: .now)
+        let age = Int64(start.duration(to: .now) / .milliseconds(1))
+        let from = Timestamp(milliseconds: Timestamp.now().milliseconds - age)
+        performer.noteAbsence(effect, from: from, seconds: length / .seconds(1))
+    }
+
     private func run(_ words: [String], _ effect: Effect) async throws(StepFailure) -> Result {
-        var absence = Absence()
-        defer { absence.note(effect, performer) }
+        var comeback = Comeback(stayUp: cluster.isRehearsal ? .zero : stayUp, limit: limit, at: .now)
+        defer { note(comeback, effect) }
         let command = try await performer.start(words, for: member.name)
         var end = ContinuousClock.now + limit
         var failed: ContinuousClock.Instant?
@@ -123,52 +143,62 @@ struct RestartWatch: Sendable {
         while true {
             // Read first: only a look after the end of the command shows all that it has done.
             let hasEnded = command.status != nil
-            if command.hasFailed { failed = failed ?? .now }
+            if command.hasFailed, failed == nil {
+                failed = .now
+                if command.hasLostConnection { comeback.loseConnection(at: .now) }
+                performer.remark("\(member.name): \(await command.words())")
+            }
             // The command cannot be taken back, so a failure to look does not end the wait.
             var (view, trouble) = (ClusterView?.none, String?.none)
             do throws(StepFailure) { view = try await cluster.viewIfReachable(quotas: true, peers: false) } catch {
                 trouble = error.kind == .cancelled ? nil : error.message
             }
-            let isOld = look(view, &absence)
+            let isOld = look(view, &comeback)
             let other = view.flatMap(restartedOther)
-            if hasEnded, absence.back != nil || other != nil && isOld {
+            let isBack = comeback.isBack(at: .now)
+            if hasEnded, isBack || other != nil && isOld {
                 let words = await command.words()
                 if command.hasFailed, other == nil { performer.note("\(member.reference) is back, although \(words)") }
-                return Result(isDone: absence.back != nil, other: other, command: words)
+                return Result(isDone: isBack, other: other, command: words)
             }
-            if isOld, let failed, min(failed + graceOfFailedCommand, end) <= .now {
+            // Other services of a host can take minutes to stop before etcd does.
+            if isOld, !command.hasLostConnection, let failed, min(failed + graceOfFailedCommand, end) <= .now {
                 throw await notRestarted(by: command)
             }
-            if ContinuousClock.now >= end, !hasEnded, !isEnded, absence.back != nil {
+            if ContinuousClock.now >= end, !hasEnded, !isEnded, comeback.serves {
                 // ssh can hang after a reboot. The member must outlive its end.
                 await command.stop()
+                comeback.endCommand()
                 (isEnded, end) = (true, .now + .seconds(5))
-            } else if ContinuousClock.now >= end || Task.isCancelled {
+            } else if ContinuousClock.now >= end && !(hasEnded && comeback.mayStay(beyond: end)) || Task.isCancelled {
                 throw await gaveUp(isOld: isOld, view, trouble, command)
             }
-            cluster.wait(for: absence.back != nil ? "the command to end" : waiting(isOld: isOld))
+            let rest =
+                hasEnded
+                ? "\(member.reference) to stay up for \(PlaybookDuration(comeback.stay))" : "the command to end"
+            cluster.wait(for: comeback.serves ? rest : waiting(isOld: isOld))
             try? await cluster.sleep(.milliseconds(200))
         }
     }
 
     private func instruct(_ effect: Effect) async throws(StepFailure) -> Result {
-        var absence = Absence()
-        defer { absence.note(effect, performer) }
+        var comeback = Comeback(stayUp: stayUp, limit: limit, at: .now)
+        defer { note(comeback, effect) }
         var instruction = newInstruction
         let end = ContinuousClock.now + limit
         while true {
             let view = try await cluster.viewIfReachable(quotas: true)
-            let isOld = look(view, &absence)
-            let unmet = absence.back == nil ? nil : unmet(in: view)
-            if absence.back != nil, unmet == nil { return Result(isDone: true) }
-            guard ContinuousClock.now < end else {
+            let isOld = look(view, &comeback)
+            let unmet = comeback.serves ? unmet(in: view) : nil
+            if comeback.isBack(at: .now), unmet == nil { return Result(isDone: true) }
+            guard ContinuousClock.now < end || unmet == nil && comeback.mayStay(beyond: end) else {
                 let late = "\(member.reference) \(isOld ? "was not restarted" : "did not come back")"
                 throw StepFailure(
                     .timedOut, unmet ?? "\(late) within \(PlaybookDuration(limit))",
                     help: "resume the run, and follow its instruction; member-timeout sets the time", next: .resume)
             }
             try await instruction.see(view, about: [member.id])
-            cluster.wait(for: unmet ?? waiting(isOld: isOld))
+            cluster.wait(for: unmet ?? (comeback.serves ? "\(member.reference) to stay up" : waiting(isOld: isOld)))
             try await cluster.sleep(.milliseconds(500))
         }
     }
@@ -215,10 +245,10 @@ struct RestartWatch: Sendable {
 
     private func waiting(isOld: Bool) -> String { "\(member.reference) to \(isOld ? "stop" : "come back")" }
 
-    /// A command that was killed or has lost its connection, for which ssh has 255, may still take effect.
+    /// A command that was killed may still take effect.
     private func notRestarted(by command: any StartedCommand) async -> StepFailure {
         let words = await command.words()
-        guard case .exited(let code)? = command.status, code != 255 else {
+        guard case .exited? = command.status else {
             return StepFailure(
                 .unknown, "\(member.reference) has not restarted so far: \(words)", help: Self.helpIfOpen, next: .assume
             )
@@ -261,5 +291,17 @@ struct RestartWatch: Sendable {
         return StepFailure(
             .unknown, "\(member.reference) was not restarted \(time)\(rest); \(words)",
             help: first + Self.helpIfOpen, next: .assume)
+    }
+}
+
+extension StepFailure {
+    /// The failure for a member that has come back without the others.
+    static func standsAlone(_ what: String) -> StepFailure {
+        StepFailure(
+            .failed, "\(what), and is a cluster of its own",
+            help:
+                "it was probably started with --force-new-cluster or ETCD_FORCE_NEW_CLUSTER. Remove that setting, and "
+                + "check with etcd-playbook health which members still serve before you restart any other",
+            next: .newRun)
     }
 }

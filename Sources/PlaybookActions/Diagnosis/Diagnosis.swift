@@ -1,3 +1,4 @@
+package import ClusterObservation
 package import EtcdClient
 package import PlaybookEngine
 package import PlaybookRecord
@@ -20,11 +21,11 @@ package struct Diagnosis: Sendable {
     package static func run(
         _ cluster: ClusterReader, for length: Duration, metrics: [EtcdEndpoint], from view: ClusterView? = nil
     ) async throws(StepFailure) -> DiagnosisRecord {
-        let probe = ClusterProbe(cluster, metrics: metrics)
+        let probe = cluster.probe(metrics: metrics)
         var diagnosis = Diagnosis()
         var known = view
         for number in 0..<max(Int((length / ObservedPeriod.length - 0.01).rounded(.up)), 1) {
-            do throws(StepFailure) {
+            do throws(ObservationFailure) {
                 // If no member responds any more, the probes show that.
                 let view =
                     if let known { number == 0 ? known : (try? await probe.view()) ?? known } else {
@@ -33,11 +34,11 @@ package struct Diagnosis: Sendable {
                 known = view
                 var period = try await probe.period(of: view)
                 if period.members.contains(where: { PeriodRules.isHeavy(MemberFigures($0, in: period)) }) {
-                    period.busiest = await probe.busiestPrefix()
+                    period.busiest = await cluster.busiestPrefix()
                 }
                 diagnosis.add(period)
             } catch {
-                guard number > 0 else { throw error }
+                guard number > 0 else { throw StepFailure(error) }
                 break
             }
         }

@@ -1,6 +1,7 @@
+package import ClusterObservation
 import EtcdClient
 import EtcdSnapshot
-package import PlaybookEngine
+import PlaybookEngine
 package import PlaybookRecord
 import SystemTools
 

@@ -1,3 +1,4 @@
+import ClusterObservation
 package import EtcdClient
 import EtcdSnapshot
 import Glibc
@@ -155,7 +156,7 @@ package struct LocalMember: Sendable {
         guard let child = try? await ChildProcess.start(launch) else { return nil }
         let status = await child.wait(within: .seconds(10))
         await child.kill()
-        guard let status, status != .exited(127), let bytes = try? output.read(from: 0, count: 4096) else { return nil }
+        guard let status, let bytes = try? output.read(from: 0, count: 4096) else { return nil }
         return (status == .exited(0), String(decoding: bytes, as: UTF8.self))
     }
 }

@@ -1,4 +1,5 @@
-package import PlaybookEngine
+package import ClusterObservation
+import PlaybookEngine
 package import PlaybookRecord
 
 /// Finds the causes in one observed period. It is a pure function of that observation.

@@ -1,3 +1,4 @@
+import ClusterObservation
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -6,6 +7,7 @@ import PlaybookRecord
 /// `compact`: discards old revisions.
 struct Compact: Action {
     static let name = "compact"
+    static let needs = ClusterNeed.quorum
     static let otherNames = ["compaction"]
     static let summary = "Discard old revisions, so that their space can be reused."
     static let discussion = """

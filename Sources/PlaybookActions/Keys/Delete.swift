@@ -1,4 +1,5 @@
 import ClusterBackup
+import ClusterObservation
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -7,6 +8,7 @@ import PlaybookRecord
 /// `delete`: deletes a key or a range of keys.
 struct Delete: Action {
     static let name = "delete"
+    static let needs = ClusterNeed.keys
     static let otherNames = ["remove", "rm", "delete-prefix"]
     static let summary = "Delete a key or a range of keys."
     static let discussion = """

@@ -1,4 +1,5 @@
 import ClusterBackup
+import ClusterObservation
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -7,6 +8,7 @@ import PlaybookRecord
 /// `get`: reads keys for later steps.
 struct Get: Action {
     static let name = "get"
+    static let needs = ClusterNeed.keys
     static let otherNames = ["read", "list"]
     static let summary = "Read a key or a range of keys."
     static let discussion = """

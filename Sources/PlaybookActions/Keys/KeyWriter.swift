@@ -3,6 +3,7 @@ import EtcdClient
 import PlaybookEngine
 import PlaybookRecord
 import Synchronization
+import SystemTools
 
 /// Changes of keys that belong together: one transaction makes all of them, or none if a key has changed since it was
 /// read.

@@ -1,4 +1,5 @@
 import ClusterBackup
+import ClusterObservation
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -7,6 +8,7 @@ import PlaybookRecord
 /// `mirror`: copies the keys below a prefix from another cluster or another prefix.
 struct Mirror: Action {
     static let name = "mirror"
+    static let needs = ClusterNeed.keys
     static let otherNames = ["make-mirror", "copy"]
     static let summary = "Copy the keys under a prefix from another cluster or to another prefix."
     static let discussion = """

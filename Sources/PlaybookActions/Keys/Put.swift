@@ -1,4 +1,5 @@
 import ClusterBackup
+import ClusterObservation
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -7,6 +8,7 @@ import PlaybookRecord
 /// `put`: writes one key, unless it already has the value.
 struct Put: Action {
     static let name = "put"
+    static let needs = ClusterNeed.keys
     static let otherNames = ["set", "write"]
     static let summary = "Write a key unless it already holds the value."
     static let discussion = """

@@ -1,4 +1,5 @@
 import ClusterBackup
+import ClusterObservation
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -7,6 +8,7 @@ import PlaybookRecord
 /// A loop of `put` with `batch`: the puts of all its items, in shared transactions.
 struct PutBatch: Action {
     static let name = Put.name
+    static let needs = ClusterNeed.keys
     static let summary = Put.summary
     static let examples: [ActionExample] = []
     static let comparesBeforeWriting = true

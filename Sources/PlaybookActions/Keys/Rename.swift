@@ -1,4 +1,5 @@
 import ClusterBackup
+import ClusterObservation
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -7,6 +8,7 @@ import PlaybookRecord
 /// `rename`: gives keys another name, or another prefix.
 struct Rename: Action {
     static let name = "rename"
+    static let needs = ClusterNeed.keys
     static let otherNames = ["move", "mv"]
     static let summary = "Rename a key, or all keys under a prefix."
     static let discussion = """

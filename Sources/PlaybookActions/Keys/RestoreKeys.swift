@@ -1,5 +1,6 @@
 import BackupPlaces
 import ClusterBackup
+import ClusterObservation
 import EtcdClient
 import EtcdSnapshot
 import PlaybookEngine
@@ -10,6 +11,7 @@ import SystemTools
 /// `restore-keys`: writes keys as they were in a snapshot, or at an earlier revision.
 struct RestoreKeys: Action {
     static let name = "restore-keys"
+    static let needs = ClusterNeed.keys
     static let otherNames = ["undelete", "recover"]
     static let summary = "Bring keys back from a snapshot, or from an earlier revision of the cluster."
     static let discussion = """

@@ -1,4 +1,5 @@
 import ClusterBackup
+import ClusterObservation
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -7,6 +8,7 @@ import PlaybookRecord
 /// `sync`: makes the keys below a prefix equal to those of a file.
 struct Sync: Action {
     static let name = "sync"
+    static let needs = ClusterNeed.keys
     static let otherNames = ["apply"]
     static let summary = "Make all keys under a prefix equal to a file or folder, and delete the others."
     static let discussion = """

@@ -1,4 +1,5 @@
 import ClusterBackup
+import ClusterObservation
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -7,6 +8,7 @@ import PlaybookRecord
 /// `txn`: compares, then reads, writes and deletes, all at one revision.
 struct Transaction: Action {
     static let name = "txn"
+    static let needs = ClusterNeed.keys
     static let otherNames = ["transaction"]
     static let summary = "Compare keys, then read, write and delete keys in one transaction."
     static let discussion = """

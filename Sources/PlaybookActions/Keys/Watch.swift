@@ -1,3 +1,4 @@
+import ClusterObservation
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -6,6 +7,7 @@ import PlaybookRecord
 /// `watch`: waits until another client writes or deletes a key.
 struct Watch: Action {
     static let name = "watch"
+    static let needs = ClusterNeed.keys
     static let summary = "Wait until a key is written or deleted, at most for the step's timeout."
     static let discussion = """
         No event is missed after the step reports that it waits, even if the connection is lost in the meantime. \

@@ -1,3 +1,4 @@
+import ClusterObservation
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -6,6 +7,7 @@ import PlaybookRecord
 /// `lease-grant`: grants a lease.
 struct LeaseGrant: Action {
     static let name = "lease-grant"
+    static let needs = ClusterNeed.keys
     static let summary = "Grant a lease. Keys that are written with it are deleted when it expires."
     static let discussion = """
         The lease is not kept alive: it expires after its time to live, and its keys are deleted. Without id, the \

@@ -1,3 +1,4 @@
+import ClusterObservation
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -6,6 +7,7 @@ import PlaybookRecord
 /// `lease-list`: reads all leases and their keys.
 struct LeaseList: Action {
     static let name = "lease-list"
+    static let needs = ClusterNeed.keys
     static let otherNames = ["leases"]
     static let summary = "Output every lease, with the keys that are deleted when it ends."
     static let discussion = "Leases that end while the step reads them are left out."

@@ -1,3 +1,4 @@
+import ClusterObservation
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -6,6 +7,7 @@ import PlaybookRecord
 /// `lease-revoke`: revokes a lease, which deletes its keys.
 struct LeaseRevoke: Action {
     static let name = "lease-revoke"
+    static let needs = ClusterNeed.keys
     static let summary = "Revoke a lease and delete its keys."
     static let discussion = """
         If the lease does not exist, the step succeeds. A plan lists every key that is deleted. If the lease has \

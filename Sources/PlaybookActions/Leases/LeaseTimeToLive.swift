@@ -1,3 +1,4 @@
+import ClusterObservation
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -6,6 +7,7 @@ import PlaybookRecord
 /// `lease-time-to-live`: reads a lease.
 struct LeaseTimeToLive: Action {
     static let name = "lease-time-to-live"
+    static let needs = ClusterNeed.keys
     static let otherNames = ["lease-timetolive"]
     static let summary = "Read the remaining time of a lease and its keys."
     static let discussion = "If the lease does not exist, the step succeeds and exists is false."

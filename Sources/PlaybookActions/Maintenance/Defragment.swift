@@ -1,3 +1,4 @@
+import ClusterObservation
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -114,11 +115,13 @@ struct Defragment: Action {
         let isPlain = minReclaim == nil && `where` == nil && !view.hasAlarm(.noSpace)
         let hasFreedNothing = isPlain ? await Self.wasNeverCompacted(view, cluster) : false
         (seen.skipsSmallGains, seen.isForPlan) = (hasFreedNothing, cluster.isPlanning)
+        try view.expectInReach(try view.members(members).filter { !$0.isLearner })
         for member in try view.members(members) {
             // Releases differ in which of the small gains they skip, so a saved plan decides.
             let maySkip = isPlain && (cluster.isInSavedPlan(effect(on: member)).map { !$0 } ?? hasFreedNothing)
             let reason = try reasonToLeave(member, view, cluster) ?? (maySkip ? smallGain(member, view) : nil)
             guard let reason else {
+                try await cluster.expectOwnAddress(of: member, in: view)
                 seen.targets.append(member)
                 continue
             }
@@ -171,7 +174,7 @@ struct Defragment: Action {
     ) async throws(StepFailure) -> Outputs {
         var rest = seen.targets
         var done: [DefragmentedMember] = []
-        var leadership = LeaderStability()
+        var leadership = performer.reader.leadership
         var view = try await performer.reader.view()
         while !rest.isEmpty {
             leadership.see(view, at: .now)
@@ -324,7 +327,8 @@ struct Defragment: Action {
         _ member: MemberView, _ view: ClusterView, _ performer: Performer
     ) async throws(StepFailure) -> DefragmentedMember {
         guard let now = view.member(member.id), let endpoint = now.endpoint else { throw Self.notReached(member) }
-        try await Self.expect(member, at: endpoint, performer.reader)
+        // A load balancer or a moved URL must not send the call to another member.
+        _ = try await performer.reader.status(of: now)
         // The guards check every member before the call, and do not block any.
         let blocked = try await performer.perform(effect(on: now)) { client in
             let start = ContinuousClock.now
@@ -336,19 +340,8 @@ struct Defragment: Action {
             }
             return start.duration(to: .now)
         }
-        let after = try await performer.reader.status(of: endpoint)
+        let after = try await performer.reader.status(of: now)
         return DefragmentedMember(now, wasLeader: view.leader?.id == member.id, sizeAfter: after.dbSize, blocked)
-    }
-
-    // A load balancer or a moved URL must not send the call to another member.
-    private static func expect(
-        _ member: MemberView, at endpoint: EtcdEndpoint, _ reader: ClusterReader
-    ) async throws(StepFailure) {
-        let answering = try await reader.status(of: endpoint).header.memberID
-        guard answering != member.id else { return }
-        throw StepFailure(
-            .refused, "\(endpoint) now leads to member \(MemberID.format(answering)), not to \(member.reference)",
-            help: "use the members' own client URLs, not a load balancer")
     }
 
     private var gate: ReadinessCheck { (settle ?? Settle()).check }

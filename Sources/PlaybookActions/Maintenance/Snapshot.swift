@@ -1,5 +1,6 @@
 import BackupPlaces
 import ClusterBackup
+import ClusterObservation
 import Digests
 import EtcdClient
 import EtcdSnapshot
@@ -110,6 +111,7 @@ struct Snapshot: Action {
         let view = try await cluster.view()
         let sources = if let from { [try view.require(from)] } else { try SnapshotSources.ranked(view) }
         let source = sources[0]
+        if from != nil { try await cluster.expectOwnAddress(of: source, in: view) }
         if source.isLearner, let version = source.version, !ServerVersion.learnersSendSnapshots(version) {
             throw StepFailure(
                 .failed, "\(source.reference) is a learner, and learners of etcd \(version) cannot send snapshots",

@@ -1,4 +1,5 @@
 import ClusterBackup
+import ClusterObservation
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage

@@ -1,4 +1,5 @@
-package import PlaybookEngine
+package import ClusterObservation
+import PlaybookEngine
 package import PlaybookRecord
 
 /// A minor version of Kubernetes, and the etcd that belongs to it.

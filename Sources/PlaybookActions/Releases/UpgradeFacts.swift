@@ -1,8 +1,10 @@
 import BackupPlaces
 import ClusterBackup
+package import ClusterObservation
 import EtcdClient
 import EtcdSnapshot
 package import PlaybookEngine
+package import SystemTools
 
 /// What is known of a cluster before an upgrade.
 package struct UpgradeFacts: Sendable {
@@ -14,6 +16,8 @@ package struct UpgradeFacts: Sendable {
     var legacyKeys: [UInt64: LegacyKeys]
     /// The command lines of the members' processes, by the members' ids.
     var arguments: [UInt64: [String]] = [:]
+    /// The settings of the member on this host, whose variables and configuration file no command line shows.
+    package var local = Readout<MemberSettings>.absent
     /// What the members' databases tell, by the members' ids; empty if they were not read.
     var stored: [UInt64: StoredCluster]
     /// Why a member's database could not be read.

@@ -1,13 +1,15 @@
+import ClusterObservation
 import EtcdClient
 import EtcdSnapshot
 import PlaybookEngine
 package import PlaybookRecord
+import SystemTools
 
 extension UpgradeFacts {
     /// What the upgrade would meet.
     package var findings: [UpgradeFinding] {
         steps + membersInTrouble + clusterInTrouble + alarms + differences + legacy + oldRequests + unknownFlags
-            + authentication
+            + droppedSettings + authentication
     }
 
     func blocker(_ problem: String, _ cure: String) -> UpgradeFinding {
@@ -104,11 +106,17 @@ extension UpgradeFacts {
                 findings.append(
                     warning(
                         "\(member.reference) was not checked: \(member.healthProblem)", "run this check there, too"))
+            } else if view.mayWorkOutOfReach(member), !view.isConfinedToItsHost(member) {
+                findings.append(
+                    blocker("\(member.reference) was not checked: \(member.healthProblem)", ClusterView.reachEachMember)
+                )
             } else if !member.isHealthy {
                 findings.append(
                     blocker(
                         "\(member.reference) is not healthy: \(member.healthProblem)",
-                        "repair it, or replace it with the playbook replace-member"))
+                        member.respondsWithError
+                            ? ClusterView.respondingWithErrors
+                            : "repair it, or replace it with the playbook replace-member"))
             } else if member.isLearner {
                 findings.append(
                     warning(
@@ -235,7 +243,7 @@ extension UpgradeFacts {
                 usesDatabase ? .blocker : .warning,
                 "the members in the database of \(members.map(\.shortName).joined(separator: ", ")) could not be compared "
                     + "with those of the cluster: \(message ?? "")",
-                cure: failure?.kind == .denied
+                cure: failure?.kind == .denied || failure?.code == .userNotFound
                     ? "run the check as a user with the role root" : failure?.help ?? "run the check again")
         }
     }
@@ -386,6 +394,53 @@ extension UpgradeFacts {
                     + (replacements.isEmpty ? "" : " and write instead: " + replacements.joined(separator: " ")))
         }
     }
+
+    /// The member of this host, with its settings.
+    private var ownMember: (member: MemberView, settings: MemberSettings)? {
+        guard let settings = local.found,
+            let member = view.members.first(where: {
+                !Set($0.peerURLs).isDisjoint(with: settings.peerURLs) && $0.name == settings.name
+            })
+        else { return nil }
+        return (member, settings)
+    }
+
+    private func isUpgraded(_ member: MemberView) -> Bool {
+        member.version.map { TargetRelease(minorOf: $0)?.line == target.line } ?? false
+    }
+
+    /// Variables and entries of the configuration file that the new release ignores.
+    var droppedSettings: [UpgradeFinding] {
+        guard let (member, settings) = ownMember, !isUpgraded(member) else { return [] }
+        let given = MemberSettings.flags(in: (arguments[member.id] ?? [])[...])
+        let dropped = settings.flags.filter { flag in
+            target.removes(flag) && !MemberSettings.flags(in: [flag]).keys.contains { given[$0] != nil }
+        }
+        guard !dropped.isEmpty else { return [] }
+        let replacements = target.replacements(of: dropped)
+        return [
+            warning(
+                "etcd \(target.line) no longer has these settings of \(member.reference), which are in \(settings.path) or "
+                    + "a file that it names: \(dropped.joined(separator: " "))",
+                "it ignores them as variables or in its configuration file, so remove them on every host"
+                    + (replacements.isEmpty ? "" : " and write instead: " + replacements.joined(separator: " ")))
+        ]
+    }
+
+    /// What could not be read, and so may still stand in the way.
+    package var unchecked: [String] {
+        func gap(_ what: String, of members: [MemberView], _ reason: String) -> String? {
+            members.isEmpty ? nil : "\(what) of \(members.map(\.shortName).sorted().joined(separator: ", ")): \(reason)"
+        }
+        let waiting = view.members.filter { $0.isReachable && !isUpgraded($0) && target.removesSettings }
+        return [
+            gap("the votes", of: view.members.filter { $0.metricsGap != nil }, "the page /metrics cannot be read"),
+            gap("the flags", of: waiting.filter { arguments[$0.id] == nil }, "the page /debug/vars cannot be read"),
+            gap(
+                "the ETCD_ variables and configuration files", of: waiting.filter { $0.id != ownMember?.member.id },
+                local.gap ?? "run this check on each member's host to include them"),
+        ].compactMap(\.self)
+    }
 }
 
 extension ClusterView {
@@ -407,6 +462,9 @@ extension TargetRelease {
         return Self.removed[line]?.contains(name) == true || line == "3.7" && name.hasPrefix("experimental-")
             || line == "3.5" && argument.hasSuffix("logger=capnslog")
     }
+
+    /// Whether this minor version has removed any flag.
+    fileprivate var removesSettings: Bool { Self.removed[line] != nil }
 
     /// Whether this minor version or an earlier one has removed the flag of an argument.
     func lacks(_ argument: String) -> Bool {

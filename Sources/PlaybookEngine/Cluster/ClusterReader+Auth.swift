@@ -1,3 +1,4 @@
+import ClusterObservation
 package import EtcdClient
 package import PlaybookLanguage
 package import PlaybookRecord

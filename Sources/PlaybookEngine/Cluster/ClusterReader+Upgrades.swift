@@ -1,5 +1,7 @@
+package import ClusterObservation
 package import EtcdClient
 import PlaybookRecord
+import SystemTools
 
 /// What an upgrade and a downgrade must know.
 extension ClusterReader {
@@ -37,7 +39,7 @@ extension ClusterReader {
 
     /// What the members have done with their raft logs by now, by their ids.
     package func raftLogs(of view: ClusterView) async -> [UInt64: RaftLogCounts] {
-        await ClusterObserver(context.overview ?? client).raftLogs(of: view)
+        await observer.raftLogs(of: view)
     }
 
     /// Adds entries to the raft log that change nothing: the servers put each request for the list of alarms there.

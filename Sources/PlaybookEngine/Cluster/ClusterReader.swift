@@ -1,3 +1,4 @@
+package import ClusterObservation
 package import EtcdClient
 package import PlaybookLanguage
 package import PlaybookRecord
@@ -10,6 +11,8 @@ package struct ClusterReader: Sendable {
         context.recorded?.lack("what this step asks the servers")
         return context.client
     }
+
+    var observer: ClusterObserver { ClusterObserver(context.overview ?? client, need: context.need) }
 
     package init(_ context: StepContext) { self.context = context }
 
@@ -25,7 +28,7 @@ package struct ClusterReader: Sendable {
         }
         if let recorded = context.recorded { return try recorded.view }
         if let planned = context.planned, !quotas || planned.knowsQuotas { return planned }
-        let view = try await ClusterObserver(context.overview ?? client).observe(
+        let view = try await observer.observe(
             quotas: quotas, peers: peers, votes: votes)
         try context.expectSameCluster(view)
         return view
@@ -36,29 +39,32 @@ package struct ClusterReader: Sendable {
     package func viewOfVoters(quotas: Bool = false) async throws(StepFailure) -> ClusterView {
         var view = try await view(quotas: quotas, peers: true, votes: true)
         guard context.planned == nil else { return view }
-        try await ClusterObserver(context.overview ?? client).addLinks(to: &view, remembering: context.log)
+        try await observer.addLinks(to: &view, remembering: context.log)
         return view
     }
 
     /// Tries the peer URLs of the members in a view.
     package func tryPeerURLs(in view: inout ClusterView) async {
         guard context.recorded?.lack("the responses at peer URLs") == nil else { return }
-        await ClusterObserver(context.overview ?? client).tryPeerURLs(in: &view)
+        await observer.tryPeerURLs(in: &view)
     }
 
     /// The cluster with quotas and the expiry dates of certificates.
     package func detailedView() async throws(StepFailure) -> ClusterView {
         var view = try await view(quotas: true)
         guard !isRecorded else { return view }
-        await ClusterObserver(context.overview ?? client).addCertificates(to: &view)
+        await observer.addCertificates(to: &view)
         return view
     }
 
     /// How many old revisions the cluster keeps; nil if no member reports it.
     package func history(in view: ClusterView) async -> KeptHistory? {
         if let recorded = context.recorded { return recorded.history }
-        return await ClusterObserver(context.overview ?? client).history(in: view)
+        return await observer.history(in: view)
     }
+
+    /// Since when the leader has led that the plan has seen.
+    package var leadership: LeaderStability { context.log.leadership }
 
     /// The steps of the run so far; empty in a plan.
     package var stepsSoFar: [StepRecord] { context.report.steps }
@@ -228,26 +234,6 @@ package struct ClusterReader: Sendable {
     }
 
     // MARK: Members
-
-    package func status(of endpoint: EtcdEndpoint) async throws(StepFailure) -> Status {
-        let status = try await reading { () async throws(EtcdError) in try await client.status(of: endpoint) }
-        try context.expectCluster(status.header.clusterID)
-        return status
-    }
-
-    /// Hashing a large database can take minutes. The time limit of the step still applies.
-    ///
-    /// - Parameter revision: the revision to hash at; 0 for the member's latest.
-    package func hash(at endpoint: EtcdEndpoint, revision: Int64) async throws(StepFailure) -> HashKVResponse {
-        if let recorded = context.recorded { return try recorded.hash(at: endpoint, revision: revision) }
-        do {
-            return try await client.hashKV(of: endpoint, revision: revision, options: .timeout(.seconds(600)))
-        } catch {
-            var failure = StepFailure(reading: error)
-            failure.requiresRoot = error.code == .permissionDenied
-            throw failure
-        }
-    }
 
     /// The member list; one call, without reading the members' status.
     package func members() async throws(StepFailure) -> [Member] {

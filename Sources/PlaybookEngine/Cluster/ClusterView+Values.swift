@@ -1,3 +1,4 @@
+package import ClusterObservation
 package import PlaybookLanguage
 
 extension ClusterView {

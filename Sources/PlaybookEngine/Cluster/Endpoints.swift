@@ -1,3 +1,4 @@
+import ClusterObservation
 import EtcdClient
 import PlaybookRecord
 
@@ -38,7 +39,9 @@ extension StepContext {
     /// other voters replace it.
     func turnAway(from effects: [Effect], _ view: ClusterView) {
         for effect in effects {
-            guard case .memberRemove(let member) = effect.change, let leaving = view.find(member)?.endpoint else {
+            guard case .memberRemove(let member) = effect.change,
+                let leaving = view.find(member).flatMap({ $0.givenEndpoint ?? $0.endpoint })
+            else {
                 continue
             }
             for client in [client, overview].compactMap(\.self) where client.endpoints.contains(leaving) {

@@ -1,4 +1,6 @@
-import SystemTools
+import Glibc
+import PlaybookRecord
+package import SystemTools
 import YAMLSyntax
 
 /// How etcd is started on this host, from a static pod, a unit of systemd, a file of variables or of flags, or
@@ -27,9 +29,17 @@ package struct MemberSettings: Sendable {
         "/etc/systemd/system/etcd.service", "/etc/default/etcd", "/var/snap/k8s/common/args/etcd",
     ]
 
-    /// The first of the usual files that names a member; nil if there is none that this user may read.
-    package static func find(below root: String) -> MemberSettings? {
-        usualPaths.lazy.compactMap { try? MemberSettings(path: root + $0, root: root) }.first
+    /// The member of this host, from the first of the usual files that names one.
+    package static func find(below root: String) -> Readout<MemberSettings> {
+        let unit = SystemdUnit.path(of: "etcd.service", root: root)
+        var gap: String?
+        for path in usualPaths.map({ root + $0 }) + [unit].compactMap(\.self) {
+            guard access(path, F_OK) == 0 || errno == EACCES else { continue }
+            do throws(StepFailure) { return .value(try MemberSettings(path: path, root: root)) } catch {
+                if error.isOfUnreadableFile { gap = gap ?? error.message }
+            }
+        }
+        return gap.map(Readout.unreadable) ?? .absent
     }
 
     /// Reads the flags of any program, such as an API server.
@@ -102,7 +112,7 @@ package struct MemberSettings: Sendable {
             else {
                 continue
             }
-            mounts.append((inside, host))
+            mounts.append((inside, host + (mount["subPath"]?.scalar.map { "/" + $0.text } ?? "")))
         }
     }
 
@@ -182,6 +192,18 @@ package struct MemberSettings: Sendable {
             (String($0.prefix { $0 != "=" }), String($0.drop { $0 != "=" }.dropFirst()))
         }
     }
+    /// Its settings as flags, wherever they are written.
+    package var flags: [String] { values.sorted { $0.key < $1.key }.map { "--\($0.key)=\($0.value)" } }
+
+    /// Why this member would not read a data directory that is written at this path; nil if it would, or if its
+    /// settings do not say.
+    package func objection(toRestoringInto path: String) -> String? {
+        guard statesDataFolder, !hasOpenValues, absolutePath(path) != absolutePath(dataFolder) else { return nil }
+        return "the etcd of this host reads its data from \(dataFolder), according to \(self.path), and not from "
+            + "\(path). If you start it now, it does not have the restored keys. Stop it and move the restored directory "
+            + "there, or restore again with --data-dir \(CommandWords.quoted(dataFolder))"
+    }
+
     /// The files of certificates and keys, by their flags.
     package var files: [(flag: String, path: String)] {
         values.filter { $0.key.contains(/(cert|key|ca)-file$/) && $0.value.hasPrefix("/") }.sorted { $0.key < $1.key }
@@ -205,6 +227,9 @@ package struct MemberSettings: Sendable {
 
 extension StepFailure {
     static func unreadableSettings(_ path: String) -> StepFailure {
-        StepFailure(.configuration, "\(path) cannot be read", help: "check the path, or run this with sudo")
+        var failure = StepFailure(
+            .configuration, "\(path) cannot be read", help: "check the path, or run this with sudo")
+        failure.isOfUnreadableFile = true
+        return failure
     }
 }

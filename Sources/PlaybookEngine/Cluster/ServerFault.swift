@@ -1,3 +1,4 @@
+import ClusterObservation
 package import PlaybookRecord
 
 /// A known bug in etcd that affects maintenance, from etcd's changelogs up to 3.4.45, 3.5.33, 3.6.14 and 3.7.1.

@@ -11,6 +11,9 @@ struct SystemdUnit {
     /// The paths of `EnvironmentFile`, on this host.
     private(set) var environmentFiles: [String] = []
 
+    /// The entries of `UnsetEnvironment`: names, or whole assignments.
+    private var unset: [String] = []
+
     /// The folders with units and their drop-ins, in the order of their precedence.
     private static let folders = [
         "/etc/systemd/system", "/run/systemd/system", "/usr/local/lib/systemd/system", "/usr/lib/systemd/system",
@@ -35,6 +38,7 @@ struct SystemdUnit {
         for file in environmentFiles where access(file, F_OK) == 0 || errno != ENOENT {
             for (key, value) in try Self.assignments(in: file) { set(key, value) }
         }
+        environment = environment.filter { !unset.contains($0.key) && !unset.contains("\($0.key)=\($0.value)") }
         command = command.flatMap(expanded)
     }
 
@@ -48,6 +52,7 @@ struct SystemdUnit {
             for word in MemberSettings.words(value[...]) {
                 environment[String(word.prefix { $0 != "=" })] = String(word.drop { $0 != "=" }.dropFirst())
             }
+        case "UnsetEnvironment": unset = value.isEmpty ? [] : unset + MemberSettings.words(value[...])
         case "EnvironmentFile":
             environmentFiles = value.isEmpty ? [] : environmentFiles + [root + value.drop { $0 == "-" }]
         default: if key.hasPrefix("ETCD_") { set(key, text) }

@@ -1,3 +1,4 @@
+import ClusterObservation
 import EtcdClient
 import PlaybookLanguage
 package import PlaybookRecord

@@ -1,3 +1,4 @@
+package import ClusterObservation
 package import PlaybookLanguage
 package import PlaybookRecord
 
@@ -36,6 +37,12 @@ extension Guard {
     {
         if let member {
             let source = view.find(member)
+            // Any member's snapshot is a backup. A step that names its source has refused a load balancer before.
+            if let source, view.isIndirect, view.mayWorkOutOfReach(source) {
+                return (
+                    .warns, "the endpoint is a load balancer, so another member than \(member) may send the snapshot"
+                )
+            }
             guard let source, source.isReachable else {
                 return (.refuses, "\(member) does not respond: \(source?.problem ?? "it is not in the cluster")")
             }
@@ -132,6 +139,9 @@ extension Guard {
         let late = view.laggingMembers(among: view.members.filter { $0.hexID == member.id })
         // The state of a learner that an earlier step adds is unknown.
         if let learner = view.find(member), !learner.isReachable {
+            if view.worksOutOfReach(learner) {
+                return (.warns, "this host cannot reach \(member), so only etcd checks that it has caught up")
+            }
             return (
                 .warns, "\(member) does not respond yet, and is promoted only after it does: \(learner.healthProblem)"
             )
@@ -180,7 +190,7 @@ extension Guard {
                 target.isHealthy ? "is healthy" : "does not respond to this host, but other members are connected to it"
             return (.refuses, "\(member) \(why); set even-if-healthy: true to remove it anyway")
         }
-        let unhealthy = remaining.filter { !$0.isHealthy }.map { "\($0.reference)" }
+        let unhealthy = remaining.filter { !$0.isHealthy && !view.worksOutOfReach($0) }.map { "\($0.reference)" }
         guard unhealthy.isEmpty else {
             return (
                 .refuses,
@@ -207,8 +217,10 @@ extension Guard {
 
     private static func proof(_ target: MemberView) -> String {
         guard isKnownToBeDown(target, []) == .refuses else { return "" }
-        return "; \(target.reference) does not respond to this host, and no other member can tell whether it is down: "
-            + "check on its host that it is down, then set even-if-unproven: true"
+        return
+            "; \(target.reference) does not respond to this host, and no other member's /metrics shows whether it is "
+            + "down: check on its host that it is down, then set even-if-unproven: true, or confirmed_down=true for "
+            + "the playbook replace-member"
     }
 
     private static func onlyLearner(_ view: ClusterView) -> (GuardVerdict.Ruling, String) {
@@ -261,20 +273,5 @@ extension ClusterView {
             "\(alarm.name) at \(member(alarm.member)?.reference.description ?? String(alarm.member, radix: 16))"
         }
         .joined(separator: ", ")
-    }
-}
-
-extension MemberView {
-    /// Why a member does not count as healthy, in words.
-    package var healthProblem: String {
-        if let problem { return problem }
-        guard let status else {
-            return withheld == nil ? "it does not respond" : "it does not serve linearizable reads"
-        }
-        guard status.leader != 0 else { return "it sees no leader" }
-        guard answersReads != false else { return "it does not serve linearizable reads" }
-        let isCorrupt = status.errors.contains { AlarmView(.corrupt, member: id).isTold(by: $0) }
-        let own = status.errors.filter { !AlarmView.isOne($0) }
-        return (own + (isCorrupt ? ["CORRUPT is raised at it"] : [])).joined(separator: "; ")
     }
 }

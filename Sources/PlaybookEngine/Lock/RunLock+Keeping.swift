@@ -1,3 +1,4 @@
+package import ClusterObservation
 import EtcdClient
 package import PlaybookRecord
 import Synchronization

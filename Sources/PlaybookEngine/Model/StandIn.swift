@@ -1,3 +1,4 @@
+import ClusterObservation
 import PlaybookLanguage
 import PlaybookRecord
 
@@ -65,7 +66,7 @@ package enum StandIn {
     /// Stands for an id in the name of a key. It is part of the format of plans.
     static let mark = "(known after the run)"
 
-    private static let firstID: Int64 = 0x7EEE_EEEE_EEEE_0000
+    private static let firstID = Int64(MemberView.plannedIDs)
     private static let idStart = "7eeeeeeeeeee"
 }
 

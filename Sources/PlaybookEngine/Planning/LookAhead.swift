@@ -1,6 +1,7 @@
 import EtcdClient
 import PlaybookLanguage
 import PlaybookRecord
+import SystemTools
 
 /// Plans several writes of single keys concurrently, on the cluster itself. The planner uses such a plan only if no earlier
 /// step changes its keys. A plan of a thousand puts then costs a few round trips instead of a thousand.

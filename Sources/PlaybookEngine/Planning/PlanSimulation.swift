@@ -1,3 +1,4 @@
+package import ClusterObservation
 package import PlaybookRecord
 
 /// Simulates a plan's effects on the observed cluster, so that guards see the state that earlier effects leave, and
@@ -153,4 +154,10 @@ package struct PlanSimulation: Sendable {
         "quorum would be lost while \(moment.what): \(moment.available) of \(moment.voters) voters available, "
             + "\(moment.quorum) required"
     }
+}
+
+extension ClusterView {
+    /// Whether the voters that work can be counted. If fewer than a majority are known to work while the cluster serves,
+    /// the others are only out of sight.
+    var showsMargin: Bool { !hasQuorum || voters.count(where: \.isWorking) >= quorum }
 }

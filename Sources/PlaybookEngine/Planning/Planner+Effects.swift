@@ -1,3 +1,4 @@
+import ClusterObservation
 import Digests
 import PlaybookLanguage
 import PlaybookRecord

@@ -1,3 +1,4 @@
+package import ClusterObservation
 import EtcdClient
 import PlaybookLanguage
 package import PlaybookRecord

@@ -1,3 +1,4 @@
+import ClusterObservation
 import EtcdClient
 import PlaybookLanguage
 import PlaybookRecord
@@ -68,7 +69,7 @@ package struct Planner: PlaybookWalk {
         (plan.steps, plan.unreviewed) = (planned, unreviewed)
         let refused = planned.first { $0.record.status == .refused && $0.record.error != nil }
         plan.refusal = refused?.record.error.map { StepFailure(.refused, $0.message, advisedAs: StepFailure($0)) }
-        plan.quorum = simulation?.lowestMargin
+        plan.quorum = view?.showsMargin == true ? simulation?.lowestMargin : nil
         return plan
     }
 
@@ -116,9 +117,11 @@ package struct Planner: PlaybookWalk {
         }
         setting.log.report(.planning("reading the cluster's state"))
         let votes = setting.playbook.allSteps.contains { setting.catalog.action(named: $0.action)?.countsVotes == true }
-        var view = try await ClusterObserver(client).observe(
-            quotas: setting.playbook.mentionsQuota, peers: true, votes: votes)
-        if votes { try await ClusterObserver(client).addLinks(to: &view, remembering: setting.log) }
+        let observer = ClusterObserver(client, need: setting.need)
+        var view = try await observer.observe(
+            quotas: setting.playbook.mentionsQuota, peers: setting.need == .members, votes: votes)
+        setting.log.see(leaderIn: view)
+        if votes { try await observer.addLinks(to: &view, remembering: setting.log) }
         if let earlierRun { view.expectAnswers(of: earlierRun.occupied) }
         if setting.rejectsOldServers { try view.expectNoOldServer() }
         scope.update(view)

@@ -1,3 +1,4 @@
+import ClusterObservation
 import PlaybookLanguage
 
 /// What a condition that is not true yet waits for, in words: "m1 (8e9…) to run etcd 3.6 or newer; it runs 3.5.16".

@@ -1,3 +1,4 @@
+package import ClusterObservation
 import PlaybookRecord
 
 /// Decides from the state of the cluster whether an operator may follow an instruction.

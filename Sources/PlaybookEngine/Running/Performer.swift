@@ -1,3 +1,4 @@
+import ClusterObservation
 package import EtcdClient
 package import PlaybookLanguage
 package import PlaybookRecord
@@ -105,6 +106,9 @@ package struct Performer: Sendable {
     /// Adds a note to the report.
     package func note(_ text: String) { context.log.addNote(text, step: context.step) }
 
+    /// Shows something at once, while the step goes on.
+    package func remark(_ text: String) { context.log.report(.remark(step: context.step, text)) }
+
     /// A secret of the playbook. It is resolved once, and removed from all later output.
     package func secret(_ reference: SecretReference) async throws(StepFailure) -> Secret {
         try await context.secrets.resolve(reference)
@@ -124,7 +128,10 @@ package struct Performer: Sendable {
         let guarded = effects.map { ($0, $0.change.facts.guards) }.filter { !$0.1.isEmpty }
         guard !guarded.isEmpty else { return ([], nil, nil) }
         let countsVotes = effects.contains(where: \.change.facts.countsVotes)
-        let view = if countsVotes { try await reader.viewOfVoters() } else { try await reader.view(peers: true) }
+        let view =
+            if countsVotes { try await reader.viewOfVoters() } else {
+                try await reader.view(peers: context.need == .members)
+            }
         try context.expectSameCluster(view)
         context.lock?.updateEndpoints(from: view)
         var all: [GuardVerdict] = []
@@ -139,7 +146,7 @@ package struct Performer: Sendable {
         context.turnAway(from: effects, view)
         var simulation = PlanSimulation(view, at: "before step \(context.step)")
         for effect in effects { _ = simulation.apply(effect) }
-        return (all, simulation.lowestMargin, view.leader?.hexID)
+        return (all, view.showsMargin ? simulation.lowestMargin : nil, view.leader?.hexID)
     }
 
     private func conclude(_ effect: Effect, _ outcome: EffectRecord.Outcome, since start: ContinuousClock.Instant) {

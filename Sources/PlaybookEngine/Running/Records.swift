@@ -1,3 +1,4 @@
+package import ClusterObservation
 import EtcdClient
 package import PlaybookLanguage
 package import PlaybookRecord
@@ -46,7 +47,8 @@ extension MemberRecord {
     package init(_ member: MemberView, in view: ClusterView) {
         let role: Role = member.isLearner ? .learner : member.id == view.leader?.id ? .leader : .voter
         self.init(
-            id: member.hexID, name: member.name, endpoint: member.endpoint?.description, role: role,
+            id: member.hexID, name: member.name, endpoint: (member.givenEndpoint ?? member.endpoint)?.description,
+            role: role,
             isHealthy: member.isHealthy, version: member.version,
             problem: member.isHealthy ? nil : member.healthProblem + member.peersWord)
         isReachable = member.isReachable
@@ -112,7 +114,7 @@ extension HealthRecord {
             let count = "\(hidden) of \(view.members.count) members"
             warnings.append("\(count) cannot be reached from here; the cluster serves reads and writes")
         }
-        if !view.hasQuorum { warnings.append(ClusterView.lostQuorum) }
+        if !view.hasQuorum { warnings.append(view.helpWithoutQuorum) }
         warnings += view.warnings()
         for member in view.members {
             guard let disk = member.diskSinceStart, disk.syncs >= 20, 2 * disk.slow >= disk.syncs else { continue }

@@ -1,3 +1,4 @@
+import ClusterObservation
 package import PlaybookLanguage
 package import PlaybookRecord
 import Synchronization
@@ -16,6 +17,7 @@ package final class RunLog: Sendable {
         var lowestMargin: QuorumMargin?
         var newestRevision: Int64?
         var links: MeasuredLinks?
+        var leadership = LeaderStability()
     }
     private let state = Mutex(State())
     private let sink: @Sendable (RunEvent) -> Void
@@ -122,6 +124,11 @@ package final class RunLog: Sendable {
     var newestRevision: Int64? { state.withLock { $0.newestRevision } }
 
     func see(revision: Int64) { state.withLock { $0.newestRevision = max($0.newestRevision ?? 0, revision) } }
+
+    /// Since when the leader has led, as far as the observations of this process show.
+    var leadership: LeaderStability { state.withLock { $0.leadership } }
+
+    func see(leaderIn view: ClusterView) { state.withLock { $0.leadership.see(view, at: .now) } }
 
     /// The links between the members when they were last measured; nil if they were not.
     var links: MeasuredLinks? {

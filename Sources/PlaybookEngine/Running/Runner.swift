@@ -1,3 +1,4 @@
+import ClusterObservation
 import EtcdClient
 import PlaybookLanguage
 package import PlaybookRecord
@@ -161,7 +162,9 @@ package struct Runner: PlaybookWalk {
     }
 
     /// The quorum margin before the first change.
-    var startMargin: QuorumMargin? { setting.history?.quorum ?? plan.view.map { PlanSimulation($0).lowestMargin } }
+    var startMargin: QuorumMargin? {
+        setting.history?.quorum ?? plan.view.flatMap { $0.showsMargin ? PlanSimulation($0).lowestMargin : nil }
+    }
 
     // All secrets are resolved before the first change, so that a missing one changes nothing.
     private func missingSecret() async -> StepFailure? {
@@ -296,7 +299,7 @@ package struct Runner: PlaybookWalk {
             step: step.number, scope: scope.current, log: setting.log, secrets: setting.secrets,
             operatorPrompt: setting.operatorPrompt, showsValues: step.showsValues, approved: setting.approved)
         (context.clusters, context.lockKey) = (setting.clusters, setting.playbook.lock.key)
-        context.control = setting.control
+        (context.control, context.need) = (setting.control, setting.need(of: step))
         context.expectsError = step.expectedError != nil
         (context.usesKeys, context.usesValues) = setting.uses(of: step)
         context.report = ReportSoFar(

@@ -1,3 +1,4 @@
+package import ClusterObservation
 package import EtcdClient
 package import PlaybookLanguage
 package import PlaybookRecord
@@ -31,6 +32,8 @@ package struct StepContext: Sendable {
     var control: (any MemberControl)?
     /// The key of the run lock, which actions do not copy or write.
     var lockKey: String?
+    /// What its observations wait for.
+    var need = ClusterNeed.members
     /// Whether the step expects an error, so that it must try its change.
     var expectsError = false
     /// The report on the run so far; in a plan, it only identifies the run.

@@ -1,3 +1,4 @@
+import ClusterObservation
 package import EtcdClient
 import PlaybookRecord
 import Synchronization

@@ -1,3 +1,4 @@
+import ClusterObservation
 import EtcdClient
 package import PlaybookLanguage
 import PlaybookRecord

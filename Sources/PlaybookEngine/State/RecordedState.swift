@@ -1,3 +1,4 @@
+package import ClusterObservation
 import Digests
 package import EtcdClient
 package import PlaybookRecord

@@ -1,3 +1,4 @@
+package import ClusterObservation
 package import PlaybookLanguage
 package import PlaybookRecord
 package import YAMLSyntax
@@ -49,7 +50,10 @@ package protocol Action: ArgumentSet {
     /// Whether it can add a voter. If only the run knows which one, a plan cannot tell whether later steps keep quorum.
     static var mayAddVoter: Bool { get }
 
-    /// Whether it needs to know which members have a vote.
+    /// What it needs of the cluster. Only that is waited for, so a step on keys works through any address.
+    static var needs: ClusterNeed { get }
+    /// Whether it needs to know which members have a vote. Those that this host cannot reach are then judged by what the
+    /// others hear from them.
     static var countsVotes: Bool { get }
 
     /// Whether a step with these arguments and without a timeout may wait forever.
@@ -128,6 +132,7 @@ extension Action {
     package static var isRehearsed: Bool { true }
     package static var isCheck: Bool { false }
     package static var mayAddVoter: Bool { false }
+    package static var needs: ClusterNeed { .members }
     package static var countsVotes: Bool { false }
     package static func mayWaitForever(_ arguments: Node) -> Bool { waitsForOthers }
     package static var standIns: [String: String] { [:] }

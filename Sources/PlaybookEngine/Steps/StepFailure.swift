@@ -21,6 +21,9 @@ package struct StepFailure: Error, Sendable, Hashable {
     /// Whether that service is the store of a backup.
     package var isOfStore = false
 
+    /// Whether a file with a member's settings could not be read.
+    var isOfUnreadableFile = false
+
     /// Whether it depends on something that is known only at run time, so that a plan cannot be certain.
     package var isOpen = false
 

@@ -1,3 +1,4 @@
+import ClusterObservation
 package import EtcdClient
 package import PlaybookLanguage
 package import PlaybookRecord
@@ -113,5 +114,22 @@ extension RunSetting {
     func uses(of step: PlaybookStep, isReported: Bool = true) -> (keys: Bool, values: Bool) {
         let values = step.showsValues || playbook.mentions(list: "values", of: step)
         return (values || isReported && reportsAllOutputs || playbook.mentions(list: "keys", of: step), values)
+    }
+}
+
+extension RunSetting {
+    /// What must be observed for a step. Expressions and loops can ask about any member.
+    func need(of step: PlaybookStep) -> ClusterNeed {
+        if step.mentionsCluster || step.loop.map({ $0.item == nil || $0.node.mentionsCluster }) == true {
+            return .members
+        }
+        guard step.group == nil else { return .keys }
+        guard let action = catalog.action(named: step.action), !action.countsVotes else { return .members }
+        return action.needs
+    }
+
+    /// The same for all steps.
+    var need: ClusterNeed {
+        playbook.mentionsQuota || rejectsOldServers ? .members : playbook.allSteps.map(need(of:)).max() ?? .keys
     }
 }

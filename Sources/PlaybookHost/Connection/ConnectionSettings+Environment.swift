@@ -1,6 +1,7 @@
 package import PlaybookEngine
 import PlaybookLanguage
 package import PlaybookRecord
+import SystemTools
 
 extension ConnectionSettings {
     /// The connection settings in etcdctl's environment variables.
@@ -9,6 +10,7 @@ extension ConnectionSettings {
     package static func etcdctl(
         _ environment: HostEnvironment, _ redactor: Redactor
     ) throws(StepFailure) -> ConnectionSettings {
+        try expectNoQuotes(environment)
         var settings = ConnectionSettings()
         settings.endpoints = environment["ETCDCTL_ENDPOINTS"].map(list)
         // As in etcdctl, the domain overrides the list.
@@ -27,6 +29,19 @@ extension ConnectionSettings {
         settings.maxRequestBytes = try bytes("ETCDCTL_MAX_REQUEST_BYTES", environment)
         settings.maxReceiveBytes = try bytes("ETCDCTL_MAX_RECV_BYTES", environment)
         return settings
+    }
+
+    /// A shell and systemd remove the quotes in a file of variables, but `docker run --env-file` keeps them.
+    private static func expectNoQuotes(_ environment: HostEnvironment) throws(StepFailure) {
+        for name in ["ETCDCTL_ENDPOINTS", "ETCDCTL_CACERT", "ETCDCTL_CERT", "ETCDCTL_KEY"] {
+            guard let value = environment[name], value.wholeMatch(of: /"[^"]*"|'[^']*'/) != nil else { continue }
+            // As for etcdctl, one endpoint may be in double quotes.
+            let works = name == "ETCDCTL_ENDPOINTS" ? !value.contains(/'|,.*:/) : isRegularFile(value)
+            guard !works else { continue }
+            throw StepFailure(
+                .configuration, "the quotes are part of the value of \(name)",
+                help: "remove them; docker run --env-file does not, unlike a shell or systemd")
+        }
     }
 
     /// The elements of `--endpoints` and `ETCDCTL_ENDPOINTS`, which are separated by commas outside of double quotes.
@@ -119,6 +134,30 @@ extension ConnectionSettings {
         do { return try PlaybookDuration.parse(text: text).duration } catch {
             throw StepFailure(.configuration, "\(name) is \"\(text)\": \(error.message)", help: error.help)
         }
+    }
+}
+
+extension HostEnvironment {
+    private static let addressVariables = [
+        "ETCDCTL_ENDPOINTS", "ETCDCTL_DISCOVERY_SRV", "ETCDCTL_DISCOVERY_SRV_NAME", "ETCDCTL_CACERT", "ETCDCTL_CERT",
+        "ETCDCTL_KEY",
+    ]
+
+    /// The variables that say where the cluster is, and which certificates to use; nil if none says where. They have no
+    /// secret, so a journal can keep them.
+    package var addressOfCluster: [String: String]? {
+        guard ContextChoice.variableWithPlace(self) != nil else { return nil }
+        return variables.filter { Self.addressVariables.contains($0.key) }
+    }
+
+    /// This environment with those variables of an interrupted run, unless something names a cluster now.
+    func resuming(_ request: SessionRequest) -> HostEnvironment {
+        guard let earlier = request.history?.header.origin.connection.variables, addressOfCluster == nil,
+            request.context == nil, request.clusterFile == nil
+        else { return self }
+        var environment = self
+        environment.variables.merge(earlier) { now, _ in now }
+        return environment
     }
 }
 

@@ -213,6 +213,7 @@ extension ConnectionSettings {
         await secrets.acquaint(references)
         if let key = certificate?.keyFile { secrets.checkAccess(to: key) }
         var configuration = further ?? EtcdConfiguration()
+        configuration.learnerRetries = 12
         configuration.endpoints = discovery == nil ? endpoints ?? [Self.defaultEndpoint] : []
         (configuration.discoverySRV, configuration.discoverySRVName) = (discovery?.domain, discovery?.name)
         configuration.insecureTransport = effectiveInsecureTransport

@@ -2,6 +2,7 @@ import Glibc
 import PlaybookEngine
 import PlaybookLanguage
 package import PlaybookRecord
+import Synchronization
 import SystemTools
 import YAMLSyntax
 
@@ -90,6 +91,13 @@ package struct ContextFile: Sendable {
         return record
     }
 
+    /// The variables from which the user's contexts take their passwords and tokens.
+    package static func secretVariables(_ environment: HostEnvironment) -> Set<String> {
+        // A context with a mistake still has its password.
+        let contexts = (try? ContextFile(ifPossible: environment)?.document().root?["contexts"]?.entries) ?? []
+        return Set(contexts.flatMap { $0.value.entries ?? [] }.compactMap { $0.value["env"]?.scalar?.text })
+    }
+
     fileprivate func names() throws(SessionFailure) -> [String] { try entries().map(\.key) }
 
     /// Refuses names that the file does not have.
@@ -142,13 +150,34 @@ package struct ContextFile: Sendable {
         }
     }
 
-    private func entries() throws(SessionFailure) -> [Node.Entry] {
-        let bytes: [UInt8]
-        do throws(UnreadableFile) { bytes = try YAMLFile.read(path) } catch {
+    /// A file that was read and checked.
+    private struct Checked {
+        var path: String
+        var bytes: [UInt8]
+        var entries: [Node.Entry]
+    }
+
+    /// A command on a fleet looks up each context several times, and parses the file once.
+    private static let last = Mutex<Checked?>(nil)
+
+    private func bytes() throws(SessionFailure) -> [UInt8] {
+        do throws(UnreadableFile) { return try YAMLFile.read(path) } catch {
             let help = "describe your clusters there; docs/connecting.md has an example"
             throw SessionFailure(.configuration, "\(path) cannot be read: \(error.reason)", help: help)
         }
-        let document = YAMLDocument.parse(bytes, name: path)
+    }
+
+    private func document() throws(SessionFailure) -> YAMLDocument { YAMLDocument.parse(try bytes(), name: path) }
+
+    private func entries() throws(SessionFailure) -> [Node.Entry] {
+        let bytes = try bytes()
+        if let known = Self.last.withLock({ $0 }), known.path == path, known.bytes == bytes { return known.entries }
+        let entries = try entries(of: YAMLDocument.parse(bytes, name: path))
+        Self.last.withLock { $0 = Checked(path: path, bytes: bytes, entries: entries) }
+        return entries
+    }
+
+    private func entries(of document: YAMLDocument) throws(SessionFailure) -> [Node.Entry] {
         var findings = document.problems.map { Diagnostic($0) }
         let root = document.root
         for entry in root?.entries ?? [] where entry.key != "contexts" {
@@ -302,8 +331,7 @@ package struct ContextChoice: Sendable, Hashable {
 
     /// The names in a list, each once.
     package static func list(_ names: String) -> [String] {
-        var found: [String] = []
-        for name in ConnectionSettings.list(names) where !found.contains(name) { found.append(name) }
-        return found
+        var found: Set<String> = []
+        return ConnectionSettings.list(names).filter { found.insert($0).inserted }
     }
 }

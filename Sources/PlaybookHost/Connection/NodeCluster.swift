@@ -1,8 +1,8 @@
 import Glibc
-import PlaybookEngine
+package import PlaybookEngine
 import PlaybookLanguage
 import PlaybookRecord
-import SystemTools
+package import SystemTools
 
 /// The etcd that Kubernetes uses on this host, as the files of its distribution describe it. No other files are
 /// searched, and nothing is started.
@@ -111,4 +111,9 @@ extension SessionFailure {
             .configuration, "the etcd of \(owner) on this host needs \(path), which does not exist",
             help: nameCluster)
     }
+}
+
+extension HostEnvironment {
+    /// The settings of the etcd member on this host.
+    package var member: Readout<MemberSettings> { nodeRoot.map(MemberSettings.find) ?? .absent }
 }

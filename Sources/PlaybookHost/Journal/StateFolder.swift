@@ -301,6 +301,8 @@ package struct JournalLimits: Sendable {
     /// Whether journals of interrupted runs are deleted too, if the same playbook has finished on the same cluster since
     /// then.
     var includesInterrupted = true
+    /// For how many days the journal of a run that did not succeed is kept, however many runs follow.
+    var daysOfFailures: Int64 = 0
 
     package init() {}
 
@@ -310,6 +312,8 @@ package struct JournalLimits: Sendable {
     package static let ofRuns: JournalLimits = {
         var limits = JournalLimits()
         (limits.days, limits.checked, limits.includesInterrupted) = (.max, 100, false)
+        // With 200 clusters, 500 runs are a few hours. Last week's failures must still be there.
+        limits.daysOfFailures = 14
         return limits
     }()
 }
@@ -336,8 +340,16 @@ extension StateFolder {
             return !limits.includesInterrupted || !done.contains(task(of: history.header)) || isUncertain(run)
         }
         if limits.includesInterrupted { kept.forEach { _ = isNeeded($0) } }
-        return runs.dropFirst(kept.count).prefix(limits.checked).filter { run in
+        let recent = Timestamp(milliseconds: now.milliseconds - limits.daysOfFailures * 86_400_000).stamp
+        func isRecent(_ run: String) -> Bool { limits.daysOfFailures > 0 && run.prefix(Self.stampLength) >= recent }
+        let surplus = runs.dropFirst(kept.count)
+        // The failures that are kept must not hide the older journals behind them.
+        let checked =
+            surplus.prefix(while: isRecent).prefix(limits.checked)
+            + surplus.drop(while: isRecent).prefix(limits.checked)
+        return checked.filter { run in
             guard !isNeeded(run), !JournalFile.isInUse(path(of: run)) else { return false }
+            if isRecent(run), ends(of: run)?.isDone != true { return false }
             let playbook = ends(of: run)?.header.playbook.path
             guard unlink(path(of: run)) == 0 else { return false }
             // A playbook that was kept for this run has no other use.

@@ -23,6 +23,7 @@ package final class ProgressDisplay: Sendable {
 
     /// Handles an event; never blocks.
     package func take(_ event: RunEvent) {
+        if case .remark = event, mode == .none { return }
         let now = seconds
         state.withLock { $0.progress.take(event, at: now) }
     }
@@ -136,7 +137,7 @@ package struct ProgressState: Sendable {
             bytes = nil
         case .progress(_, let progress): take(progress, now)
         case .waiting(_, let what): detail = "waiting: \(what)"
-        case .asked(_, let text), .told(_, let text): requests.append(text)
+        case .asked(_, let text), .told(_, let text), .remark(_, let text): requests.append(text)
         case .note(_, let text): detail = text
         case .stepEnded(let record): end(record)
         }

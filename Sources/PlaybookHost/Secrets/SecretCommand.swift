@@ -1,4 +1,5 @@
 import PlaybookEngine
+import Synchronization
 import SystemTools
 
 /// Runs the command of a `{command: […]}` secret, without a shell.
@@ -21,53 +22,28 @@ enum SecretCommand {
         guard let program = words.first, !words.contains(where: { $0.utf8.contains(0) }) else {
             throw StepFailure(.configuration, "the command of a secret names no program")
         }
-        let launch = PipedProcess.Launch(
-            program, words, environment: environment.variables.map { "\($0.key)=\($0.value)" }, hasOwnGroup: true)
-        return await BlockingThread.run {
-            do throws(FileProblem) { return collect(try PipedProcess(launch), limit) } catch {
-                return Printed(failure: "cannot be started: \(systemMessage(error.code))")
+        let launch = ChildLaunch(collecting: program, Array(words[1...]), environment: environment.variables)
+        let child: ChildProcess
+        do throws(FileProblem) { child = try await .start(launch) } catch {
+            return Printed(failure: "cannot be started: \(systemMessage(error.code))")
+        }
+        let errors = Mutex<[UInt8]>([])
+        let collected = await child.collect(limit: SecretFile.limit, within: limit) { bytes in
+            errors.withLock { if $0.count <= errorLimit { $0 += bytes } }
+        }
+        let failure: String? =
+            switch collected.end {
+            case .ended(.exited(0)): nil
+            case .ended(.exited(let code)): "exited with code \(code)"
+            case .ended(.signalled(let signal)): "exited with signal \(signal)"
+            case .tooLong: "printed more than \(SecretFile.limit) bytes"
+            case .late, .cancelled: "did not end within \(limit)"
             }
-        }
-    }
-
-    private static func collect(_ process: PipedProcess, _ limit: Duration) -> Printed {
-        let deadline = ContinuousClock.now + limit
-        var printed = Printed()
-        // A background process of the command may keep standard error open.
-        let isComplete = process.read(until: deadline, readsAllErrors: false) { stream, bytes in
-            switch stream {
-            case .output: append(bytes, to: &printed.output, upTo: SecretFile.limit + 1)
-            case .errors: append(bytes, to: &printed.errors, upTo: errorLimit + 1)
-            }
-            return printed.output.count <= SecretFile.limit
-        }
-        if let status = isComplete ? process.exitStatus(by: deadline) : nil {
-            // The last output may still be in the pipe.
-            process.readRemainingErrors { append($0, to: &printed.errors, upTo: errorLimit + 1) }
-            printed.failure = failure(status)
-        } else {
-            process.kill()
-            printed.failure =
-                printed.output.count > SecretFile.limit
-                ? "printed more than \(SecretFile.limit) bytes" : "did not end within \(limit)"
-        }
         // A part of a secret could not be recognised and redacted.
-        if printed.errors.count > errorLimit { printed.errors = [] }
-        return printed
+        return Printed(
+            output: Array(collected.output.prefix(SecretFile.limit + 1)),
+            errors: errors.withLock { $0.count > errorLimit ? [] : $0 }, failure: failure)
     }
 
     private static let errorLimit = 4 * SecretFile.limit
-
-    /// Data beyond the limit is discarded.
-    private static func append(_ data: ArraySlice<UInt8>, to bytes: inout [UInt8], upTo limit: Int) {
-        bytes += data.prefix(max(limit - bytes.count, 0))
-    }
-
-    private static func failure(_ status: ExitStatus) -> String? {
-        switch status {
-        case .exited(0): nil
-        case .exited(let code): "exited with code \(code)"
-        case .signalled(let signal): "exited with signal \(signal)"
-        }
-    }
 }

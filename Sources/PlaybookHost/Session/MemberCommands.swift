@@ -52,10 +52,7 @@ struct MemberCommands: MemberControl {
                 .suffix(5).map { String($0.prefix(300)) }
         }
 
-        func stop() async {
-            child.signal(SIGTERM)
-            if await child.wait(within: .seconds(5)) == nil { await child.kill() }
-        }
+        func stop() async { await child.terminate() }
     }
 }
 

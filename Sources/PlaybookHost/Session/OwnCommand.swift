@@ -14,7 +14,13 @@ package final class OwnCommand: Sendable {
         package var output: [UInt8]
     }
 
-    private let running = Mutex<Set<pid_t>>([])
+    private struct State {
+        var running: [Int32: ChildProcess] = [:]
+        /// The last signal, for a process that was just being started.
+        var signal: Int32?
+    }
+
+    private let state = Mutex(State())
 
     private let program: String
 
@@ -24,11 +30,14 @@ package final class OwnCommand: Sendable {
 
     /// Sends a signal to all processes that still run.
     package func signal(_ number: Int32) {
-        running.withLock { for process in $0 { kill(process, number) } }
+        state.withLock { state in
+            state.signal = number
+            for child in state.running.values { child.signal(number) }
+        }
     }
 
     /// Whether no process is running.
-    package var isIdle: Bool { running.withLock(\.isEmpty) }
+    package var isIdle: Bool { state.withLock(\.running.isEmpty) }
 
     /// Runs the program to its end.
     ///
@@ -37,57 +46,34 @@ package final class OwnCommand: Sendable {
     package func run(
         _ arguments: [String], line: (@Sendable (String) -> Void)?
     ) async -> Result<Ended, FileProblem> {
-        let launch = PipedProcess.Launch(program, ["etcd-playbook"] + arguments, sharesTerminal: line == nil)
-        return await BlockingThread.run { [self] in
-            Result { () throws(FileProblem) in
-                let process = try start(launch)
-                let output = read(process, line)
-                return Ended(exitCode: wait(for: process), output: output)
-            }
+        var launch = ChildLaunch(collecting: program, arguments, environment: nil)
+        (launch.name, launch.ownGroup) = ("etcd-playbook", false)
+        // If this process is killed, the run stops at its next safe point.
+        launch.deathSignal = SIGTERM
+        if line == nil { (launch.input, launch.errors) = (.inherited, .inherited) }
+        let child: ChildProcess
+        do throws(FileProblem) { child = try await .start(launch) } catch {
+            return .failure(FileProblem("etcd-playbook", "cannot be started again for another cluster", error.code))
         }
-    }
-
-    /// No signal comes between the start and the entry in the list.
-    private func start(_ launch: PipedProcess.Launch) throws(FileProblem) -> PipedProcess {
-        try running.withLock { (running) throws(FileProblem) in
-            do throws(FileProblem) {
-                let process = try PipedProcess(launch)
-                running.insert(process.id)
-                return process
-            } catch {
-                throw FileProblem("etcd-playbook", "cannot be started again for another cluster", error.code)
-            }
+        state.withLock { state in
+            state.running[child.pid] = child
+            if let signal = state.signal { child.signal(signal) }
         }
-    }
-
-    private func read(_ process: PipedProcess, _ line: (@Sendable (String) -> Void)?) -> [UInt8] {
-        var (text, rest) = ([UInt8](), [UInt8]())
-        _ = process.read(readsAllErrors: true) { stream, bytes in
-            guard stream == .errors else {
-                text += bytes
-                return true
+        defer { state.withLock { $0.running[child.pid] = nil } }
+        let rest = Mutex<[UInt8]>([])
+        let collected = await child.collect(errors: { bytes in
+            rest.withLock { rest in
+                rest += bytes
+                while let end = rest.firstIndex(of: UInt8(ascii: "\n")) {
+                    line?(String(decoding: rest[..<end], as: UTF8.self))
+                    rest.removeSubrange(...end)
+                }
             }
-            rest += bytes
-            while let end = rest.firstIndex(of: UInt8(ascii: "\n")) {
-                line?(String(decoding: rest[..<end], as: UTF8.self))
-                rest.removeSubrange(...end)
-            }
-            return true
+        })
+        rest.withLock { if !$0.isEmpty { line?(String(decoding: $0, as: UTF8.self)) } }
+        guard case .ended(let status) = collected.end else {
+            return .success(Ended(exitCode: 128 + SIGKILL, output: []))
         }
-        if !rest.isEmpty { line?(String(decoding: rest, as: UTF8.self)) }
-        return text
-    }
-
-    private func wait(for process: PipedProcess) -> Int32 {
-        process.waitForEnd()
-        // After its end is read, another process can get its id.
-        return running.withLock { running in
-            running.remove(process.id)
-            switch process.exitStatus(by: .now) {
-            case .exited(let code): return code
-            case .signalled(let signal): return 128 + signal
-            case nil: return 128 + SIGKILL
-            }
-        }
+        return .success(Ended(exitCode: status.shellCode, output: collected.output))
     }
 }

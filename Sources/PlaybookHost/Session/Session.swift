@@ -73,7 +73,7 @@ package struct Session: Sendable {
         }
         let bytes =
             if let original = request.original { original.bytes } else { try await PlaybookFiles.read(request.path) }
-        let opening = SessionOpening(request, catalog, environment, redactor)
+        let opening = SessionOpening(request, catalog, environment.resuming(request), redactor)
         do throws(SessionFailure) {
             return try await opening.open(bytes, log)
         } catch {

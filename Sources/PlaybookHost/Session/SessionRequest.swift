@@ -44,7 +44,7 @@ package struct SessionRequest: Sendable {
     package var recorded: (path: String, state: RecordedState)?
     /// Whether the plan shows all values of keys, and not only those that are written in the playbook.
     package var showsValues = false
-    /// The folder in which the runs on several clusters claim their stamps; nil for a single run.
+    /// The folder in which the runs on several clusters claim their stamps and files; nil for a single run.
     package var stamps: String?
     /// The copy of the cluster to run on; nil for the cluster itself.
     package var rehearsal: Rehearsal?

@@ -122,7 +122,8 @@ package struct CommandOutput: Sendable {
         return fail(failure)
     }
 
-    private func write<Record: Codable>(_ record: Record, page: (Record) -> Page) async throws(SessionFailure) {
+    /// Writes the reports of a command that only reads.
+    package func write<Record: Codable>(_ record: Record, page: (Record) -> Page) async throws(SessionFailure) {
         let files = try await OpenReports.open(reports.targets, playbooks: reports.kept)
         defer { files.discard() }
         try await files.write { try $0.format.render(record, redactor, page: page) }

@@ -85,7 +85,7 @@ extension Argument: ArgumentField {
         [
             FieldDeclaration(
                 name: name, help: help, shape: Wrapped.shape, isRequired: isRequired,
-                byDefault: (value ?? nil)?.printed, bounds: bounds)
+                byDefault: (value ?? nil)?.printed, bounds: bounds, isPath: isPath)
         ]
     }
 

@@ -8,6 +8,8 @@ package struct FieldDeclaration: Sendable {
     package var byDefault: Value?
     /// The allowed numbers; nil for all.
     package var bounds: ClosedRange<Int64>?
+    /// Whether it names a file, a folder or an object.
+    package var isPath = false
 }
 
 /// The declaration of one output.

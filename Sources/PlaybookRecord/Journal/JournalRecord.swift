@@ -120,6 +120,8 @@ package struct RunOrigin: Sendable, Codable {
         package var insecureSkipTLSVerify: Bool?
         /// Only the name; the password is requested again.
         package var user: String?
+        /// The variables of etcdctl that said where the cluster is, and which certificates to use; nil if there were none.
+        package var variables: [String: String]?
 
         package init() {}
     }

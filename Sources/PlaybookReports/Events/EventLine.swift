@@ -68,7 +68,7 @@ package struct EventLine {
         case .happened(.progress): "progress"
         case .happened(.waiting): "waiting"
         case .happened(.asked): "asked"
-        case .happened(.note), .happened(.told): "note"
+        case .happened(.note), .happened(.told), .happened(.remark): "note"
         }
     }
 
@@ -92,7 +92,7 @@ package struct EventLine {
             if let total = progress.total { add("total", .number("\(total)")) }
             add("unit", .string(progress.isBytes ? "bytes" : "count"))
         case .waiting(let step, let message), .asked(let step, let message), .note(let step, let message),
-            .told(let step, let message):
+            .told(let step, let message), .remark(let step, let message):
             add("step", step)
             add("message", text: message)
         case .stepEnded(let record):

@@ -174,8 +174,9 @@ extension Page {
                 tone: finding.severity == .blocker ? .badHead : .doubtfulHead, indent: 2)
             prose(finding.cure, label: "help: ", tone: .quoted, indent: 4)
         }
+        for gap in record.unchecked ?? [] { prose(gap, label: "not checked: ", tone: .quoted, indent: 2) }
         failure(record.error)
-        if !record.findings.isEmpty { gap() }
+        if !record.findings.isEmpty || record.unchecked != nil { gap() }
         result = Self.result(record)
     }
 

@@ -73,6 +73,11 @@ private struct ClusterRow {
             add(Page(upgrade))
             causes = upgrade.findings.filter { $0.severity == .blocker }.map { "\($0.problem). \($0.cure)" }
         }
+        if let usage = cluster.usage { add(Page(usage)) }
+        if let lock = cluster.lock {
+            parts = Page(lock).parts
+            (word, details) = (lock.isHeld ? "locked" : "not locked", lock.holder?.words ?? "")
+        }
         guard let error = cluster.error ?? cluster.report?.error ?? cluster.health?.error ?? cluster.upgrade?.error
         else { return }
         if cluster.error != nil { word = error.kind }

@@ -35,7 +35,8 @@ extension ClusterRecord {
 
     /// ", etcd 3.5.16, 3 members"
     var details: String {
-        (version.map { ", etcd \($0)" } ?? "") + ", " + HumanValue.count(members.count, "member")
+        (version.map { ", etcd \($0)" } ?? "") + ", "
+            + (members.isEmpty ? "through a proxy" : HumanValue.count(members.count, "member"))
     }
 
     /// "production, etcd 3.5.16, 3 members, ID cdf818194e3a8c32"

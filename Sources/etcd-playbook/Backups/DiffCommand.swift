@@ -6,6 +6,7 @@ import PlaybookHost
 import PlaybookJobs
 import PlaybookRecord
 import PlaybookReports
+import SystemTools
 
 /// `diff`: shows which keys differ between two states.
 struct DiffCommand: ReportingCommand {

@@ -2,10 +2,12 @@ import ArgumentParser
 import BackupPlaces
 import ClusterBackup
 import EtcdSnapshot
+import PlaybookEngine
 import PlaybookHost
 import PlaybookJobs
 import PlaybookRecord
 import PlaybookReports
+import SystemTools
 
 /// `snapshot restore`: writes the data folders of a new cluster.
 struct SnapshotRestoreCommand: AsyncParsableCommand {
@@ -15,7 +17,8 @@ struct SnapshotRestoreCommand: AsyncParsableCommand {
         discussion: """
             Examples:
               etcd-playbook snapshot restore backup.db --data-dir new --bump-revision auto
-              etcd-playbook snapshot restore backup.db --name m1 --data-dir /var/lib/etcd \\
+              etcd-playbook snapshot restore backup.db --name m1 \\
+                --data-dir /var/lib/etcd/default \\
                 --initial-cluster m1=https://a:2380,m2=https://b:2380,m3=https://c:2380
               etcd-playbook snapshot restore backup.db --all-members --data-dir restored \\
                 --initial-cluster m1=https://a:2380,m2=https://b:2380,m3=https://c:2380
@@ -23,7 +26,9 @@ struct SnapshotRestoreCommand: AsyncParsableCommand {
             The flags mean what they mean to etcdutl. Without --initial-cluster, the members have the names and addresses \
             that the snapshot has for them; if it has several, and you choose none, the result is a cluster of one member \
             named default. On each host of a cluster, use the same snapshot and the same flags, except for \
-            --name. The snapshot and the folders are checked first, and nothing remains of a restore that fails.
+            --name. The snapshot and the folders are checked first, and nothing remains of a restore that fails. \
+            If the etcd of this host reads another data directory, the result says which: Debian's package reads \
+            /var/lib/etcd/default, and kubeadm /var/lib/etcd.
 
             Of a folder or a continuous backup, it says which backup it has chosen. If that is doubtful, it asks at a \
             terminal, and warns otherwise, even with --quiet.
@@ -72,8 +77,24 @@ struct SnapshotRestoreCommand: AsyncParsableCommand {
                 }
             }
             record.chosen = backup.choice?.record
+            if let objection = objection(to: record, on: output.environment) {
+                record.notes.insert(objection, at: 0)
+                if output.isQuiet { output.warnEvenIfQuiet(objection) }
+            }
             try await output.deliver(record, exitCode: 0) { Page($0) }
         } catch { throw ExitCode(await output.deliver(error)) }
+    }
+
+    /// Why the etcd of this host would not start with what was restored. The directories of several members are meant
+    /// for other hosts.
+    private func objection(to record: RestoreRecord, on host: HostEnvironment) -> String? {
+        guard record.members.count == 1 else { return nil }
+        switch host.member {
+        case .value(let settings): return settings.objection(toRestoringInto: record.members[0].dataDir)
+        case .unreadable(let reason):
+            return "it is unknown whether the etcd of this host reads this directory: \(reason)"
+        case .absent: return nil
+        }
     }
 }
 

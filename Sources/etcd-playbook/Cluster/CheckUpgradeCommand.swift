@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClusterObservation
 import EtcdClient
 import PlaybookActions
 import PlaybookEngine
@@ -39,6 +40,9 @@ struct CheckUpgradeCommand: AsyncParsableCommand {
     @OptionGroup(title: "Connection")
     var connection: ConnectionOptions
 
+    @OptionGroup(title: "Several clusters")
+    var several: SeveralChecks
+
     @OptionGroup(title: "Output")
     var options: ResultOptions
 
@@ -56,8 +60,8 @@ struct CheckUpgradeCommand: AsyncParsableCommand {
     }
 
     @concurrent func run() async throws {
-        let output = CommandOutput(options)
-        try await SeveralChecks.endCommand(connection, output) { plan, output, cluster throws(SessionFailure) in
+        let output = try await several.endCommand(connection, CommandOutput(options)) {
+            plan, output, cluster throws(SessionFailure) in
             let record = try await check(plan, output).record
             (cluster.upgrade, cluster.exitCode) = (record, record.exitCode)
         }
@@ -88,13 +92,14 @@ struct CheckUpgradeCommand: AsyncParsableCommand {
             guard let target else { throw StepFailure(.failed, "there is no release to check for") }
             let facts = try await output.showing("Checking the members") { () throws(StepFailure) in
                 var facts = try await UpgradeFacts.read(to: target, reader)
-                facts.distribution = distribution
+                (facts.distribution, facts.local) = (distribution, output.environment.member)
                 try await facts.complete(reader)
                 return facts
             }
             var record = UpgradeRecord(
                 cluster: String(facts.view.id, radix: 16), releases: facts.releases, target: "\(target)",
                 findings: facts.findings)
+            record.unchecked = facts.unchecked.isEmpty ? nil : facts.unchecked
             record.kubernetes = kubernetes?.upgrade(of: facts.view)
             return (record, facts.view.members.map(\.reference))
         } catch { throw SessionFailure(error) }

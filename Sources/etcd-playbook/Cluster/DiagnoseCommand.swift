@@ -46,6 +46,9 @@ struct DiagnoseCommand: ReportingCommand {
     @OptionGroup(title: "Connection")
     var connection: ConnectionOptions
 
+    @OptionGroup(title: "Several clusters")
+    var several: SeveralChecks
+
     @OptionGroup(title: "Output")
     var options: ResultOptions
 
@@ -64,14 +67,13 @@ struct DiagnoseCommand: ReportingCommand {
 
     @concurrent func run() async throws {
         // These two flags describe one cluster.
-        if etcdConfig == nil, metrics == nil {
-            try await SeveralChecks.endCommand(connection, CommandOutput(options)) {
-                plan, output, cluster throws(SessionFailure) in
-                let record = try await record(plan, output)
-                (cluster.diagnosis, cluster.exitCode) = (record, record.exitCode)
-            }
+        guard etcdConfig == nil, metrics == nil else { return try await report() }
+        let output = try await several.endCommand(connection, CommandOutput(options)) {
+            plan, output, cluster throws(SessionFailure) in
+            let record = try await record(plan, output)
+            (cluster.diagnosis, cluster.exitCode) = (record, record.exitCode)
         }
-        try await report()
+        try await report(to: output)
     }
 
     func record(_ output: CommandOutput) async throws(SessionFailure) -> DiagnosisRecord {

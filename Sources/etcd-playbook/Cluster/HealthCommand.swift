@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClusterObservation
 import EtcdClient
 import PlaybookEngine
 import PlaybookHost
@@ -26,12 +27,15 @@ struct HealthCommand: AsyncParsableCommand {
     @OptionGroup(title: "Connection")
     var connection: ConnectionOptions
 
+    @OptionGroup(title: "Several clusters")
+    var several: SeveralChecks
+
     @OptionGroup(title: "Output")
     var options: ResultOptions
 
     @concurrent func run() async throws {
-        let output = CommandOutput(options)
-        try await SeveralChecks.endCommand(connection, output) { plan, output, cluster throws(SessionFailure) in
+        let output = try await several.endCommand(connection, CommandOutput(options)) {
+            plan, output, cluster throws(SessionFailure) in
             let record = try await observe(plan, SecretStore(output.environment, output.redactor))
             (cluster.health, cluster.exitCode) = (record, record.exitCode)
         }

@@ -36,11 +36,22 @@ struct LockShowCommand: AsyncParsableCommand {
     @OptionGroup(title: "Connection")
     var connection: ConnectionOptions
 
+    @OptionGroup(title: "Several clusters")
+    var several: SeveralChecks
+
     @OptionGroup(title: "Output")
     var options: OutputOptions
 
     @concurrent func run() async throws {
-        let output = CommandOutput(options)
+        let output = try await several.endCommand(connection, CommandOutput(options)) {
+            plan, output, cluster throws(SessionFailure) in
+            let client = try await connection.client(of: plan, output)
+            defer { client.close() }
+            let key = LockKey(LockSettings.key(below: lock.prefix), client)
+            do throws(StepFailure) { (cluster.lock, cluster.exitCode) = (try await key.record(), 0) } catch {
+                throw SessionFailure(error)
+            }
+        }
         do throws(SessionFailure) {
             let record = try await lock.key(connection, output, readsOnly: true) { key throws(StepFailure) in
                 try await key.record()

@@ -151,13 +151,19 @@ final class SandboxSession: Sendable {
         var environment = ProcessEnvironment.current.filter { !login.contains($0.key) }
         for setting in settings { environment[setting.name] = setting.value }
         environment["ETCDCTL_API"] = "3"
-        let started = try await ChildProcess.start(
-            ChildLaunch(foreground: command[0], Array(command.dropFirst()), environment: environment))
-        child.withLock { $0 = started }
-        switch await started.wait() {
-        case .exited(let code): return code
-        case .signalled(let signal): return 128 + signal
+        var launch = ChildLaunch(foreground: command[0], Array(command.dropFirst()), environment: environment)
+        let started: ChildProcess
+        do throws(FileProblem) { started = try await .start(launch) } catch {
+            // As in a shell: it runs a script without #! itself, and has these exit codes.
+            guard error.code == ENOEXEC else {
+                say("\(error)")
+                return error.isMissing ? 127 : 126
+            }
+            (launch.executable, launch.arguments) = ("/bin/sh", ["-c", #"exec "$@""#, "sh"] + command)
+            started = try await .start(launch)
         }
+        child.withLock { $0 = started }
+        return await started.wait().shellCode
     }
 
     /// The exit code for a signal that ends the sandbox. While a command runs, the command handles signals.

@@ -5,60 +5,83 @@ import PlaybookRecord
 import PlaybookReports
 
 /// A command that only reads, on several clusters. It needs no journal and no process for each, and checks them all.
-enum SeveralChecks {
+struct SeveralChecks: ParsableArguments {
     /// Checks one cluster, and notes the result and its exit code.
     typealias Check =
         @Sendable (ConnectionPlan, CommandOutput, inout ClustersRecord.Cluster) async throws(SessionFailure) -> Void
 
-    private static let atOnce = 16
+    @Option(help: .rare("Work on this many clusters at the same time.", valueName: "number"))
+    var parallel = 16
 
-    /// If several contexts are named, this shows their results and throws the exit code. Otherwise it does nothing.
-    static func endCommand(_ connection: ConnectionOptions, _ output: CommandOutput, _ check: @escaping Check)
-        async throws
-    {
+    func validate() throws {
+        guard (1...100).contains(parallel) else { throw ValidationError("--parallel takes 1 to 100") }
+    }
+
+    /// If several contexts are named, this shows their results and throws the exit code. A report with `{context}` in its
+    /// path is written for each cluster, and another one for all together.
+    ///
+    /// - Returns: the output of the command if it is for one cluster.
+    func endCommand(
+        _ connection: ConnectionOptions, _ output: CommandOutput, _ check: @escaping Check
+    ) async throws -> CommandOutput {
         // A single cluster reports what is wrong with its context itself.
-        guard let contexts = try? connection.contexts(output.environment, readsOnly: true), contexts.count > 1 else {
-            return
-        }
+        let contexts = (try? connection.contexts(output.environment, readsOnly: true)) ?? []
+        guard contexts.count > 1 else { return output.reporting(output.reports.targets, of: contexts.first?.name) }
+        let own = output.reports.targets.filter { $0.path.contains(Fleet.placeholder) }
+        let whole = output.reporting(output.reports.targets.filter { !$0.path.contains(Fleet.placeholder) }, of: nil)
+        let fleet = Fleet(contexts.map(\.name), parallel: parallel, keepsGoing: true)
         let record: ClustersRecord
         do throws(SessionFailure) {
             try ContextFile(output.environment).expect(contexts.map(\.name))
             let flags = connection.settings(output)
             record = try await output.untilStopped { () async throws(SessionFailure) in
-                await output.showing("Checking \(contexts.count) clusters") { await all(contexts, flags, check) }
+                let record = await output.showing("Checking \(contexts.count) clusters") {
+                    await fleet.run { await Self.one($0, flags, own, check) }
+                }
+                guard record.clusters.allSatisfy({ $0.exitCode != nil }) else {
+                    throw SessionFailure(.interrupted, "stopped before all clusters were checked")
+                }
+                return record
             }
-        } catch { throw ExitCode(await output.deliver(error)) }
-        try await output.finish(record, record.exitCode) { Page($0) }
+        } catch { throw ExitCode(await whole.deliver(error)) }
+        try await whole.finish(record, record.exitCode) { Page($0) }
         throw ExitCode.success
     }
 
-    private static func all(_ contexts: [ContextChoice], _ flags: ConnectionSettings, _ check: @escaping Check) async
-        -> ClustersRecord
-    {
-        await withTaskGroup(of: (Int, ClustersRecord.Cluster).self) { group in
-            var clusters = contexts.map { ClustersRecord.Cluster(context: $0.name) }
-            for (index, context) in contexts.enumerated() {
-                if index >= atOnce, let (place, cluster) = await group.next() { clusters[place] = cluster }
-                group.addTask { (index, await one(context, flags, check)) }
-            }
-            for await (place, cluster) in group { clusters[place] = cluster }
-            return ClustersRecord(clusters)
-        }
-    }
-
-    private static func one(_ context: ContextChoice, _ flags: ConnectionSettings, _ check: Check) async
-        -> ClustersRecord.Cluster
-    {
-        var output = CommandOutput(.never)
+    private static func one(
+        _ context: String, _ flags: ConnectionSettings, _ reports: [ReportTarget], _ check: Check
+    ) async -> ClustersRecord.Cluster {
+        var output = CommandOutput(.never).reporting(reports, of: context)
         output.showsProgress = false
-        var cluster = ClustersRecord.Cluster(context: context.name)
+        var cluster = ClustersRecord.Cluster(context: context)
         do throws(SessionFailure) {
             let plan = try ConnectionPlan(
-                flags: flags, clusterFile: nil, context: context, output.environment, output.redactor)
+                flags: flags, clusterFile: nil, context: ContextChoice(context, isFixed: true), output.environment,
+                output.redactor)
             try await check(plan, output, &cluster)
-        } catch { (cluster.exitCode, cluster.error) = (error.verdict.exitCode, error.failure) }
+            try await output.writeReports(of: cluster)
+        } catch {
+            (cluster.exitCode, cluster.error) = (error.verdict.exitCode, error.failure)
+            try? await output.write(ErrorRecord(error.verdict, error.failure)) { Page($0) }
+        }
         // Only this redactor knows the secrets of this context.
         return (try? output.redactor.redact(cluster))
-            ?? ClustersRecord.Cluster(context: context.name, exitCode: Verdict.bug.exitCode)
+            ?? ClustersRecord.Cluster(context: context, exitCode: Verdict.bug.exitCode)
+    }
+}
+
+extension CommandOutput {
+    /// The same output with these reports, and the name of a context in their paths.
+    fileprivate func reporting(_ targets: [ReportTarget], of context: String?) -> CommandOutput {
+        var output = self
+        output.reports.targets = targets.map { ReportTarget(format: $0.format, path: Fleet.path($0.path, of: context)) }
+        return output
+    }
+
+    fileprivate func writeReports(of cluster: ClustersRecord.Cluster) async throws(SessionFailure) {
+        if let record = cluster.health { try await write(record) { Page($0) } }
+        if let record = cluster.diagnosis { try await write(record) { Page($0) } }
+        if let record = cluster.upgrade { try await write(record) { Page($0) } }
+        if let record = cluster.usage { try await write(record) { Page($0) } }
     }
 }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import BackupPlaces
 import ClusterBackup
+import EtcdClient
 import PlaybookHost
 import PlaybookJobs
 import PlaybookRecord
@@ -46,6 +47,9 @@ struct UsageCommand: ReportingCommand {
     @OptionGroup(title: "Connection")
     var connection: ConnectionOptions
 
+    @OptionGroup(title: "Several clusters")
+    var several: SeveralChecks
+
     @OptionGroup(title: "Output")
     var options: ResultOptions
 
@@ -53,12 +57,27 @@ struct UsageCommand: ReportingCommand {
         guard (0...1000).contains(largest) else { throw ValidationError("--limit or --largest takes 0 to 1000") }
     }
 
+    @concurrent func run() async throws {
+        guard file == nil else { return try await report() }
+        let output = try await several.endCommand(connection, CommandOutput(options)) {
+            plan, output, cluster throws(SessionFailure) in
+            let client = try await connection.client(of: plan, output)
+            defer { client.close() }
+            (cluster.usage, cluster.exitCode) = (try await record(of: output.download(client)), 0)
+        }
+        try await report(to: output)
+    }
+
     func record(_ output: CommandOutput) async throws(SessionFailure) -> UsageRecord {
         let backup =
             if let file { try await output.open(backups.source(file, output)) } else {
                 try await connection.database(output)
             }
-        return try await SessionFailure.wrapping { () async throws(BackupProblem) in
+        return try await record(of: backup)
+    }
+
+    private func record(of backup: OpenedBackup) async throws(SessionFailure) -> UsageRecord {
+        try await SessionFailure.wrapping { () async throws(BackupProblem) in
             try await UsageRecord(backup, of: KeySelection(prefix: prefix), largest: largest)
         }
     }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClusterBackup
+import ClusterObservation
 import EtcdClient
 import PlaybookEngine
 import PlaybookHost
@@ -133,7 +134,7 @@ struct ConnectionOptions: ParsableArguments {
             throw SessionFailure(
                 .usage, "this command works on one cluster, and \(contexts.count) contexts are named",
                 help:
-                    "choose one with --context; run, plan, do, health, diagnose, check-upgrade and snapshot save take several"
+                    "choose one with --context; run, plan, do, snapshot save and the commands that inspect a cluster take several"
             )
         }
         return contexts.first

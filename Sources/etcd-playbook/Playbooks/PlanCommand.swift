@@ -103,14 +103,14 @@ struct PlanCommand: AsyncParsableCommand {
         request.clusterFile = connection.cluster
         request.context = context
         if !request.isOffline { request.flags = connection.settings(output) }
-        if let path = against.map({ pathOfContext($0, context?.name) }) {
+        if let path = against.map({ Fleet.path($0, of: context?.name) }) {
             do throws(SessionFailure) {
                 request.recorded = (
                     path, try await output.recordedState(BackupSource(path, try decryption.reader(output)))
                 )
             } catch { throw ExitCode(output.fail(error)) }
         }
-        let file = out.map { PlanFile(path: pathOfContext($0, context?.name), validFor: validFor) }
+        let file = out.map { PlanFile(path: Fleet.path($0, of: context?.name), validFor: validFor) }
         let code =
             if request.path != "-", isFolder(request.path) {
                 await FolderPlan(request, options.values, output).plan(detailed: detailedExitCode, saving: file)

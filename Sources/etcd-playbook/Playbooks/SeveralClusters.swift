@@ -56,8 +56,8 @@ struct SeveralClusters: Sendable {
                 output.environment, readsOnly: readsOnly || asks && output.environment.inputIsTerminal, among: recorded)
             guard contexts.count > 1 else { return contexts.first }
             let written = outputs.reports.map(\.path) + (paths + [outputs.events]).compactMap { $0 }
-            if let path = written.first(where: { !$0.contains(placeholder) }) { throw .onePath(path) }
-            if let state, !state.contains(placeholder) { throw .oneState(state) }
+            try Fleet.expectOwn(written)
+            if let state, !state.contains(Fleet.placeholder) { throw .oneState(state) }
             if inputs.contains("-") { throw .readsInput }
             if options.parallel > 1, asks, output.environment.inputIsTerminal { throw .cannotAsk }
             // A wrong name is found before anything is changed.
@@ -92,19 +92,10 @@ struct SeveralClusters: Sendable {
     }
 
     private func runAll() async -> ClustersRecord {
-        let queue = ClusterQueue(contexts.map(\.name), keepsGoing: options.keepGoing)
         let stamps = try? TemporaryFolder()
         defer { stamps?.remove() }
-        await withTaskGroup(of: Void.self) { group in
-            for _ in 0..<min(options.parallel, contexts.count) {
-                group.addTask {
-                    while !Task.isCancelled, let context = await queue.next() {
-                        await queue.note(run(context, stamps: stamps?.path))
-                    }
-                }
-            }
-        }
-        return await ClustersRecord(queue.clusters)
+        let fleet = Fleet(contexts.map(\.name), parallel: options.parallel, keepsGoing: options.keepGoing)
+        return await fleet.run { await run($0, stamps: stamps?.path) }
     }
 
     private func run(_ context: String, stamps: String?) async -> ClustersRecord.Cluster {
@@ -134,30 +125,6 @@ struct SeveralClusters: Sendable {
     }
 }
 
-/// The clusters that are left, and what came of the others.
-private actor ClusterQueue {
-    private(set) var clusters: [ClustersRecord.Cluster]
-    private let keepsGoing: Bool
-    private var started = 0
-
-    init(_ contexts: [String], keepsGoing: Bool) {
-        clusters = contexts.map { ClustersRecord.Cluster(context: $0) }
-        self.keepsGoing = keepsGoing
-    }
-
-    /// The context of the next cluster; nil if there is none, or if a cluster has failed.
-    func next() -> String? {
-        guard started < clusters.count, keepsGoing || !clusters.contains(where: \.hasFailed) else { return nil }
-        started += 1
-        return clusters[started - 1].context
-    }
-
-    func note(_ result: ClustersRecord.Cluster) {
-        guard let index = clusters.firstIndex(where: { $0.context == result.context }) else { return }
-        clusters[index] = result
-    }
-}
-
 extension CommandOutput {
     /// Shows a message about one of several clusters. GitHub reads commands only at the beginning of a line.
     fileprivate func show(line: String, of context: String) {
@@ -166,9 +133,6 @@ extension CommandOutput {
     }
 }
 
-/// Stands for the name of the context in the paths of reports.
-private let placeholder = "{context}"
-
 extension RunOutputOptions {
     /// The same options for one context: its name is in the paths, and the result is for the process that reports on
     /// all clusters.
@@ -176,34 +140,23 @@ extension RunOutputOptions {
         var options = self
         if single { options.output.format = .json }
         guard let name = context?.name else { return options }
-        for index in reports.indices { options.reports[index].path = pathOfContext(reports[index].path, name) }
-        options.events = events.map { pathOfContext($0, name) }
+        for index in reports.indices { options.reports[index].path = Fleet.path(reports[index].path, of: name) }
+        options.events = events.map { Fleet.path($0, of: name) }
         return options
     }
 }
 
 /// The names that make a path with `{context}` the path of a file.
 private func namesOfContexts(inPath path: String) -> [String] {
-    guard let place = path.firstRange(of: placeholder) else { return [] }
+    guard let place = path.firstRange(of: Fleet.placeholder) else { return [] }
     let start = path[..<place.lowerBound].lastIndex(of: "/").map(path.index(after:)) ?? path.startIndex
     let (before, after) = (path[start..<place.lowerBound], path[place.upperBound...].prefix { $0 != "/" })
     let entries = (try? namesInFolder(start == path.startIndex ? "." : String(path[..<start]))) ?? []
     let names = Set(entries.map { String($0.dropFirst(before.count).dropLast(after.count)) })
-    return names.filter { !$0.isEmpty && isRegularFile(pathOfContext(path, $0)) }.sorted()
-}
-
-/// The path with the name of the context instead of `{context}`.
-func pathOfContext(_ path: String, _ name: String?) -> String {
-    name.map { path.replacing(placeholder, with: $0) } ?? path
+    return names.filter { !$0.isEmpty && isRegularFile(Fleet.path(path, of: $0)) }.sorted()
 }
 
 extension SessionFailure {
-    fileprivate static func onePath(_ path: String) -> SessionFailure {
-        SessionFailure(
-            .usage, "several clusters cannot write the same file \(path)",
-            help: "write {context} in the path, where the name of each context belongs")
-    }
-
     fileprivate static func oneState(_ path: String) -> SessionFailure {
         SessionFailure(
             .usage, "several clusters cannot have the same state \(path)",

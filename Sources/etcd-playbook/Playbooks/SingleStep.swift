@@ -11,6 +11,8 @@ struct SingleStep {
     private let action: String
     /// The arguments in the form of a playbook.
     private var lines: [String] = []
+    /// The places among them of those that are paths.
+    private var paths: [Int] = []
     /// The keys of the step itself, in the same form.
     private var settings: [String] = []
     private var warnings: [String] = []
@@ -53,6 +55,7 @@ struct SingleStep {
                 warnings.append(
                     "\(argument.name) is taken as text, with the braces; only a playbook decodes base64 and hex")
             }
+            if field.isPath { paths.append(lines.count) }
             lines.append("      \(argument.name): \(field.shape.yaml(argument.text))")
         }
         guard !command.isEmpty else { return }
@@ -79,6 +82,13 @@ struct SingleStep {
     var playbook: String {
         let head = ["version: 1", "name: \(action)", "steps:", "  - action: \(action)"]
         return (head + settings + (lines.isEmpty ? [] : ["    with:"]) + lines).joined(separator: "\n") + "\n"
+    }
+
+    /// The playbook with the name of a context in its paths. Keys and values stay as they are.
+    private func playbook(of context: String?) -> String {
+        var step = self
+        for index in paths { step.lines[index] = Fleet.path(lines[index], of: context) }
+        return step.playbook
     }
 
     private var origin: PlaybookOrigin {
@@ -109,7 +119,7 @@ struct SingleStep {
             output, context throws(SessionFailure) in
             for warning in warnings { output.warn(warning) }
             let file = try KeptPlaybook(
-                file == nil && !hasCommand ? playbook : pathOfContext(playbook, context), name: action,
+                file == nil && !hasCommand ? playbook(of: context) : Fleet.path(playbook, of: context), name: action,
                 in: surroundings.state.folder(output))
             var request = SessionRequest(path: file.path)
             (request.hasTypedCommand, request.allowsCommands) = (hasCommand, allowsCommands)

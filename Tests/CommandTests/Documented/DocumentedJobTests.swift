@@ -95,7 +95,8 @@ extension Command {
             }
             // The page shows how to add metrics.
             let edited = try #require(
-                DocumentedPage("schedule.md").blocks("systemd").last?.firstMatch(of: /ExecStart=(\/.*\n.*)/))
+                DocumentedPage("schedule.md").blocks("systemd").first { $0.contains("prometheus") }?.firstMatch(
+                    of: /ExecStart=(\/.*\n.*)/))
             var job = try DocumentedJob.service(units[0])
             job.command = edited.1.replacing("%i", with: "backup").description
             job.environment["ETCDCTL_ENDPOINTS"] = ""

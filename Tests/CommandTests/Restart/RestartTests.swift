@@ -54,16 +54,57 @@ struct RestartTests {
     @Test("A reboot that kills etcd has worked, although its command ends with 255")
     func reboot() async throws {
         try await withEtcdCluster(.three) { cluster in
-            let hosts = try MemberHosts(cluster, ending: "echo closed by remote host; exit 255")
+            let hosts = try MemberHosts(cluster, waits: false, ending: "echo closed by remote host; exit 255")
             try await hosts.serving { name in
                 #expect(try await !hosts.member(name).isLeader())
                 try await hosts.member(name).kill()
+                // The host boots.
+                try await Task.sleep(for: .seconds(7))
                 try await hosts.member(name).start()
             } _: {
                 let run = try await hosts.restart()
                 #expect(run.code == 0 && run.text.contains("exit code 255: closed by remote host"), "\(run.text)")
             }
             #expect(hosts.calls.count == 3 && hosts.fewestRunning >= 2)
+        }
+    }
+
+    @Test("A member that a package has restarted is not back before the reboot that follows")
+    func patchAndReboot() async throws {
+        try await withEtcdCluster(.three) { cluster in
+            let hosts = try MemberHosts(
+                cluster, waits: false, ending: "until [ -e patched ]; do sleep 0.1; done; exit 255")
+            let member = try await cluster.followers()[0]
+            try await hosts.serving { name in
+                try await hosts.restartProcess(name)
+                try await member.waitUntilHealthy()
+                try writeFile(hosts.folder.file("patched"), [])
+                // Other services stop first.
+                try await Task.sleep(for: .seconds(8))
+                await member.terminate()
+                try writeFile(hosts.folder.file("rebooted"), [])
+                try await member.start()
+            } _: {
+                let run = try await hosts.restart("members=\(member.name)")
+                #expect(run.code == 0 && isRegularFile(hosts.folder.file("rebooted")), "\(run.text)")
+                // Its output is shown before the step ends.
+                #expect(run.text.contains(/: its command ended with exit code 255.* restart: succeeded/), "\(run.text)")
+            }
+        }
+    }
+
+    @Test("A member that comes back as a cluster of its own fails the step for good")
+    func forcesNewCluster() async throws {
+        try await withEtcdCluster(.three) { cluster in
+            let (hosts, member) = (try MemberHosts(cluster), try await cluster.followers()[0])
+            let run = Task { try await hosts.restart("members=\(member.name)") }
+            try await eventually("the command runs") { isRegularFile(hosts.folder.file("ask-\(member.name)")) }
+            try await member.restart(extraArguments: ["--force-new-cluster"])
+            try FileManager.default.removeItem(atPath: hosts.folder.file("ask-\(member.name)"))
+            let (code, text) = try await run.value
+            #expect(code == 1 && text.contains("--force-new-cluster") && !text.contains("To resume"), "\(text)")
+            let resumed = try await hosts.tool(["resume", "--endpoints", member.clientURL])
+            #expect(resumed.code == 1 && resumed.text.contains("a cluster of its own"), "\(resumed.text)")
         }
     }
 

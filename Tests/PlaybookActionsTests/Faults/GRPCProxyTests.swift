@@ -9,7 +9,9 @@ extension OnRealClusters {
     /// etcd's own proxy in front of a cluster: it answers for the members, and names none of them.
     @Suite("A grpc-proxy in front of the cluster", .cluster(.one, on: EtcdRelease.allCases), .serialized)
     struct GRPCProxies {
-        @Test("It is told apart from the members, before anything is changed", arguments: EtcdRelease.allCases)
+        @Test(
+            "Steps on keys work through it, and others are refused before anything is changed",
+            arguments: EtcdRelease.allCases)
         func isNamed(_ release: EtcdRelease) async throws {
             let cluster = try TestCluster.of(release)
             let ports = try FreePorts.reserve(1)
@@ -26,10 +28,17 @@ extension OnRealClusters {
                 let key = try await client.get(GetRequest(key: "k"))
                 #expect(key.count == 0)
             }
+            let put = "- action: put\n  with: {key: k, value: v}"
             let record = try await Rig.run(
-                "- action: put\n  with: {key: k, value: v}", on: cluster, client: EtcdConfiguration(url: url))
+                put + "\n- action: check-hash", on: cluster, client: EtcdConfiguration(url: url))
             #expect(record.verdict == .configuration, "\(record.problems)")
             #expect(record.problems.contains("grpc-proxy"), "\(record.problems)")
+            try await withEtcdClient(cluster.clientConfiguration) { client in
+                #expect(try await client.get(GetRequest(key: "k")).count == 0)
+                let keys = try await Rig.run(put, on: cluster, client: EtcdConfiguration(url: url))
+                #expect(keys.verdict == .done && keys.quorum == nil, "\(keys.problems)")
+                #expect(try await client.get(GetRequest(key: "k")).count == 1)
+            }
             await proxy.kill()
         }
     }

@@ -1,5 +1,6 @@
 import BackupPlaces
 import ClusterBackup
+import ClusterObservation
 import EtcdClient
 import EtcdSandbox
 import Foundation

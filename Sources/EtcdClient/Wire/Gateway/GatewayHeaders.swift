@@ -63,7 +63,7 @@ extension HTTPClient {
 enum PageHeaders {
     /// The header fields for a page: the caller's metadata for proxies, without the token.
     static func fields(_ call: RPCCall, userAgent: String) -> [HTTPField] {
-        [HTTPField("user-agent", userAgent)]
+        [HTTPField("user-agent", userAgent)] + (call.closesConnection ? [HTTPField("connection", "close")] : [])
             + call.metadata.map { HTTPField($0.name.lowercased(), $0.value) }.filter { isForPages($0.name) }
     }
 

@@ -15,6 +15,16 @@ package struct MemberView: Sendable, Equatable {
     package var isMislisted = false
     /// The URL at which a status with this member's id was returned; nil if there is none.
     package var endpoint: EtcdEndpoint?
+    /// The client's endpoint at which it responded first, if `endpoint` is its own URL instead.
+    package var givenEndpoint: EtcdEndpoint?
+    /// Whether `endpoint` is none of its own URLs, because it does not respond there. Such an address is a forwarded port
+    /// or a load balancer.
+    package var isAtForeignAddress = false
+    /// The URL at which the TLS handshake with it has failed; nil if none has.
+    var failedHandshake: EtcdEndpoint?
+    /// Whether it, or a proxy in front of it, has responded with an error instead of its status or the result of a read.
+    /// It runs then.
+    package var respondsWithError = false
     /// The member's own status; nil if it did not respond.
     package var status: MemberStatus?
     /// Whether a linearizable read through this member succeeded; nil if none was tried.
@@ -31,7 +41,7 @@ package struct MemberView: Sendable, Equatable {
     /// How fast it syncs its log; nil if unknown, or if this was not requested.
     package var disk: DiskSpeed?
     /// The same since its process was started.
-    var diskSinceStart: DiskSpeed?
+    package var diskSinceStart: DiskSpeed?
     /// Whether it tells clients that it does not serve during a defragmentation; nil if its metrics do not say.
     package var announcesDefragmentation: Bool?
     /// Whether something responds at one of its peer URLs. Nil if this was not requested, or if this host reaches the peer
@@ -41,6 +51,11 @@ package struct MemberView: Sendable, Equatable {
     package var certificateExpires: Timestamp?
     /// That certificate.
     package var certificate: Certificate?
+    /// The CAs between that certificate and one that the client trusts.
+    package var issuers: [Certificate] = []
+    /// Why its certificate, or its metrics, could not be read; nil if they could, or were not requested.
+    package var certificateGap: String?
+    package var metricsGap: String?
     /// When its process was started; nil if unknown, or if that was not asked for.
     package var runningSince: Timestamp?
     /// What it has done with its raft log since its process was started; nil if unknown, or if that was not asked for.
@@ -90,22 +105,15 @@ package struct MemberView: Sendable, Equatable {
         return id == view.leader?.id ? "leader" : "follower"
     }
 
-    /// Throws if the member does not show its status to this user.
-    package func expectShown() throws(StepFailure) {
-        guard withheld != nil else { return }
-        var failure = StepFailure(
-            .denied, "reading the status of \(reference) requires the role root, which this user does not have",
-            help: "log in as a user with the role root", restsOn: [.auth])
-        failure.requiresRoot = true
-        throw failure
-    }
-
     /// Whether an earlier step of the plan adds the member.
-    package var isPlanned: Bool { StandIn.isID(Int64(bitPattern: id)) }
+    package var isPlanned: Bool { id >> 16 == Self.plannedIDs >> 16 }
+
+    /// The nth member that a plan adds has this id plus n.
+    package static let plannedIDs: UInt64 = 0x7EEE_EEEE_EEEE_0000
 
     /// The id as reports show it: for the nth member that a plan adds, n zeros.
     package var hexID: String {
-        StandIn.number(of: Int64(bitPattern: id)).map { String(repeating: "0", count: $0) } ?? String(id, radix: 16)
+        isPlanned ? String(repeating: "0", count: Int(id - Self.plannedIDs)) : String(id, radix: 16)
     }
 
     package var reference: MemberReference {
@@ -182,4 +190,19 @@ package struct MemberStatus: Sendable, Equatable {
 
     /// Bytes that a defragmentation would reclaim.
     package var dbSizeFree: Int64 { max(0, dbSize &- dbSizeInUse) }
+}
+
+extension MemberView {
+    /// Why a member does not count as healthy, in words.
+    package var healthProblem: String {
+        if let problem { return problem }
+        guard let status else {
+            return withheld == nil ? "it does not respond" : "it does not serve linearizable reads"
+        }
+        guard status.leader != 0 else { return "it sees no leader" }
+        guard answersReads != false else { return "it does not serve linearizable reads" }
+        let isCorrupt = status.errors.contains { AlarmView(.corrupt, member: id).isTold(by: $0) }
+        let own = status.errors.filter { !AlarmView.isOne($0) }
+        return (own + (isCorrupt ? ["CORRUPT is raised at it"] : [])).joined(separator: "; ")
+    }
 }

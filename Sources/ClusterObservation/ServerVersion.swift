@@ -29,13 +29,13 @@ package enum ServerVersion {
     package static func defragmentIsDangerous(_ version: String) -> Bool { isBetween(version, "3.5.0", "3.5.5") }
 
     /// Whether the cluster accepts a new member while a voter is down, if the other voters have quorum.
-    static func addsBesideDeadVoter(_ version: String) -> Bool { has(["3.5.30", "3.6.11"], version) }
+    package static func addsBesideDeadVoter(_ version: String) -> Bool { has(["3.5.30", "3.6.11"], version) }
 
     /// Whether a follower forwards a promotion to the leader also while authentication is on.
     package static func forwardsPromotions(_ version: String) -> Bool { has(["3.5.28", "3.6.9"], version) }
 
     /// Whether a compaction, an alarm or a leader transfer requires the role root.
-    static func guardsMaintenance(_ version: String) -> Bool { has(["3.4.42", "3.5.28", "3.6.9"], version) }
+    package static func guardsMaintenance(_ version: String) -> Bool { has(["3.4.42", "3.5.28", "3.6.9"], version) }
 
     /// Whether learners can serve snapshots.
     package static func learnersSendSnapshots(_ version: String) -> Bool { has(["3.4.28", "3.5.0"], version) }

@@ -1,39 +1,54 @@
-import EtcdClient
+package import EtcdClient
 import PlaybookRecord
+import SystemTools
 
 extension ClusterObserver {
     /// The metrics of each member; nil for those that do not show them.
     func metrics(of members: [MemberView]) async -> [ServerMetrics?] {
-        await concurrently(members) { member in
-            guard let endpoint = member.endpoint else { return nil }
-            return await metrics(of: member.id, at: endpoint)
-        }
+        await concurrently(members) { await metrics(of: $0) }
+    }
+
+    func metrics(of member: MemberView) async -> ServerMetrics? {
+        guard let endpoint = member.endpoint else { return nil }
+        return await readMetrics(of: member.id, at: endpoint, foundAt: member.givenEndpoint).found
     }
 
     /// The metrics of a member. With `--listen-client-http-urls`, as in k3s and rke2, its client URL does not serve them.
     /// Those distributions, like kubeadm, have them on port 2381. A page elsewhere counts only if it has the member's id.
     ///
-    /// The page at the client URL comes over another connection than the member's status did. Behind a load balancer,
-    /// another member may serve it, so a page with another id never counts.
-    func metrics(of id: UInt64, at endpoint: EtcdEndpoint) async -> ServerMetrics? {
-        @Sendable func page(_ endpoint: EtcdEndpoint, _ limit: Duration) async -> ServerMetrics? {
-            try? await client.serverMetrics(of: endpoint, options: .page(within: limit))
-        }
-        func own(_ page: ServerMetrics?) -> ServerMetrics? {
-            page?.samples("etcd_server_id").contains { $0.labels["server_id"] == String(id, radix: 16) } == true
-                ? page : nil
+    /// - Parameter given: another address of the member.
+    func readMetrics(
+        of id: UInt64, at endpoint: EtcdEndpoint, foundAt given: EtcdEndpoint? = nil
+    ) async -> Readout<ServerMetrics> {
+        func page(at other: EtcdEndpoint, _ limit: Duration) async -> ServerMetrics? {
+            let page = try? await client.serverMetrics(of: other, options: .page(within: limit))
+            return page?.memberID == id ? page : nil
         }
         let known = metricsEndpoints.filter { $0.host == endpoint.host }
         for other in known.isEmpty ? metricsEndpoints : known {
-            if let page = own(await page(other, patience)) { return page }
+            if let page = await page(at: other, patience) { return .value(page) }
         }
         let start = ContinuousClock.now
-        if let page = await page(endpoint, patience) {
-            return page.samples("etcd_server_id").isEmpty ? page : own(page)
-        }
+        let own = await metrics(of: id, atClientURL: endpoint)
         // A member that was silent would be so at its other port, too.
-        guard endpoint.port == 2379, start.duration(to: .now) < patience else { return nil }
-        return own(await page(EtcdEndpoint(usesTLS: false, host: endpoint.host, port: 2381), .seconds(1)))
+        guard own.found == nil, start.duration(to: .now) < patience else { return own }
+        for url in [given, endpoint].compactMap(\.self) where url.port == 2379 {
+            let other = EtcdEndpoint(usesTLS: false, host: url.host, port: 2381)
+            if let page = await page(at: other, .seconds(1)) { return .value(page) }
+        }
+        return own
+    }
+
+    /// Behind a load balancer, another member may serve the page. It is then read again, over a new connection.
+    private func metrics(of id: UInt64, atClientURL endpoint: EtcdEndpoint) async -> Readout<ServerMetrics> {
+        for draw in 0..<2 * Self.drawsOfBalancer {
+            do throws(EtcdError) {
+                let page = try await client.serverMetrics(
+                    of: endpoint, options: .page(within: patience, closing: draw > 0))
+                if page.memberID ?? id == id { return .value(page) }
+            } catch { return .unreadable(error.message) }
+        }
+        return .unreadable("another member serves them at \(endpoint)")
     }
 
     /// Adds what only the members' metrics show: which members have a vote, and what they have done with their raft logs.
@@ -54,7 +69,7 @@ extension ClusterObserver {
     }
 
     /// What the members have done with their raft logs by now, by their ids.
-    func raftLogs(of view: ClusterView) async -> [UInt64: RaftLogCounts] {
+    package func raftLogs(of view: ClusterView) async -> [UInt64: RaftLogCounts] {
         let counts = zip(view.members, await metrics(of: view.members)).compactMap { member, metrics in
             metrics.flatMap { RaftLogCounts($0) }.map { (member.id, $0) }
         }
@@ -133,10 +148,7 @@ extension ClusterObserver {
     package func history(in view: ClusterView) async -> KeptHistory? {
         let hasty = ClusterObserver(client, patience: min(patience, .seconds(2)))
         for member in view.voters {
-            guard let endpoint = member.endpoint, let metrics = await hasty.metrics(of: member.id, at: endpoint) else {
-                continue
-            }
-            return KeptHistory(metrics)
+            if let metrics = await hasty.metrics(of: member) { return KeptHistory(metrics) }
         }
         return nil
     }
@@ -145,9 +157,9 @@ extension ClusterObserver {
 extension CallOptions {
     /// For a page such as `/metrics`. A port that speaks only gRPC closes the connection, and would do so again until
     /// the time is up.
-    static func page(within limit: Duration) -> CallOptions {
+    package static func page(within limit: Duration, closing: Bool = false) -> CallOptions {
         var options = CallOptions.timeout(limit)
-        options.maxRetries = 1
+        (options.maxRetries, options.closesConnection) = (1, closing)
         return options
     }
 }

@@ -1,7 +1,7 @@
 import EtcdClient
 
 /// The links between followers, and the speed of the disks, at one time.
-struct MeasuredLinks: Sendable {
+package struct MeasuredLinks: Sendable {
     var time: ContinuousClock.Instant
     /// The members that worked.
     var members: Set<UInt64>
@@ -34,14 +34,15 @@ extension ClusterObserver {
         }
     }
 
-    /// Adds the missing links and the speed of the disks. That takes one to three seconds, and longer on busy hosts. A run
-    /// keeps the result for ten seconds.
+    /// Adds the missing links and the speed of the disks. That takes one to three seconds, and longer on busy hosts.
     ///
-    /// - Throws: `cancelled` if the task is.
-    func addLinks(to view: inout ClusterView, remembering log: RunLog) async throws(StepFailure) {
+    /// - Parameter earlier: what the last call has returned. It is used for ten seconds.
+    package func addLinks(
+        to view: inout ClusterView, known earlier: MeasuredLinks?
+    ) async throws(ObservationFailure) -> MeasuredLinks? {
         let working = view.members.filter(\.isWorking)
-        guard view.leader != nil, working.count(where: { !$0.isLearner }) > 1 else { return }
-        let known = log.links.flatMap { links in
+        guard view.leader != nil, working.count(where: { !$0.isLearner }) > 1 else { return earlier }
+        let known = earlier.flatMap { links in
             links.time + .seconds(10) > .now && links.members == Set(working.map(\.id))
                 && working.allSatisfy { $0.missingLinks.isSubset(of: links.missing[$0.id] ?? []) } ? links : nil
         }
@@ -49,11 +50,11 @@ extension ClusterObserver {
         // A link can miss heartbeats for a moment, such as that of a member that has just started.
         if known == nil, !links.missing.isEmpty { links = await measure(working, leader: view.leader?.id) }
         guard !Task.isCancelled else { throw .stopped }
-        log.links = links
         for (index, member) in view.members.enumerated() {
             view.members[index].missingLinks = links.missing[member.id] ?? []
             view.members[index].disk = links.disks[member.id]
         }
+        return links
     }
 
     private func measure(_ working: [MemberView], leader: UInt64?) async -> MeasuredLinks {

@@ -1,9 +1,10 @@
 import EtcdClient
+import SystemTools
 
 extension ClusterObserver {
     /// Adds to a view whether something responds at the members' peer URLs. If this host reaches none of them, they may be
     /// on a network of their own, and nothing is added.
-    func tryPeerURLs(in view: inout ClusterView) async {
+    package func tryPeerURLs(in view: inout ClusterView) async {
         let responding = await respondAtPeerURLs(view.members)
         guard responding.contains(true) else { return }
         for (index, responds) in responding.enumerated() { view.members[index].respondsToPeers = responds }

@@ -11,18 +11,18 @@ package struct ClusterProbe: Sendable {
     private var client: EtcdClient { observer.client }
 
     /// - Parameter metrics: where members serve their metrics, if not at their client URLs.
-    package init(_ cluster: ClusterReader, metrics: [EtcdEndpoint]) {
+    package init(_ client: EtcdClient, metrics: [EtcdEndpoint]) {
         // A member that hangs must not double the time.
-        observer = ClusterObserver(cluster.context.overview ?? cluster.client, patience: .seconds(3))
+        observer = ClusterObserver(client, patience: .seconds(3))
         observer.metricsEndpoints = metrics
     }
 
     /// The cluster, for ``period(of:)``.
-    package func view() async throws(StepFailure) -> ClusterView {
-        try await observer.observe(tryingReads: false, peers: true)
+    package func view() async throws(ObservationFailure) -> ClusterView {
+        try await observer.look(tryingReads: false, peers: true)
     }
 
-    package func period(of view: ClusterView) async throws(StepFailure) -> ObservedPeriod {
+    package func period(of view: ClusterView) async throws(ObservationFailure) -> ObservedPeriod {
         let start = ContinuousClock.now
         let end = start + ObservedPeriod.length
         let ((ownPauses, _), results) = await both(
@@ -47,9 +47,9 @@ package struct ClusterProbe: Sendable {
                     { await probes(of: view, at: endpoint, start, end) })
             },
             {
-                let first = await observer.metrics(of: view.id, at: endpoint)
+                let first = await observer.metrics(of: view)
                 try? await Task.sleep(until: end, clock: .continuous)
-                return (first, await observer.metrics(of: view.id, at: endpoint))
+                return (first, await observer.metrics(of: view))
             })
         (member.first, member.last) = (first.map(MemberCounters.init), last.map(MemberCounters.init))
         (member.pings, member.reads, member.arguments) = (pings, reads, arguments)
@@ -68,7 +68,12 @@ package struct ClusterProbe: Sendable {
         return await both(
             {
                 await Self.probes(every: 125, start, end) { options throws(EtcdError) in
-                    _ = try await pinned.memberList(linearizable: false, options: options)
+                    do throws(EtcdError) {
+                        _ = try await pinned.memberList(linearizable: false, options: options)
+                    } catch {
+                        // An error of the server is a response, too.
+                        guard error.code == .serverError else { throw error }
+                    }
                 }
             },
             {
@@ -129,7 +134,7 @@ package struct ClusterProbe: Sendable {
     /// Adds the missing links. If one seems to be missing, they are measured as for the guards, which takes longer.
     private func addLinks(
         to period: inout ObservedPeriod, _ pages: [ServerMetrics?], _ traffic: [PeerTraffic]
-    ) async throws(StepFailure) {
+    ) async throws(ObservationFailure) {
         var view = period.view
         ClusterObserver.addClosedLinks(pages, to: &view)
         let working = view.members.count(where: \.isWorking)
@@ -142,30 +147,7 @@ package struct ClusterProbe: Sendable {
                 || member.last != nil && member.last?[.elections] == member.first?[.elections]
                     && member.pings.last?.isAnswered == true && member.reads.last?.isAnswered != false
         }
-        if suspects > 0, isSteady { try await observer.addLinks(to: &view, remembering: RunLog()) }
+        if suspects > 0, isSteady { _ = try await observer.addLinks(to: &view, known: nil) }
         for index in view.members.indices { period.members[index].view.missingLinks = view.members[index].missingLinks }
-    }
-
-    /// The prefix with the most writes during half a second, and its share; nil if the user may not watch all keys.
-    package func busiestPrefix() async -> (prefix: String, share: Double)? {
-        var counts: [[UInt8]: Int] = [:]
-        var total = 0
-        try? await ClusterReader(outsideOfRuns: client).updates(of: WatchRequest(.prefix([])), for: .milliseconds(500))
-        {
-            for event in $0.events.prefix(max(20_000 - total, 0)) {
-                let key = event.keyValue.key
-                total += 1
-                for end in key.indices.dropFirst().filter({ key[$0] == UInt8(ascii: "/") }).prefix(4) {
-                    counts[Array(key[...end]), default: 0] += 1
-                }
-                counts[key, default: 0] += 1
-            }
-        }
-        // The longest one that has most of the writes; otherwise the largest.
-        let most = counts.filter { 2 * $0.value > total }.max { $0.key.count < $1.key.count }
-        guard let best = most ?? counts.max(by: { ($0.value, $0.key.count) < ($1.value, $1.key.count) }) else {
-            return nil
-        }
-        return ("\(KeyText(best.key))", Double(best.value) / Double(total))
     }
 }

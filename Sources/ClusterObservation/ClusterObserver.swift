@@ -2,17 +2,30 @@ package import EtcdClient
 import PlaybookRecord
 import SystemTools
 
+/// What a job needs of a cluster. An observation waits only for that.
+package enum ClusterNeed: Sendable, Comparable {
+    /// An address that serves keys and leases, which may be a proxy.
+    case keys
+    /// One member that reaches a quorum.
+    case quorum
+    /// A response from each member.
+    case members
+}
+
 /// Reads the state of the whole cluster: the member list, each member's status, and the alarms.
+///
+/// The client's endpoints only discover members. A response belongs to the member whose id it has, whatever address it
+/// came from.
 package struct ClusterObserver: Sendable {
     package let client: EtcdClient
     /// How long one member may take to respond.
-    package let patience: Duration
+    package var patience: Duration
+    let need: ClusterNeed
     /// Where members serve their metrics, if not at their client URLs.
     package var metricsEndpoints: [EtcdEndpoint] = []
 
-    package init(_ client: EtcdClient, patience: Duration = .seconds(5)) {
-        self.client = client
-        self.patience = patience
+    package init(_ client: EtcdClient, patience: Duration = .seconds(5), need: ClusterNeed = .members) {
+        (self.client, self.patience, self.need) = (client, patience, need)
     }
 
     /// - Parameters:
@@ -22,14 +35,12 @@ package struct ClusterObserver: Sendable {
     ///     there is one, that can take some seconds.
     ///   - votes: also asks each member that is listed as a voter whether it has a vote, and makes it prove that it can
     ///     write its log.
-    /// - Throws: `unreachable` if no endpoint answers, `configuration` if endpoints belong to two clusters or a proxy
-    ///   hides the members, `denied` if the login is refused; `cancelled` if the task is.
-    package func observe(
+    package func look(
         tryingReads: Bool = true, quotas: Bool = false, peers: Bool = false, votes: Bool = false
-    ) async throws(StepFailure) -> ClusterView {
+    ) async throws(ObservationFailure) -> ClusterView {
         // Calls that were cancelled look like members that do not respond.
-        do throws(StepFailure) {
-            let view = try await look(tryingReads: tryingReads, quotas: quotas, peers: peers, votes: votes)
+        do throws(ObservationFailure) {
+            let view = try await view(tryingReads: tryingReads, quotas: quotas, peers: peers, votes: votes)
             if !Task.isCancelled { return view }
         } catch { if !Task.isCancelled { throw error } }
         throw .stopped
@@ -37,12 +48,14 @@ package struct ClusterObserver: Sendable {
 
     /// The members with their own status, and the metrics of each member.
     private func askMembers(
-        tryingReads: Bool, quotas: Bool, votes: Bool
-    ) async throws(StepFailure) -> (ClusterView, [ServerMetrics?]) {
+        tryingReads: Bool, quotas: Bool, peers: Bool, votes: Bool
+    ) async throws(ObservationFailure) -> (ClusterView, [ServerMetrics?]) {
         let answers = await answers(of: client.endpoints)
         client.avoid(answers.filter { $0.header == nil || $0.status?.leader == 0 }.map(\.endpoint))
         try Self.expectOneCluster(answers)
-        guard let first = answers.lazy.compactMap(\.header).first else { throw Self.nobodyAnswers(answers) }
+        guard let first = answers.lazy.compactMap(\.header).first else {
+            throw .noStatus(answers.map { ($0.endpoint, $0.error) })
+        }
         let hasLeader = answers.contains { $0.status?.leader ?? 0 != 0 || $0.withheld != nil }
         // The client might choose a member that hangs, so all endpoints are asked. Learners cannot serve this read.
         let voters = answers.filter { $0.status?.isLearner == false || $0.withheld != nil }
@@ -50,18 +63,18 @@ package struct ClusterObserver: Sendable {
         let others = voters.map(\.endpoint).filter { $0 != answering }
         let listsAtOnce = !tryingReads || !answers.contains { $0.listsWhatItKnows }
         // These calls are independent of each other, so they run in parallel.
-        let listing: @Sendable () async -> Result<[Member], StepFailure>? = {
+        let listing: @Sendable () async -> Result<[Member], ObservationFailure>? = {
             listsAtOnce ? await self.listing(linearizable: hasLeader, through: answering, or: others) : nil
         }
-        return try await alongside(listing) { listing throws(StepFailure) in
-            try await alongside({ hasLeader ? await alarms() : nil }) { raised throws(StepFailure) in
+        return try await alongside(listing) { listing throws(ObservationFailure) in
+            try await alongside({ hasLeader ? await alarms() : nil }) { raised throws(ObservationFailure) in
                 // The list of alarms is an entry in the raft log. After it, a member with a stalled disk serves no reads.
                 if votes { _ = await raised.value() }
                 let completed = await completed(answers, tryingReads: tryingReads, metrics: quotas || votes)
                 if completed.contains(where: { $0.answersReads == false }) {
                     client.avoid(completed.filter { $0.answersReads != true }.map(\.endpoint))
                 }
-                let members: Result<[Member], StepFailure>
+                let members: Result<[Member], ObservationFailure>
                 if let listing = await listing.value() {
                     members = listing
                 } else {
@@ -70,29 +83,39 @@ package struct ClusterObserver: Sendable {
                     members = await self.listing(linearizable: hasLeader, through: current)
                 }
                 let listed = if let shown = Self.withoutList(completed) { shown } else { try members.get() }
-                guard !listed.contains(where: { $0.id == 0 }) else { throw Self.proxyAnswers(listed) }
-                let found = await reach(
-                    listed, knowing: completed, tryingReads: tryingReads, metrics: quotas || votes)
+                // No member has the id 0: etcd's grpc-proxy lists itself and other proxies instead of the members.
+                let isProxy = listed.contains { $0.id == 0 }
+                guard !isProxy || need == .keys else { throw .proxy(listed) }
+                let asking = quotas || votes || peers ? self : inPassing(after: completed)
+                let found = await asking.reach(
+                    isProxy ? [] : listed, knowing: completed, tryingReads: tryingReads, metrics: quotas || votes)
                 // A rejected login is the caller's problem and says nothing about the members' health.
-                if let refusal = found.lazy.compactMap(\.refusal).first { throw StepFailure(reading: refusal) }
+                let refusals = isProxy ? completed.map(\.refusal) : found.map(\.refusal)
+                if let refusal = refusals.lazy.compactMap(\.self).first { throw .call(refusal) }
                 var view = ClusterView(
                     id: first.clusterID, revision: first.revision, members: found.map(\.member))
-                view.alarms = await raised.value() ?? Self.alarms(reportedBy: view.members)
+                if isProxy { view.proxy = ClusterView.Proxy(completed) }
+                view.isIndirect =
+                    answers.allSatisfy { $0.header != nil }
+                    && view.members.allSatisfy { !$0.isReachable || $0.isAtForeignAddress }
+                let alarms = await raised.value()
+                view.alarms = alarms ?? Self.alarms(reportedBy: view.members)
+                view.knowsAlarms = alarms != nil || view.members.contains { $0.status != nil }
                 return (view, found.map(\.metrics))
             }
         }
     }
 
-    private func look(
+    private func view(
         tryingReads: Bool, quotas: Bool, peers: Bool, votes: Bool
-    ) async throws(StepFailure) -> ClusterView {
-        let (asked, pages) = try await askMembers(tryingReads: tryingReads, quotas: quotas, votes: votes)
+    ) async throws(ObservationFailure) -> ClusterView {
+        let (asked, pages) = try await askMembers(tryingReads: tryingReads, quotas: quotas, peers: peers, votes: votes)
         var view = asked
         Self.addClosedLinks(pages, to: &view)
         let isHidden = view.members.contains { !$0.isReachable && $0.isStarted }
-        view.explainConfinedMembers()
-        // Only its peers can tell whether a confined member works, so a detailed view asks them.
-        if votes || peers && isHidden || quotas && view.members.contains(where: view.isConfinedToItsHost) {
+        view.explainMembersOutOfReach()
+        // Only its peers can tell whether a member out of reach works, so a detailed view asks them.
+        if votes || peers && isHidden || quotas && view.members.contains(where: view.isOutOfReach) {
             let known = quotas || votes ? pages : await metrics(of: view.members)
             Self.add(known, to: &view)
             await addPeerReports(known, to: &view)
@@ -114,15 +137,15 @@ package struct ClusterObserver: Sendable {
         var readError: EtcdError?
         /// The reason on the health page of an unhealthy member; nil if there is none.
         var ownReason: String?
-        /// Nil if they could not be read, or were not requested.
-        var metrics: ServerMetrics?
+        /// Nil if they were not requested.
+        var metrics: Readout<ServerMetrics>?
     }
 
     private func answers(of endpoints: [EtcdEndpoint]) async -> [Answer] {
         await concurrently(endpoints) { await answer(of: $0) }
     }
 
-    private func answer(of endpoint: EtcdEndpoint) async -> Answer {
+    func answer(of endpoint: EtcdEndpoint) async -> Answer {
         let start = ContinuousClock.now
         do {
             let status = try await client.status(of: endpoint, options: .timeout(patience))
@@ -156,11 +179,12 @@ package struct ClusterObserver: Sendable {
         await concurrently(answers) { await completed($0, tryingReads: tryingReads, metrics: metrics) }
     }
 
-    private func completed(_ answer: Answer, tryingReads: Bool, metrics: Bool) async -> Answer {
+    /// Adds a read through the member, and its metrics.
+    func completed(_ answer: Answer, tryingReads: Bool, metrics: Bool) async -> Answer {
         guard let id = answer.header?.memberID else { return answer }
         guard metrics else { return await withRead(answer, tryingReads: tryingReads) }
         let (page, read) = await both(
-            { await self.metrics(of: id, at: answer.endpoint) }, { await withRead(answer, tryingReads: tryingReads) })
+            { await readMetrics(of: id, at: answer.endpoint) }, { await withRead(answer, tryingReads: tryingReads) })
         var completed = read
         completed.metrics = page
         return completed
@@ -181,25 +205,25 @@ package struct ClusterObserver: Sendable {
     // enough to show; guards refuse changes anyway because quorum is missing.
     private func listing(
         linearizable: Bool, through endpoint: EtcdEndpoint? = nil, or others: [EtcdEndpoint] = []
-    ) async -> Result<[Member], StepFailure> {
-        do throws(StepFailure) { return .success(try await members(linearizable, endpoint, or: others)) } catch {
+    ) async -> Result<[Member], ObservationFailure> {
+        do throws(ObservationFailure) { return .success(try await members(linearizable, endpoint, or: others)) } catch {
             return .failure(error)
         }
     }
 
     private func members(
         _ linearizable: Bool, _ endpoint: EtcdEndpoint?, or others: [EtcdEndpoint] = []
-    ) async throws(StepFailure) -> [Member] {
+    ) async throws(ObservationFailure) -> [Member] {
         do { return try await members(linearizable, asking: endpoint) } catch {
             let isLost = error.outcome != .refused || error.code == .noLeader
-            guard isLost, linearizable || endpoint != nil else { throw StepFailure(reading: error) }
+            guard isLost, linearizable || endpoint != nil else { throw .call(error) }
             // A member that was cut off a moment ago still reports a leader. Its own list may be outdated.
             if linearizable, let current = await current(others) { return current }
             // The member was removed after it responded.
             if error.outcome == .notSent, endpoint != nil { return try await members(linearizable, nil) }
         }
         do { return try await members(false, asking: linearizable ? endpoint : nil) } catch {
-            throw StepFailure(reading: error)
+            throw .call(error)
         }
     }
 
@@ -218,33 +242,6 @@ package struct ClusterObserver: Sendable {
         guard answers.contains(where: { $0.withheld?.status.hidesMembers == true }) else { return nil }
         return answers.compactMap { answer in
             answer.header.map { Member(id: $0.memberID, name: "\(answer.endpoint)", peerURLs: [], clientURLs: []) }
-        }
-    }
-
-    // A configured URL belongs to the member whose id its status returns. Other members are tried at the URLs they
-    // advertise, and accepted only if the status there has their id.
-    private func reach(
-        _ members: [Member], knowing answers: [Answer], tryingReads: Bool, metrics: Bool
-    ) async -> [(member: MemberView, metrics: ServerMetrics?, refusal: EtcdError?)] {
-        await concurrently(members) { member in
-            if let answer = answers.first(where: { $0.header?.memberID == member.id }) {
-                return (MemberView(member, answer), answer.metrics, answer.refusal)
-            }
-            let known = Set(answers.map(\.endpoint))
-            var problem = Self.noAnswerYet(member, answers)
-            for url in member.clientURLs {
-                guard let endpoint = Self.endpoint(advertised: url, like: client.endpoints.first),
-                    !known.contains(endpoint)
-                else { continue }
-                let answer = await answer(of: endpoint)
-                if answer.header?.memberID == member.id {
-                    let completed = await completed(answer, tryingReads: tryingReads, metrics: metrics)
-                    return (MemberView(member, completed), completed.metrics, completed.refusal)
-                }
-                problem = answer.error.map { $0.message } ?? "another member responds at \(url)"
-            }
-            if !member.isStarted, let absence = await absence(of: member, among: members) { problem += ": \(absence)" }
-            return (MemberView(member, problem: problem), nil, nil)
         }
     }
 
@@ -291,7 +288,7 @@ extension ClusterObserver.Answer {
     }
 
     /// Why the login for the read was rejected; nil if it was not.
-    fileprivate var refusal: EtcdError? {
+    var refusal: EtcdError? {
         readError.flatMap { $0.code == .authFailed || $0.code == .userEmpty ? $0 : nil }
     }
 }

@@ -1,4 +1,4 @@
-package import PlaybookLanguage
+import EtcdClient
 package import PlaybookRecord
 
 /// The cluster at one moment: its members, their status, and its alarms.
@@ -16,6 +16,25 @@ package struct ClusterView: Sendable, Equatable {
     package var clientCertificate: Certificate?
     /// The certificate authorities that the client trusts; empty if it trusts the system's, or if that was not asked for.
     package var authorities: [Certificate] = []
+    /// The intermediate CAs that the client sends with its certificate.
+    package var clientIssuers: [Certificate] = []
+    /// Whether the list of alarms, or the status of a member, could be read. Otherwise `alarms` is empty.
+    package var knowsAlarms = true
+    /// Whether all endpoints respond, and this host reaches no member at its own address, as with a forwarded port.
+    package var isIndirect = false
+    /// Set if the endpoint is etcd's grpc-proxy. It does not show the members, so `members` is empty.
+    package var proxy: Proxy?
+
+    /// What is known of a cluster behind a proxy.
+    package struct Proxy: Sendable, Equatable {
+        var servesReads: Bool
+        var version: String?
+
+        init(_ answers: [ClusterObserver.Answer]) {
+            servesReads = answers.contains { $0.answersReads == true }
+            version = answers.compactMap { $0.status?.version }.min(by: ServerVersion.isOlder)
+        }
+    }
 
     package init(id: UInt64, revision: Int64 = 0, members: [MemberView], alarms: [AlarmView] = []) {
         self.id = id
@@ -39,7 +58,7 @@ package struct ClusterView: Sendable, Equatable {
 
     /// Whether there is a leader. If voters do not show which member they follow, a majority that serves reads proves
     /// it too.
-    package var isLed: Bool { leader != nil || withholdsLeader && hasQuorum }
+    package var isLed: Bool { leader != nil || (withholdsLeader || proxy != nil) && hasQuorum }
 
     /// Whether the leader is unknown because some voter does not show it to this user.
     package var withholdsLeader: Bool { leader == nil && voters.contains { $0.withheld != nil && $0.isServing } }
@@ -60,6 +79,15 @@ package struct ClusterView: Sendable, Equatable {
     package static let lostQuorum =
         "the cluster has no quorum: start the missing members; if they are gone for good, use the playbook written by "
         + "\"etcd-playbook init recover-quorum\""
+
+    /// What to do if the cluster is not known to have a quorum.
+    package var helpWithoutQuorum: String {
+        voters.count { $0.isServing || $0.respondsWithError } >= quorum ? Self.respondingWithErrors : Self.lostQuorum
+    }
+
+    /// What to do about members that run, and respond with errors.
+    package static let respondingWithErrors =
+        "look for the cause of the error in the log of that member, or of the proxy in front of it"
 
     /// What to do if members accept connections and do not respond.
     package static let silentMembers =
@@ -83,7 +111,9 @@ package struct ClusterView: Sendable, Equatable {
     /// The voters that respond, whatever alarms are raised.
     package var servingVoters: [MemberView] { voters.filter(\.isServing) }
     /// Whether a majority of the voters responds, or has just served a linearizable read.
-    package var hasQuorum: Bool { servingVoters.count >= quorum || voters.contains { $0.answersReads == true } }
+    package var hasQuorum: Bool {
+        servingVoters.count >= quorum || voters.contains { $0.answersReads == true } || proxy?.servesReads == true
+    }
     package var corruptMembers: [MemberView] { members.filter { hasAlarm(.corrupt, $0.id) } }
 
     package func hasAlarm(_ name: AlarmView.Name, _ member: UInt64? = nil) -> Bool {
@@ -111,7 +141,7 @@ package struct ClusterView: Sendable, Equatable {
     package var knowsQuotas: Bool { members.allSatisfy { $0.status.map { $0.dbQuota != nil } ?? true } }
 
     /// The lowest server version among the members that responded.
-    package var version: String? { members.compactMap(\.version).min(by: ServerVersion.isOlder) }
+    package var version: String? { members.compactMap(\.version).min(by: ServerVersion.isOlder) ?? proxy?.version }
 }
 
 /// One alarm that is raised.
@@ -126,7 +156,7 @@ package struct AlarmView: Sendable, Hashable {
     }
 
     /// Whether an error that a member reports is only an alarm, such as `memberID:1234 alarm:CORRUPT`.
-    static func isOne(_ error: String) -> Bool { error.hasPrefix("memberID:") && error.contains("alarm:") }
+    package static func isOne(_ error: String) -> Bool { error.hasPrefix("memberID:") && error.contains("alarm:") }
 
     /// The alarm that such an error stands for; nil for other errors.
     init?(reported error: String) {
@@ -138,7 +168,7 @@ package struct AlarmView: Sendable, Hashable {
     }
 
     /// Whether an error that a member reports is this alarm.
-    func isTold(by error: String) -> Bool { AlarmView(reported: error) == self }
+    package func isTold(by error: String) -> Bool { AlarmView(reported: error) == self }
 
     package enum Name: Sendable, Hashable, CustomStringConvertible {
         case noSpace
@@ -153,64 +183,5 @@ package struct AlarmView: Sendable, Hashable {
             case .other(let number): "alarm \(number)"
             }
         }
-    }
-}
-
-extension ClusterView {
-    /// What a selector names.
-    package enum Selection: Sendable {
-        case one(MemberView)
-        case none
-        case several([MemberView])
-    }
-
-    /// The member that a selector means. A selector without a kind can be an id, a name or a peer URL, if it matches
-    /// exactly one member.
-    package func find(_ selector: MemberSelector) -> Selection {
-        let matches =
-            switch selector {
-            case .id(let id): members.filter { $0.id == id }
-            case .name(let name): members.filter { $0.isNamed(name) }
-            case .peer(let url): members.filter { $0.peerURLs.contains(url) }
-            case .any(let text):
-                members.filter { $0.isNamed(text) || $0.peerURLs.contains(text) || UInt64(text, radix: 16) == $0.id }
-            }
-        return matches.count == 1 ? .one(matches[0]) : matches.isEmpty ? .none : .several(matches)
-    }
-
-    /// The one member that a selector means.
-    ///
-    /// - Throws: `failed`, with the list of members, if no member matches or more than one does.
-    package func require(_ selector: MemberSelector) throws(StepFailure) -> MemberView {
-        switch find(selector) {
-        case .one(let member): return member
-        case .none: throw .noSuchMember(selector, members)
-        case .several(let matches): throw .severalMembers(selector, matches)
-        }
-    }
-}
-
-extension MemberView {
-    fileprivate func isNamed(_ name: String) -> Bool { self.name == name || !isStarted && intendedName == name }
-}
-
-extension StepFailure {
-    fileprivate static func noSuchMember(_ selector: MemberSelector, _ members: [MemberView]) -> StepFailure {
-        let unnamed = members.filter { !$0.isStarted && $0.intendedName == nil }.map {
-            "; \($0.reference) at \($0.peerURLs.joined(separator: ", ")) has not started, so etcd does not know its name"
-        }
-        return StepFailure(
-            .failed, "no member matches \(selector.text)", help: "members: \(list(members))" + unnamed.joined(),
-            restsOn: unnamed.isEmpty ? [.memberList] : nil)
-    }
-
-    fileprivate static func severalMembers(_ selector: MemberSelector, _ matches: [MemberView]) -> StepFailure {
-        StepFailure(
-            .failed, "\(selector.text) matches \(matches.count) members: \(list(matches))",
-            help: "choose one by its id, as in id:\(matches.first?.hexID ?? "")")
-    }
-
-    private static func list(_ members: [MemberView]) -> String {
-        members.map { "\($0.reference)" }.joined(separator: ", ")
     }
 }

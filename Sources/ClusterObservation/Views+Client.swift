@@ -1,5 +1,6 @@
-import EtcdClient
+package import EtcdClient
 import PlaybookRecord
+import SystemTools
 
 extension MemberView {
     /// A member that responded at one of its URLs.
@@ -9,7 +10,9 @@ extension MemberView {
             isLearner: member.isLearner, endpoint: answer.endpoint,
             status: answer.status.map { MemberStatus($0, latency: answer.latency) }, answersReads: answer.answersReads,
             withheld: answer.withheld?.status, problem: Self.problem(answer))
-        guard let metrics = answer.metrics else { return }
+        respondsWithError = answer.readError?.code == .serverError
+        metricsGap = answer.metrics?.gap
+        guard let metrics = answer.metrics?.found else { return }
         // Status shows the quota since 3.6.
         if answer.status?.dbSizeQuota == 0 {
             status?.dbQuota = metrics.value("etcd_server_quota_backend_bytes").flatMap { Int64(exactly: $0) }
@@ -72,57 +75,13 @@ extension AlarmView {
 
 extension ClusterObserver {
     /// All endpoints must return the same cluster id. Otherwise a plan for one cluster could be applied to another.
-    static func expectOneCluster(_ answers: [Answer]) throws(StepFailure) {
+    static func expectOneCluster(_ answers: [Answer]) throws(ObservationFailure) {
         var seen: [UInt64: EtcdEndpoint] = [:]
         for answer in answers {
             guard let id = answer.header?.clusterID else { continue }
             seen[id] = seen[id] ?? answer.endpoint
         }
-        guard seen.count > 1 else { return }
-        let list = seen.sorted { $0.key < $1.key }
-            .map { "\($0.value) belongs to \(String($0.key, radix: 16))" }.joined(separator: ", ")
-        throw StepFailure(
-            .configuration, "the endpoints belong to \(seen.count) clusters: \(list)",
-            help:
-                "set the endpoints of one cluster; a member that should have joined the other one, but was started with "
-                + "--initial-cluster-state new, needs an empty data folder and --initial-cluster-state existing")
-    }
-
-    /// No member has the id 0: etcd's grpc-proxy lists itself and other proxies instead of the members.
-    static func proxyAnswers(_ listed: [Member]) -> StepFailure {
-        let names = listed.map { $0.name.isEmpty ? $0.clientURLs.joined(separator: ", ") : $0.name }
-        return StepFailure(
-            .configuration,
-            "the endpoint is an etcd grpc-proxy, which does not show the members (it lists \(names.joined(separator: ", ")))",
-            help: "use the client URLs of the members themselves")
-    }
-
-    /// The most informative failure if no endpoint responds: a rejected login before a broken connection.
-    static func nobodyAnswers(_ answers: [Answer]) -> StepFailure {
-        let errors = answers.compactMap(\.error)
-        let failures = errors.map { StepFailure(reading: $0) }
-        if let denied = failures.first(where: { $0.kind == .denied || $0.kind == .configuration }) { return denied }
-        if failures.contains(where: { $0.kind == .cancelled }) {
-            return StepFailure(.cancelled, "the run was told to stop")
-        }
-        let details = answers.map { "\($0.endpoint): \($0.error.map(reason) ?? "no answer")" }.joined(separator: "; ")
-        // Since 3.5.28, a member shows nothing of the cluster without a login.
-        guard errors.contains(where: \.lacksLogin) else {
-            if errors.contains(where: \.isSilent) {
-                return StepFailure(
-                    .unreachable, "no member responds, so the cluster has no quorum or cannot be reached: \(details)",
-                    help: ClusterView.silentMembers)
-            }
-            return StepFailure(
-                .unreachable, "no member responds: \(details)",
-                help: "check that etcd runs, the network and, with https, the certificates; "
-                    + "endpoints need the client port (2379 by default), not the peer port")
-        }
-        return StepFailure(
-            .unreachable, "members respond, but complete no login with a password: \(details)",
-            help: "a login with a password needs a quorum: start the missing members, or log in with a client "
-                + "certificate. If a majority is gone for good, use the playbook written by \"etcd-playbook init "
-                + "recover-quorum\"")
+        guard seen.count < 2 else { throw .severalClusters(seen) }
     }
 
     /// An advertised URL as an endpoint; nil if it is invalid, or if it would switch between TLS and plain text.
@@ -131,20 +90,19 @@ extension ClusterObserver {
         return endpoint
     }
 
-    /// The problem of a member whose URLs have not been tried yet.
-    static func noAnswerYet(_ member: Member, _ answers: [Answer]) -> String {
-        guard !member.name.isEmpty || !member.clientURLs.isEmpty else { return "it has not been started" }
-        let failed = answers.first { answer in
+    /// The response of a member that has not returned its status, if one of its URLs is among the endpoints.
+    static func failure(of member: Member, among answers: [Answer]) -> Answer? {
+        answers.first { answer in
             answer.error != nil && member.clientURLs.contains { $0.hasSuffix(answer.endpoint.address) }
         }
-        guard let failed, let error = failed.error else { return "none of its URLs is known" }
-        return "\(failed.endpoint) does not respond: \(reason(error))"
     }
+}
 
-    private static func reason(_ error: EtcdError) -> String {
-        error.code == .notCapable
-            ? "it rejects all calls, because it runs an older release than the one that the cluster works as"
-            : error.message
+extension EtcdError {
+    /// Why a member has not returned its status.
+    package var reasonOfMember: String {
+        code == .notCapable
+            ? "it rejects all calls, because it runs an older release than the one that the cluster works as" : message
     }
 }
 

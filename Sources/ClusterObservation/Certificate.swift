@@ -1,0 +1,71 @@
+import Digests
+import PlaybookLanguage
+package import PlaybookRecord
+
+/// The parts of a certificate that are needed here: its subject, its issuer, and when it expires.
+package struct Certificate: Sendable, Equatable {
+    /// When the certificate expires.
+    package let expires: Timestamp
+    /// The common name of its owner; empty if it has none.
+    package let name: String
+    /// The common name of the authority that issued it.
+    package let issuerName: String
+
+    private let fields: X509Fields
+
+    /// Reads the first certificate of a PEM text; nil if there is none.
+    package init?(pem: String) {
+        guard let first = Self.texts(in: pem).first, let certificate = Certificate(base64: first) else { return nil }
+        self = certificate
+    }
+
+    /// The certificates of a PEM text, without those that cannot be read.
+    package static func all(pem: String) -> [Certificate] { texts(in: pem).compactMap { Certificate(base64: $0) } }
+
+    /// Whether `authority` issued this certificate. Authorities can have the same name, so their keys are compared, too.
+    package func isIssued(by authority: Certificate) -> Bool {
+        guard fields.issuer == authority.fields.subject else { return false }
+        return fields.issuerKeyID.isEmpty || authority.fields.keyID.isEmpty
+            || fields.issuerKeyID == authority.fields.keyID
+    }
+
+    /// The CAs that lead from the first certificate of a chain to one of these authorities. A chain can have further
+    /// ones that nobody needs.
+    static func issuers(in chain: [Certificate], upTo authorities: [Certificate]) -> [Certificate] {
+        var path = Array(chain.prefix(1))
+        while let last = path.last, !authorities.contains(where: last.isIssued),
+            let next = chain.first(where: { !path.contains($0) && last.isIssued(by: $0) })
+        {
+            path.append(next)
+        }
+        return Array(path.dropFirst())
+    }
+
+    /// Whether `name` is the subject of this certificate, as the whole encoded name.
+    package func hasSubject(_ name: [UInt8]) -> Bool { fields.subject == name }
+
+    /// Whether both have the same subject: authorities that replace each other often do.
+    package func hasSameSubject(as other: Certificate) -> Bool { fields.subject == other.fields.subject }
+
+    /// The common name in an encoded name; empty if it has none.
+    package static func commonName(in name: [UInt8]) -> String { X509Fields.commonName(in: name) }
+
+    private static func texts(in pem: String) -> [String] {
+        var texts: [String] = []
+        var rest = pem[...]
+        while let start = rest.firstRange(of: "-----BEGIN CERTIFICATE-----"),
+            let end = rest[start.upperBound...].firstRange(of: "-----END CERTIFICATE-----")
+        {
+            texts.append(rest[start.upperBound..<end.lowerBound].filter { !$0.isWhitespace })
+            rest = rest[end.upperBound...]
+        }
+        return texts
+    }
+
+    private init?(base64: String) {
+        guard let fields = PlaybookLanguage.Base64.decode(base64).flatMap(X509Fields.init) else { return nil }
+        self.fields = fields
+        expires = Timestamp(milliseconds: fields.expires * 1000)
+        (name, issuerName) = (Self.commonName(in: fields.subject), Self.commonName(in: fields.issuer))
+    }
+}

@@ -1,0 +1,109 @@
+package import EtcdClient
+import SystemTools
+
+/// Finds the address of each member. An endpoint can be a forwarded port or a load balancer, so the URL that a member
+/// advertises is preferred, and every response is accepted only with the member's id.
+extension ClusterObserver {
+    /// A member, with what was read on the way.
+    typealias Found = (member: MemberView, metrics: ServerMetrics?, refusal: EtcdError?)
+
+    /// An observer that does not wait long for further members, if the job does not need them and an endpoint has
+    /// served a read. From a workstation, packets to their addresses are often dropped.
+    func inPassing(after answers: [Answer]) -> ClusterObserver {
+        guard need < .members, let served = answers.first(where: { $0.answersReads == true }) else { return self }
+        var observer = self
+        observer.patience = min(patience, .milliseconds(300) + served.latency * 4)
+        return observer
+    }
+
+    /// - Parameter answers: the responses at the client's endpoints.
+    func reach(_ members: [Member], knowing answers: [Answer], tryingReads: Bool, metrics: Bool) async -> [Found] {
+        // If the endpoints lead to all members, none of them is a load balancer for the others.
+        let areAllGiven = members.allSatisfy { member in answers.contains { $0.header?.memberID == member.id } }
+        return await concurrently(members) { member in
+            let own = member.clientURLs.compactMap { Self.endpoint(advertised: $0, like: client.endpoints.first) }
+            let given = answers.filter { $0.header?.memberID == member.id }
+            let untried = own.filter { url in !answers.contains { $0.endpoint == url } }
+            guard let answer = given.first(where: { own.contains($0.endpoint) }) ?? given.first else {
+                return await search(member, among: members, at: untried, answers, tryingReads, metrics)
+            }
+            guard !areAllGiven, !own.contains(answer.endpoint), need == .members else { return found(member, answer) }
+            return await atOwnAddress(member, untried, instead: answer, tryingReads)
+        }
+    }
+
+    private func found(_ member: Member, _ answer: Answer) -> Found {
+        (MemberView(member, answer), answer.metrics?.found, answer.refusal)
+    }
+
+    /// A member that has responded at an address which it does not advertise.
+    private func atOwnAddress(
+        _ member: Member, _ urls: [EtcdEndpoint], instead given: Answer, _ tryingReads: Bool
+    ) async -> Found {
+        for url in urls {
+            let answer = await answer(of: url)
+            guard answer.header?.memberID == member.id else { continue }
+            var completed = await completed(answer, tryingReads: tryingReads, metrics: given.metrics?.gap != nil)
+            completed.metrics = completed.metrics ?? given.metrics
+            var found = found(member, completed)
+            found.member.givenEndpoint = given.endpoint
+            return found
+        }
+        var found = found(member, given)
+        found.member.isAtForeignAddress = true
+        return found
+    }
+
+    /// A member that has responded at no endpoint.
+    private func search(
+        _ member: Member, among members: [Member], at urls: [EtcdEndpoint], _ answers: [Answer], _ tryingReads: Bool,
+        _ metrics: Bool
+    ) async -> Found {
+        var failed = Self.failure(of: member, among: answers)
+        var problem =
+            member.name.isEmpty && member.clientURLs.isEmpty ? "it has not been started" : "none of its URLs is known"
+        if let failed, let error = failed.error {
+            problem =
+                "\(failed.endpoint) \(error.isFromServer ? "responds with an error" : "does not respond"): "
+                + error.reasonOfMember
+        }
+        for url in urls {
+            let answer = await answer(of: url)
+            if answer.header?.memberID == member.id {
+                return found(member, await completed(answer, tryingReads: tryingReads, metrics: metrics))
+            }
+            (failed, problem) = (answer, answer.error?.message ?? "another member responds at \(url)")
+        }
+        if !member.isStarted, let absence = await absence(of: member, among: members) { problem += ": \(absence)" }
+        var view = MemberView(member, problem: problem)
+        if failed?.error?.code == .tls { view.failedHandshake = failed?.endpoint }
+        view.respondsWithError = failed?.error?.isFromServer == true
+        return (view, nil, nil)
+    }
+
+    /// Whether other members respond at the address of this one, too. A load balancer that chooses a member for each
+    /// request shows that in its statuses, and one that chooses for each connection in its metrics.
+    package func sharesAddress(_ member: MemberView) async -> Bool {
+        guard member.isAtForeignAddress, let endpoint = member.endpoint else { return false }
+        for _ in 0..<Self.drawsOfBalancer {
+            if let header = await answer(of: endpoint).header, !member.isSender(of: header) { return true }
+            let page = try? await client.serverMetrics(of: endpoint, options: .page(within: patience, closing: true))
+            if let id = page?.memberID, id != member.id { return true }
+        }
+        return false
+    }
+
+    /// After so many requests, a load balancer that chooses among three members at random has chosen a certain one with
+    /// a chance of 99 %, and another one almost surely.
+    static let drawsOfBalancer = 12
+}
+
+extension MemberView {
+    /// Whether a response is from this member.
+    package func isSender(of header: ResponseHeader) -> Bool { header.memberID == id }
+}
+
+extension ServerMetrics {
+    /// The member that has served the page; nil if it does not say.
+    var memberID: UInt64? { samples("etcd_server_id").first?.labels["server_id"].flatMap { UInt64($0, radix: 16) } }
+}

@@ -1,0 +1,40 @@
+import CLibCrypto
+
+/// What libcrypto reads from a certificate.
+package struct X509Fields: Sendable, Equatable {
+    /// When it expires, in seconds since 1970.
+    package let expires: Int64
+    /// The names of its owner and of its issuer, as DER.
+    package let subject: [UInt8]
+    package let issuer: [UInt8]
+    /// The identifiers of their keys; empty if the certificate does not have them.
+    package let keyID: [UInt8]
+    package let issuerKeyID: [UInt8]
+
+    /// Nil if the bytes are no certificate in DER.
+    package init?(_ der: [UInt8]) {
+        crypto_shim_load()
+        guard let certificate = unsafe crypto_shim_certificate_new(der, der.count) else { return nil }
+        defer { unsafe crypto_shim_certificate_free(certificate) }
+        var seconds: Int64 = 0
+        guard unsafe crypto_shim_certificate_expiry(certificate, &seconds) == 1 else { return nil }
+        func field(_ part: crypto_shim_field) -> [UInt8] {
+            unsafe [UInt8](unsafeUninitializedCapacity: der.count) { buffer, count in
+                count = unsafe crypto_shim_certificate_field(certificate, part, buffer.baseAddress, buffer.count)
+            }
+        }
+        expires = seconds
+        (subject, issuer) = (field(CRYPTO_SHIM_SUBJECT), field(CRYPTO_SHIM_ISSUER))
+        (keyID, issuerKeyID) = (field(CRYPTO_SHIM_KEY_ID), field(CRYPTO_SHIM_ISSUER_KEY_ID))
+    }
+
+    /// The last common name in a name that is given as DER; empty if it has none.
+    package static func commonName(in name: [UInt8]) -> String {
+        crypto_shim_load()
+        // As UTF-8, the text can be twice as long as in the encoding of the name.
+        let text = unsafe [UInt8](unsafeUninitializedCapacity: 2 * name.count) { buffer, count in
+            count = unsafe crypto_shim_common_name(name, name.count, buffer.baseAddress, buffer.count)
+        }
+        return String(decoding: text, as: UTF8.self)
+    }
+}

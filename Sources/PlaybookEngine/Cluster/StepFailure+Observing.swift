@@ -1,0 +1,98 @@
+package import ClusterObservation
+import EtcdClient
+
+extension ClusterObserver {
+    /// Like `look`, with the failures of a step.
+    ///
+    /// - Throws: `unreachable` if no endpoint answers, `configuration` if endpoints belong to two clusters or a proxy
+    ///   hides the members, `denied` if the login is refused; `cancelled` if the task is.
+    package func observe(
+        tryingReads: Bool = true, quotas: Bool = false, peers: Bool = false, votes: Bool = false
+    ) async throws(StepFailure) -> ClusterView {
+        try await StepFailure.observing { () throws(ObservationFailure) in
+            try await look(tryingReads: tryingReads, quotas: quotas, peers: peers, votes: votes)
+        }
+    }
+
+    /// Adds the missing links and the speed of the disks, which a run keeps for some seconds.
+    func addLinks(to view: inout ClusterView, remembering log: RunLog) async throws(StepFailure) {
+        do { log.links = try await addLinks(to: &view, known: log.links) } catch { throw StepFailure(error) }
+    }
+}
+
+extension StepFailure {
+    /// Calls `body`, and throws its failure as that of a step.
+    package static func observing<Value>(
+        _ body: () async throws(ObservationFailure) -> Value
+    ) async throws(StepFailure) -> Value {
+        do { return try await body() } catch { throw StepFailure(error) }
+    }
+
+    package init(_ failure: ObservationFailure) {
+        self =
+            switch failure {
+            case .noStatus(let answers): Self.noStatus(answers)
+            case .severalClusters(let endpoints): Self.severalClusters(endpoints)
+            case .proxy(let listed): Self.proxyAnswers(listed)
+            case .call(let error): StepFailure(reading: error)
+            case .stopped: .stopped
+            }
+    }
+
+    private static func severalClusters(_ seen: [UInt64: EtcdEndpoint]) -> StepFailure {
+        let list = seen.sorted { $0.key < $1.key }
+            .map { "\($0.value) belongs to \(String($0.key, radix: 16))" }.joined(separator: ", ")
+        return StepFailure(
+            .configuration, "the endpoints belong to \(seen.count) clusters: \(list)",
+            help:
+                "set the endpoints of one cluster; a member that should have joined the other one, but was started with "
+                + "--initial-cluster-state new, needs an empty data folder and --initial-cluster-state existing")
+    }
+
+    private static func proxyAnswers(_ listed: [Member]) -> StepFailure {
+        let names = listed.map { $0.name.isEmpty ? $0.clientURLs.joined(separator: ", ") : $0.name }
+        return StepFailure(
+            .configuration,
+            "the endpoint is an etcd grpc-proxy, which does not show the members (it lists \(names.joined(separator: ", ")))",
+            help: "only steps on keys and leases work through it; for others, use the client URLs of the members")
+    }
+
+    /// The most informative failure if no endpoint responds: a rejected login before a broken connection.
+    private static func noStatus(_ answers: [(endpoint: EtcdEndpoint, error: EtcdError?)]) -> StepFailure {
+        let errors = answers.compactMap(\.error)
+        let failures = errors.map { StepFailure(reading: $0) }
+        if let denied = failures.first(where: { $0.kind == .denied || $0.kind == .configuration }) { return denied }
+        if let unknown = errors.first(where: { $0.code == .userNotFound }) {
+            return StepFailure(
+                .denied, "the members respond, but do not know this user: \(unknown.message)",
+                help: "log in with --user NAME, or use a client certificate whose common name is a user of etcd")
+        }
+        if failures.contains(where: { $0.kind == .cancelled }) {
+            return StepFailure(.cancelled, "the run was told to stop")
+        }
+        let details = answers.map { "\($0.endpoint): \($0.error?.reasonOfMember ?? "no answer")" }.joined(
+            separator: "; ")
+        // Since 3.5.28, a member shows nothing of the cluster without a login.
+        guard errors.contains(where: \.lacksLogin) else {
+            if errors.contains(where: \.isFromServer) {
+                return StepFailure(
+                    .unreachable, "no member returns its status, and the response is an error: \(details)",
+                    help: ClusterView.respondingWithErrors)
+            }
+            if errors.contains(where: \.isSilent) {
+                return StepFailure(
+                    .unreachable, "no member responds, so the cluster has no quorum or cannot be reached: \(details)",
+                    help: ClusterView.silentMembers)
+            }
+            return StepFailure(
+                .unreachable, "no member responds: \(details)",
+                help: "check that etcd runs, the network and, with https, the certificates; "
+                    + "endpoints need the client port (2379 by default), not the peer port")
+        }
+        return StepFailure(
+            .unreachable, "members respond, but complete no login with a password: \(details)",
+            help: "a login with a password needs a quorum: start the missing members, or log in with a client "
+                + "certificate. If a majority is gone for good, use the playbook written by \"etcd-playbook init "
+                + "recover-quorum\"")
+    }
+}

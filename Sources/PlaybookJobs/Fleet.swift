@@ -1,0 +1,79 @@
+import Glibc
+package import PlaybookHost
+package import PlaybookRecord
+import SystemTools
+
+/// The clusters of a command with several contexts. They are taken in their order, some at the same time.
+package struct Fleet: Sendable {
+    private let contexts: [String]
+    private let parallel: Int
+    private let keepsGoing: Bool
+
+    /// - Parameter keepsGoing: whether further clusters are begun after one has failed.
+    package init(_ contexts: [String], parallel: Int, keepsGoing: Bool) {
+        (self.contexts, self.parallel, self.keepsGoing) = (contexts, parallel, keepsGoing)
+    }
+
+    /// Calls `work` for each context. After a cancellation, no further cluster is begun.
+    package func run(_ work: @escaping @Sendable (String) async -> ClustersRecord.Cluster) async -> ClustersRecord {
+        await withTaskGroup(of: (Int, ClustersRecord.Cluster).self) { group in
+            var clusters = contexts.map { ClustersRecord.Cluster(context: $0) }
+            var hasFailed = false
+            for (index, context) in contexts.enumerated() {
+                if index >= parallel, let (place, cluster) = await group.next() {
+                    (clusters[place], hasFailed) = (cluster, hasFailed || cluster.hasFailed)
+                }
+                guard !Task.isCancelled, keepsGoing || !hasFailed else { break }
+                group.addTask { (index, await work(context)) }
+            }
+            for await (place, cluster) in group { clusters[place] = cluster }
+            return ClustersRecord(clusters)
+        }
+    }
+}
+
+/// The files of the clusters.
+extension Fleet {
+    /// Stands for the name of the context in a path on the command line.
+    package static let placeholder = "{context}"
+
+    /// The path with the name of the context instead of `{context}`.
+    package static func path(_ path: String, of context: String?) -> String {
+        context.map { path.replacing(placeholder, with: $0) } ?? path
+    }
+
+    /// Refuses paths that would be the same for all clusters.
+    package static func expectOwn(_ paths: [String]) throws(SessionFailure) {
+        guard let path = paths.first(where: { !$0.contains(placeholder) }) else { return }
+        throw SessionFailure(
+            .usage, "several clusters cannot write the same file \(path)",
+            help: "write {context} in the path, where the name of each context belongs")
+    }
+
+    /// Reserves the files that the run on one cluster will write, before it changes anything.
+    ///
+    /// - Parameter folder: a temporary folder that the runs on all clusters share.
+    /// - Throws: `outputUnwritable` if another cluster has one of them.
+    static func claim(filesOf plan: RunRecord, for context: String, in folder: String) throws(SessionFailure) {
+        for effect in plan.steps.flatMap(\.effects) {
+            // A file that is deleted has nothing afterwards.
+            guard case .file(let path, let source) = effect.change, effect.after != nil || source != nil else {
+                continue
+            }
+            let parts = FileIdentity.parts(path)
+            let claim = "\(folder)/\(PlaybookFiles.digest(Array("\(absolutePath(parts.folder))/\(parts.name)".utf8)))"
+            let literal = "\(folder)/\(PlaybookFiles.digest(Array(path.utf8)))"
+            // The folder of the file may have been missing for an earlier cluster, so the path also counts as written.
+            for link in [literal, claim] where symlink(context, link) != 0 && errno == EEXIST {
+                var name = [CChar](repeating: 0, count: 256)
+                let length = max(readlink(link, &name, name.count), 0)
+                let other = String(decoding: name[..<length].map(UInt8.init(bitPattern:)), as: UTF8.self)
+                guard other != context else { continue }
+                throw SessionFailure(
+                    .outputUnwritable, "\(path) is written for the context \(other), and this cluster would replace it",
+                    help: "give each cluster its own file: write {context} in the path on the command line, or "
+                        + "${{ run.context }} in a playbook")
+            }
+        }
+    }
+}
