@@ -70,8 +70,8 @@ make_common() (
     echo 'admin ALL=(ALL) NOPASSWD: ALL' >etc/sudoers.d/admin
     echo 'User admin' >root/.ssh/config
     echo "* $(cat "$base/etc/ssh/ssh_host_ed25519_key.pub")" >etc/ssh/ssh_known_hosts
-    chroot "$base" sh -c '[ -e /root/lab ] || ssh-keygen -q -t ed25519 -N "" -C lab -f /root/lab'
-    cp -p "$base/root/lab" root/.ssh/id_ed25519
+    chroot "$base" sh -c '[ -e /opt/lab ] || ssh-keygen -q -t ed25519 -N "" -C lab -f /opt/lab'
+    cp -p "$base/opt/lab" root/.ssh/id_ed25519
     echo '127.0.0.1 localhost' >etc/hosts
     for host in "${hosts[@]}"; do echo "$(address "$host") $host"; done >>etc/hosts
     cd opt/pki
@@ -90,7 +90,7 @@ configure() {
     ip=$(address "$host")
     on "$host" bash -e <<END
 useradd -m -s /bin/bash -p '*' admin
-install -D -m 644 /root/lab.pub /home/admin/.ssh/authorized_keys
+install -D -m 644 /opt/lab.pub /home/admin/.ssh/authorized_keys
 systemctl -q unmask etcd && systemctl -q disable etcd 2>/dev/null
 cd /opt/pki/old
 install -D -m 644 ca.pem /etc/etcd/ca.pem

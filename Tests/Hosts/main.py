@@ -126,7 +126,7 @@ def ansible():
           + "".join(f"  {line}\n" for line in block("members.md", "handlers:").splitlines()))
     before = each(STARTS)
     with writer():
-        on("op", "timeout 300 ansible-playbook -v -i m1,m2,m3 site.yaml")
+        on("op", "timeout 300 ansible-playbook -i m1,m2,m3 site.yaml")
     all_differ(before, each(STARTS))
 
 
@@ -246,7 +246,8 @@ def lost_quorum():
     for number in 2, 3:
         on(f"m{number}", "rm -r /var/lib/etcd/default")
         on("op", f"etcd-playbook run add-member.yaml --endpoints https://10.0.0.1:2379 --set name=m{number} "
-           f"--set peer_url=https://10.0.0.{number}:2380 --allow-command --set 'command=[./start-member, \"{{host}}\"]'")
+           f"--set peer_url=https://10.0.0.{number}:2380 --allow-command "
+           "--set 'command=[./start-member, \"{host}\"]'")
     serves()
     expect(on("op", "ETCDCTL_ENDPOINTS=https://10.0.0.3:2379 etcdctl get /survives"), "/survives yes")
 
@@ -260,7 +261,8 @@ def replace_ca():
     on("op", "cp /opt/pki/old/ca.pem old-ca.pem; cp /opt/pki/new/ca.pem new-ca.pem")
     on("op", stage.rstrip() + command % "cat /opt/pki/*/ca.pem >/etc/etcd/ca.pem")
     later = "etcd-playbook run replace-ca.yaml --set authority=new-ca.pem --set stage="
-    on("op", "cp both.pem /etc/etcd/ca.pem; for kind in pem key; do cp /opt/pki/new/op.$kind /etc/etcd/client.$kind; done")
+    on("op", "cp both.pem /etc/etcd/ca.pem\n"
+       "for kind in pem key; do cp /opt/pki/new/op.$kind /etc/etcd/client.$kind; done")
     with writer():
         for host in MEMBERS:
             expect(on("op", later + "issue", 1), "still from another CA", host)
