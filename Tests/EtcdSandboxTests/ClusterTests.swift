@@ -142,6 +142,10 @@ extension SandboxTests {
                             return true
                         } catch let error as EtcdError where error.code == .unhealthyCluster { return false }
                     }
+                    // A new member exits if the peer that it asks has not applied the addition yet.
+                    for endpoint in client.endpoints {
+                        _ = try await client.pinned(to: endpoint).get(GetRequest(key: "applied"))
+                    }
                     let member = try await cluster.addProcess(name: "m4", peerURL: peerURL)
                     try await eventually("started") {
                         let members = try await client.memberList().members

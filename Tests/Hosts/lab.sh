@@ -90,7 +90,7 @@ configure() {
     ip=$(address "$host")
     on "$host" bash -e <<END
 useradd -m -s /bin/bash -p '*' admin
-install -D -m 644 /opt/lab.pub /home/admin/.ssh/authorized_keys
+install -D -m 644 /opt/lab.pub ~admin/.ssh/authorized_keys
 systemctl -q unmask etcd && systemctl -q disable etcd 2>/dev/null
 cd /opt/pki/old
 install -D -m 644 ca.pem /etc/etcd/ca.pem
