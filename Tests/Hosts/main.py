@@ -94,7 +94,7 @@ def rclone():
         "RCLONE_CONFIG_FAR_KEY_FILE=/var/lib/etcd-playbook/.ssh/id_ed25519",
         "ETCD_PLAYBOOK_INPUT_FOLDER=rclone:far:backups")
     run_service("far")
-    on("m4", "find /home/admin/backups -name 'etcd*' -size +0 | grep .")
+    on("m4", "find ~admin/backups -name 'etcd*' -size +0 | grep .")
 
 
 @trial
