@@ -32,6 +32,8 @@ struct ComebackTests {
         // No observation falls between the two processes.
         #expect(back(stayUp: .seconds(10)) { $0 < 8 ? 1 : 2 } == 18)
         #expect(back(stayUp: .seconds(10)) { Int64($0 / 9 + 1) } == nil)
+        // A short stay does not shorten the wait for a host that is shutting down.
+        #expect(back(stayUp: .seconds(3), lostAt: 1) { $0 < 30 ? 1 : $0 < 50 ? nil : 2 } == 53)
     }
 
     @Test("A plain reboot costs no further wait")

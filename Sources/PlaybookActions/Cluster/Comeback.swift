@@ -58,9 +58,9 @@ struct Comeback {
     /// How long it must serve. A process that was there when the connection was lost is older than the reboot, and will
     /// be stopped once the other services of its host have.
     var stay: Duration {
-        if let stayUp { return stayUp }
-        guard let lost, let process, process.seen <= lost + Self.fastestReboot else { return .seconds(1) }
-        return min(Self.slowestShutdown, limit)
+        let asked = stayUp ?? .seconds(1)
+        guard let lost, let process, process.seen <= lost + Self.fastestReboot else { return asked }
+        return max(asked, min(Self.slowestShutdown, limit))
     }
 
     func isBack(at now: ContinuousClock.Instant) -> Bool { since.map { $0 + stay <= now } ?? false }
