@@ -75,6 +75,8 @@ extension Command {
             try await folder.run("health", environment: ["ETCDCTL_ENDPOINTS": "\"\(endpoint),\(endpoint)\""])
                 .expect(78, "the quotes are part of the value of ETCDCTL_ENDPOINTS")
             try await folder.run("health", environment: ["ETCDCTL_ENDPOINTS": "\"\(endpoint)\""]).expect(0)
+            try await folder.run("health", "--endpoints", endpoint, environment: ["ETCDCTL_ENDPOINTS": "'other:1'"])
+                .expect(0)
         }
     }
 }

@@ -42,6 +42,7 @@ package struct ConnectionPlan: Sendable {
             let named = flags.over(file)
             if let context, !named.hasPlace { throw .noEndpoints(in: "the context \(context.name)") }
             settings = named.over(variables).over(.defaults).takingPassword(from: environment)
+            try settings.expectNoQuotes(environment)
             if let clusterFile { try Self.requireEndpoints(settings, of: clusterFile) }
             if clusterFile == nil, context == nil, !named.over(variables).describesServer,
                 let hint = NodeCluster.hint(environment)

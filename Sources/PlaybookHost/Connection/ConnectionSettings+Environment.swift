@@ -10,7 +10,6 @@ extension ConnectionSettings {
     package static func etcdctl(
         _ environment: HostEnvironment, _ redactor: Redactor
     ) throws(StepFailure) -> ConnectionSettings {
-        try expectNoQuotes(environment)
         var settings = ConnectionSettings()
         settings.endpoints = environment["ETCDCTL_ENDPOINTS"].map(list)
         // As in etcdctl, the domain overrides the list.
@@ -32,8 +31,18 @@ extension ConnectionSettings {
     }
 
     /// A shell and systemd remove the quotes in a file of variables, but `docker run --env-file` keeps them.
-    private static func expectNoQuotes(_ environment: HostEnvironment) throws(StepFailure) {
-        for name in ["ETCDCTL_ENDPOINTS", "ETCDCTL_CACERT", "ETCDCTL_CERT", "ETCDCTL_KEY"] {
+    /// Only the variables that these settings use are checked, because an overridden one does no harm.
+    func expectNoQuotes(_ environment: HostEnvironment) throws(StepFailure) {
+        let files = [
+            ("ETCDCTL_CACERT", trustedCAFile), ("ETCDCTL_CERT", certificate?.certFile),
+            ("ETCDCTL_KEY", certificate?.keyFile),
+        ]
+        let isPlain = endpoints?.allSatisfy { $0.hasPrefix("http://") } ?? false
+        var used = isPlain ? [] : files.filter { environment[$0.0] == $0.1 }.map(\.0)
+        if discovery == nil, environment["ETCDCTL_ENDPOINTS"].map(Self.list) == endpoints {
+            used.insert("ETCDCTL_ENDPOINTS", at: 0)
+        }
+        for name in used {
             guard let value = environment[name], value.wholeMatch(of: /"[^"]*"|'[^']*'/) != nil else { continue }
             // As for etcdctl, one endpoint may be in double quotes.
             let works = name == "ETCDCTL_ENDPOINTS" ? !value.contains(/'|,.*:/) : isRegularFile(value)
