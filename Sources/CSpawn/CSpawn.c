@@ -6,6 +6,7 @@
 #include <pthread.h>
 #include <signal.h>
 #include <sys/prctl.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -17,8 +18,10 @@ static bool use_descriptor(int descriptor, int stream) {
 }
 
 static void reset_signals(void) {
-    const struct sigaction by_default = {.sa_handler = SIG_DFL};
-    for (int number = 1; number < NSIG; number++) sigaction(number, &by_default, NULL);
+    // glibc's sigaction refuses the signals 32 and 33, but its posix_spawn leaves them ignored, for example in
+    // everything that make starts. For the kernel, an action of zeros is the default one on every architecture.
+    const unsigned long by_default[8] = {0};
+    for (int number = 1; number < NSIG; number++) syscall(SYS_rt_sigaction, number, by_default, NULL, NSIG / 8);
     sigset_t none;
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, NULL);
