@@ -17,7 +17,11 @@ extension Planner {
         (planned.record.status, planned.record.doubt) = (doubt == nil ? .planned : .may, doubt)
         planned.record.notes = notes(around: step) + ready.notes
         planned.record.changed = (ready.effects + possible).contains { $0.change.facts.kind != .file }
-        for effect in ready.effects + possible { record(effect, naming: ready.edits.memberName, in: &planned, place) }
+        // This looks at all arguments, and a batch has as many of them as it has effects.
+        let openValue = (ready.effects + possible).contains { $0.value != nil } ? valueMayDiffer(step) : nil
+        for effect in ready.effects + possible {
+            record(effect, naming: ready.edits.memberName, openValue: openValue, in: &planned, place)
+        }
         if setting.catalog.action(named: step.action)?.findsKeysToDelete == true {
             // Several keys that the playbook does not name are as hard to bring back as a range.
             let deletions = ready.effects.indices.filter { ready.effects[$0].deletesKey }
@@ -69,13 +73,14 @@ extension Planner {
     /// The members and alarms after the steps so far.
     var modelledView: ClusterView? { view.map(model.view) }
 
+    /// - Parameter openValue: why the run may write another value; nil if it writes the planned one.
     private mutating func record(
-        _ effect: Effect, naming name: String?, in planned: inout PlannedStep, _ place: Placement
+        _ effect: Effect, naming name: String?, openValue: String?, in planned: inout PlannedStep, _ place: Placement
     ) {
         var effect = effect
         if let doubt = planned.record.doubt { effect.certainty = .may(doubt) }
         let isStandIn = effect.contents.new == StandIn.value
-        let reason = effect.value == nil || isStandIn ? nil : valueMayDiffer(planned.step)
+        let reason = effect.value == nil || isStandIn ? nil : openValue
         if isStandIn || reason != nil { (effect.value, effect.contents.new, effect.contents.old) = (nil, nil, nil) }
         if effect.contents.old == StandIn.value { effect.contents.old = nil }
         if let reason, !planned.record.notes.contains(reason) { planned.record.notes.append(reason) }

@@ -37,10 +37,11 @@ extension Planner {
     private func doubt(about open: OpenValues, _ effects: [Effect], _ step: PlaybookStep) -> String? {
         guard !effects.isEmpty else { return nil }
         if let id = open.doubtfulStep { return "it uses a result of step \"\(id)\"" }
+        let mentionsRun = step.arguments.mentionsRun
         let mayBeEqual = effects.contains { effect in
             guard case .key = effect.change else { return open.mayBeOld }
             guard let old = effect.contents.old, effect.after != nil else { return false }
-            return open.mayBeOld || old == StandIn.value && (effect.contents.new == old || step.arguments.mentionsRun)
+            return open.mayBeOld || old == StandIn.value && (effect.contents.new == old || mentionsRun)
         }
         return mayBeEqual ? "it changes nothing if the cluster has the value already, which is \(StandIn.words)" : nil
     }
