@@ -1,0 +1,76 @@
+# yaml-language-server: $schema=../schemas/playbook.schema.json
+version: 2
+name: space-recovery
+description: Recover a cluster that ran out of space and rejects writes (alarm NOSPACE).
+
+inputs:
+  keep_revisions:
+    type: integer
+    default: 1000
+    description: The number of revisions to keep for watchers that lag behind. Fewer are kept if the data does not fit otherwise.
+  allow_downtime:
+    type: boolean
+    default: false
+    description: >-
+      Accept that the cluster is unavailable while a member is defragmented. That is needed if it has one or two members,
+      or if some are down.
+  remove_learners:
+    type: boolean
+    default: false
+    description: Remove learners, because etcd does not defragment them; add them again when the cluster takes writes.
+  below:
+    type: percent
+    default: 80%
+    description: The run succeeds only if every database ends below this share of its quota.
+  backup:
+    type: path
+    default: backups
+    description: The folder for a snapshot before the first change.
+
+steps:
+  - id: backup
+    name: Keep a snapshot of how it was
+    action: snapshot
+    with: {to: "${{ inputs.backup }}/space-recovery-${{ run.stamp }}.db"}
+    timeout: 10m
+
+  - id: compact
+    name: Discard old revisions
+    action: compact
+    needs: [backup]
+    with: {keep-revisions: "${{ inputs.keep_revisions }}", below: "${{ inputs.below }}"}
+
+  - id: defrag
+    name: Return the space to the file system
+    action: defragment
+    needs: [compact]
+    with: {members: all, allow-downtime: "${{ inputs.allow_downtime }}"}
+
+  - id: learners
+    name: Remove learners
+    for-each: {members: all, where: member.learner}
+    when: inputs.remove_learners
+    action: member-remove
+    needs: [defrag]
+    with: {member: "id:${{ member.id }}", only-if: learner}
+
+  - id: disarm
+    name: Allow writes again
+    action: alarm-disarm
+    needs: [defrag]
+    with: {alarm: NOSPACE, below: "${{ inputs.below }}"}
+
+  # Without an alarm, the step before has nothing to check.
+  - id: room
+    name: Every database has room again
+    for-each: {members: all, where: exists(member.db_quota_usage)}
+    action: assert
+    with:
+      that: [member.db_quota_usage < inputs.below]
+      message: >-
+        The database of ${{ member.name }} is still too full. Delete keys that are not needed and run this playbook again, or
+        start the members with a larger --quota-backend-bytes.
+
+  - id: health
+    name: Every member is healthy
+    action: check-health

@@ -1,0 +1,42 @@
+# yaml-language-server: $schema=../schemas/playbook.schema.json
+version: 2
+name: rolling-defragmentation
+description: Return free space to the file system, one member at a time, the leader last.
+
+inputs:
+  min_reclaim:
+    type: size
+    default: 1MiB
+    description: Skip members that would reclaim less than this.
+  member_timeout:
+    type: duration
+    default: 3m
+    description: The time limit for one member.
+  notify:
+    type: string
+    default: ""
+    description: The URL of a webhook to notify if the run does not succeed; none by default.
+
+notify:
+  url: ${{ inputs.notify }}
+  on: [failed, refused, unreachable, locked]
+
+steps:
+  - id: health
+    name: Every member is healthy
+    action: check-health
+    with: {ignore-alarms: [NOSPACE]}
+
+  - id: defrag
+    name: Defragment every member
+    action: defragment
+    needs: [health]
+    with:
+      members: all
+      order: leader-last
+      min-reclaim: ${{ inputs.min_reclaim }}
+      member-timeout: ${{ inputs.member_timeout }}
+
+  - id: hashes
+    name: All members still hold the same data
+    action: check-hash

@@ -1,0 +1,33 @@
+# yaml-language-server: $schema=../schemas/playbook.schema.json
+version: 2
+name: health-check
+description: Check whether the cluster is healthy. Changes nothing.
+
+inputs:
+  voters:
+    type: integer
+    default: 3
+    description: The number of voters that the cluster should have.
+
+steps:
+  - id: status
+    name: Status of the members
+    action: status
+
+  - id: health
+    name: Every member is healthy
+    action: check-health
+    with:
+      voters: ${{ inputs.voters }}
+      max-lag: 1000
+
+  - id: hashes
+    name: All members hold the same data
+    action: check-hash
+
+  - name: No alarm is raised
+    action: assert
+    with:
+      that:
+        - len(cluster.alarms) == 0
+      message: an alarm is raised

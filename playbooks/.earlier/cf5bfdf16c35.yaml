@@ -1,0 +1,37 @@
+# yaml-language-server: $schema=../schemas/playbook.schema.json
+version: 2
+name: backup
+description: Save a verified snapshot and keep the newest ones.
+
+inputs:
+  folder:
+    type: path
+    default: backups
+    description: The folder that holds the snapshots, or s3://BUCKET/FOLDER.
+  keep:
+    type: integer
+    default: 8
+    description: The number of snapshots to keep.
+  encrypt_for:
+    type: list
+    of: string
+    default: []
+    description: The public keys of age, as in age1…, that can decrypt the snapshots; none for snapshots that are not encrypted.
+  notify:
+    type: string
+    default: ""
+    description: The URL of a webhook to notify if the run does not succeed; none by default.
+
+notify:
+  url: ${{ inputs.notify }}
+  on: [failed, refused, unreachable, locked]
+
+steps:
+  - id: snapshot
+    name: Take and verify a snapshot
+    action: snapshot
+    with:
+      to: ${{ inputs.folder }}/etcd-${{ run.stamp }}.db
+      keep: ${{ inputs.keep }}
+      encrypt-for: ${{ inputs.encrypt_for }}
+    timeout: 10m

@@ -1,0 +1,103 @@
+# yaml-language-server: $schema=../schemas/playbook.schema.json
+version: 2
+name: downgrade
+description: Go back to an older release of etcd, one member at a time, the leader last.
+
+# Without a command, the run tells you what to do for each member. If it ends early, resume it or run it again: members
+# that are done are skipped. See docs/upgrading.md.
+
+inputs:
+  to:
+    type: string
+    required: true
+    description: The previous minor version, such as 3.5, or an older release of the same one, such as 3.5.26.
+  command:
+    type: list
+    of: string
+    default: []
+    description: Installs the older release on {host}, and restarts etcd there. It needs --allow-command.
+  backups:
+    type: path
+    default: backups
+    description: The folder for a snapshot before the first change.
+  member_timeout:
+    type: duration
+    default: 2h
+    description: How long to wait for each member.
+
+steps:
+  - id: health
+    name: Every member is healthy
+    action: check-health
+    with: {max-lag: 1000}
+
+  - id: check
+    name: The cluster can be downgraded
+    action: downgrade
+    needs: [health]
+    with: {validate: "${{ inputs.to }}"}
+
+  - id: backup
+    name: Take and verify a snapshot
+    action: snapshot
+    needs: [check]
+    with: {to: "${{ inputs.backups }}/before-downgrade-${{ run.stamp }}.db"}
+    timeout: 30m
+
+  - id: prepare
+    name: Let members of the older release join
+    action: downgrade
+    needs: [backup]
+    with: {enable: "${{ inputs.to }}"}
+
+  - id: members
+    name: Downgrade the members, the leader last
+    needs: [check, prepare]
+    for-each:
+      members: all
+      where: inputs.to not in [member.version, member.minor_version]
+    block:
+      - name: Every member is healthy
+        action: check-health
+        with: {max-lag: 1000}
+        retry: {attempts: 15, backoff: 2s, on: [failed, unreachable, timed-out]}
+
+      - name: Wait until the member runs the older release
+        action: pause
+        when: len(inputs.command) == 0
+        with:
+          message: >-
+            Install etcd ${{ steps.check.outputs.install }} on the host of ${{ member.name }} (${{ member.client_url }}),
+            which runs ${{ member.version }}. Remove flags that the older release does not know, then restart etcd there,
+            with the same data folder. From 3.5 to 3.4, add --next-cluster-version-compatible.
+          until: inputs.to in [member(member.id).version, member(member.id).minor_version] and member(member.id).healthy
+          interval: 2s
+        timeout: ${{ inputs.member_timeout }}
+
+      - name: Restart the member with the older release
+        action: restart
+        when: len(inputs.command) > 0
+        with:
+          members: ["id:${{ member.id }}"]
+          command: ${{ inputs.command }}
+          until: inputs.to in [member.version, member.minor_version]
+          member-timeout: ${{ inputs.member_timeout }}
+          # One or two members cannot be restarted without an outage.
+          allow-downtime: ${{ len(cluster.voters) < 3 }}
+
+      - name: All members hold the same data
+        action: check-hash
+        retry: {attempts: 15, backoff: 2s, on: [failed, unreachable, timed-out]}
+
+  - id: healthy
+    name: Every member is healthy
+    action: check-health
+    needs: [members]
+    with: {max-lag: 1000}
+    retry: {attempts: 15, backoff: 2s, on: [failed, unreachable, timed-out]}
+
+  - name: The whole cluster works as the older release
+    action: check-release
+    needs: [healthy]
+    with: {release: "${{ inputs.to }}"}
+    retry: {attempts: 15, backoff: 2s, on: [failed, unreachable, timed-out]}
