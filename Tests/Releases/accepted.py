@@ -65,6 +65,16 @@ ACCEPTED = [
         "a plan does not know what a defragmentation after a compaction will gain, and now says so",
     ),
     Accepted(
+        r"^a4e2f9e protection: a defragmentation would cost the quorum",
+        r'\.error\.help: was "name its client URL|\.effects \(length\): was 0',
+        "since 4b2da17, a guard refuses this, and the report lists the refused changes; the help was for a wrong cause",
+    ),
+    Accepted(
+        r"^a4e2f9e protection: a working member is removed",
+        r"\.quorum\.(available|voters)",
+        "the report of a run has the quorum of the changes that were made, and not that of a refused one",
+    ),
+    Accepted(
         r"^4b2da17 .*(rehearse-backup|weekly backup is rehearsed)",
         r"\.steps\[5\]\.(changed|effects|guards|outputs)|\.quorum\.",
         "a plain `defragment` skips a small member of a cluster that was never compacted: nothing can have been freed",
@@ -75,7 +85,7 @@ ACCEPTED = [
         "the report of a run has the quorum of the changes that were made, and not that of a refused one",
     ),
     Accepted(
-        r"rehearse",
+        r"rehears",
         r'JSON of rehearse \.cluster\.\S*endpoint\S*: was "http://127\.0\.0\.1:\d+", is "unix://',
         "the temporary copy listens on private sockets, because every user of the host could read it through a port",
     ),

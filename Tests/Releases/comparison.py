@@ -43,6 +43,8 @@ def differences(old: Outcome, new: Outcome, is_same_playbook: bool) -> Iterator[
             return
     if len(old.calls) != len(new.calls):
         yield Difference("number of calls", len(old.calls), len(new.calls))
+    for secret, place in sorted(new.shown - old.shown):
+        yield Difference(f"{secret} in {place}", "hidden", "shown")
     ignored = set() if is_same_playbook else OF_THE_PLAYBOOK
     for before, now in zip(old.calls, new.calls):
         if before.output is not None and not (isinstance(before.output, dict) and "$schema" in before.output):

@@ -36,7 +36,9 @@ class Scene:
     after: str = ""
     """Lines that follow the job's script."""
     codes: tuple[int, ...] = (0,)
-    """The exit codes with which the earlier release has done the job."""
+    """The exit codes with which the earlier release has done the job, or has raised its alarm."""
+    secrets: tuple[str, ...] = ()
+    """Texts that may appear only where the earlier release shows them, as is checked for all passwords."""
 
 
 @dataclass(frozen=True)

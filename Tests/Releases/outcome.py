@@ -3,7 +3,8 @@
 import json
 import re
 import stat
-from dataclasses import dataclass
+from collections.abc import Iterable
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
@@ -41,6 +42,8 @@ class Outcome:
     state: dict[str, Any]
     """Clusters and messages to webhooks."""
     files: dict[str, Any]
+    shown: set[tuple[str, str]] = field(default_factory=set)
+    """Each secret that can be read somewhere, with that place."""
 
 
 def steady(text: str) -> str:
@@ -59,6 +62,21 @@ def read_calls(records: Path) -> list[Call]:
         )
         calls.append(Call(arguments.strip(), int(code.read_text()), _json(output), errors + output))
     return calls
+
+
+def find_secrets(
+    secrets: Iterable[str], calls: list[Call], web: Web, folders: Iterable[Path], given: set[str]
+) -> set[tuple[str, str]]:
+    """Where the secrets are readable: in the output, at a webhook, or in a file that the job has written."""
+    places = {f"the output of call {number}": call.messages.encode() for number, call in enumerate(calls, start=1)}
+    places["a webhook"] = "".join(body for _, body in web.messages).encode()
+    for folder in folders:
+        for path in folder.rglob("*"):
+            name = str(path.relative_to(folder))
+            if path.is_file() and name not in given and not name.endswith(".wal"):
+                place = f"the file {steady(name)}"
+                places[place] = places.get(place, b"") + path.read_bytes()
+    return {(secret, place) for secret in secrets for place, data in places.items() if secret.encode() in data}
 
 
 def read_web(web: Web) -> dict[str, Any]:

@@ -13,7 +13,7 @@ from pathlib import Path
 
 from cluster import CLIENT_PORT, PATIENCE, PEER_PORT, ROOT_PASSWORD, Cluster, encoded
 from jobs import AGE_KEY, PUBLIC_KEY, Job, Scene
-from outcome import Outcome, read_calls, read_files, read_web
+from outcome import Outcome, find_secrets, read_calls, read_files, read_web
 from releases import HERE, Problem
 from web import WEB_PORT, Web
 
@@ -30,6 +30,13 @@ KEYS = {
     "/sessions/1": "idle",
 }
 PASSWORDS = "APP SHOP SHOP_NEXT ORDERS REPORTS ORDERS_A ORDERS_B BILLING_A BILLING_B REPORTS_A REPORTS_B".split()
+STORE_KEY = "made-up-for-the-test"
+SECRETS = (
+    ROOT_PASSWORD,
+    STORE_KEY,
+    *re.findall(r"AGE-SECRET-KEY-\w+", AGE_KEY),
+    *(f"{name.lower()}-password" for name in PASSWORDS),
+)
 CERTIFICATES = {
     "ca.pem": "etc/etcd/ca.pem etc/kubernetes/pki/etcd/ca.crt .config/etcd-playbook/production-ca.pem both.pem",
     "member.pem": "etc/etcd/client.pem etc/kubernetes/pki/etcd/healthcheck-client.crt new-client.pem",
@@ -75,7 +82,11 @@ class Stage:
             self._shell("job", script, scene, installed, environment | {"CONFIRM": confirmation}, attended)
             state = {name: cluster.content() for name, cluster in clusters.items()}
             given = {name.lstrip("/") for name in scene.files}
-            return Outcome(read_calls(self._run / "job"), state | read_web(web), read_files(self._home, given))
+            calls = read_calls(self._run / "job")
+            # A journal is shown by `history`. The copy of a playbook beside it is as private as the original.
+            folders = self._home, self._run / "state/etcd-playbook/runs"
+            shown = find_secrets(SECRETS + scene.secrets, calls, web, folders, given | {"age.key"})
+            return Outcome(calls, state | read_web(web), read_files(self._home, given), shown)
 
     @cache
     def localized(self, text: str, tls: bool) -> str:
@@ -148,7 +159,7 @@ class Stage:
             "AWS_ENDPOINT_URL": web,
             "AWS_REGION": "eu-central-1",
         }
-        environment |= dict.fromkeys(["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"], "made-up-for-the-test")
+        environment |= dict.fromkeys(["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"], STORE_KEY)
         environment |= dict.fromkeys(["WEBHOOK", "CHAT_WEBHOOK", "TEAMS_WEBHOOK"], f"{web}/hook")
         environment |= dict.fromkeys(["ETCD_ROOT_PASSWORD", "PRODUCTION_PASSWORD"], ROOT_PASSWORD)
         environment |= {f"ETCD_{name}_PASSWORD": f"{name.lower()}-password" for name in PASSWORDS}

@@ -42,6 +42,11 @@ class Comparison(unittest.TestCase):
             self.assertTrue(differs(outcome(), other), other)
             self.assertTrue(differs(other, outcome()), other)
 
+    def test_a_secret_may_be_hidden_but_not_shown(self) -> None:
+        hidden, shown = Outcome([], {}, {}), Outcome([], {}, {}, {("password", "the output of call 1")})
+        self.assertTrue(differs(hidden, shown))
+        self.assertFalse(differs(shown, hidden))
+
     def test_the_earlier_release_must_do_the_job(self) -> None:
         for undone in outcome(code=69), Outcome([], {}, {}):
             self.assertRaises(Problem, trial.require_done, JOB, undone)

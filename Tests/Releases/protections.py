@@ -1,0 +1,143 @@
+"""Situations in which a release has raised an alarm, refused a harmful job, or kept a value out of its output."""
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from jobs import Job, Scene
+from releases import Release
+from scenes import BACKUP, SAVE
+from typical import RUN, one, playbook
+
+FIRST, SECOND, THIRD, FOURTH = "a4e2f9e", "4b2da17", "238fd6b", "921aa1c"
+ALL_REPORTS = "--format text --report json=r.json --report html=r.html --report markdown=r.md --report junit=r.xml"
+PUT = "{action: put, with: {key: /config/mode, value: amber}}"
+KUBERNETES = "etcdctl put /registry/namespaces/default k8s\netcdctl put compact_rev_key 1"
+
+
+def fails(code: int, scene: Scene) -> Scene:
+    """The same scene, in which the job must end with this exit code."""
+    return replace(scene, codes=(code,))
+
+
+def dated(days: int) -> str:
+    """A script that saves a backup to the folder nightly, as if it had done so some days ago."""
+    stamp = f"$(date -u -d '{days} days ago' +%Y%m%dT%H%M%SZ)"
+    return f"{SAVE}\ntouch -d '{days} days ago' backup.db\nmkdir -p nightly\nmv backup.db nightly/etcd-{stamp}.db\n"
+
+
+# The title, the releases that did not have the protection, the script, and the scene.
+JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
+    (
+        "the daily backups stopped a month ago",
+        (FIRST, SECOND, FOURTH),
+        "etcd-playbook rehearse job.yaml --snapshot nightly --quiet",
+        fails(1, one("{action: check-health}", before=dated(32) + dated(31) + dated(30))),
+    ),
+    (
+        "the shipped rehearsal gets an old backup",
+        (FIRST, SECOND),
+        "etcd-playbook rehearse /usr/share/etcd-playbook/playbooks/rehearse-backup.yaml --snapshot nightly",
+        Scene(members=1, codes=(1,), before=dated(5) + dated(4) + dated(3)),
+    ),
+    (
+        "the newest backup has lost most keys",
+        (FIRST, SECOND, FOURTH),
+        "etcd-playbook rehearse job.yaml --snapshot nightly",
+        fails(1, one("{action: check-health}", before=dated(1) + "etcdctl del --prefix /\n" + dated(0))),
+    ),
+    (
+        "a backup is cut off",
+        (FIRST,),
+        "etcd-playbook snapshot verify cut.part",
+        Scene(members=1, codes=(1,), before=f"{SAVE}\nhead -c 17000 backup.db >cut.part"),
+    ),
+    (
+        "a restore would replace a data directory",
+        (FIRST,),
+        "etcd-playbook snapshot restore backup.db --data-dir used",
+        Scene(members=1, codes=(3, 73), before=f"{SAVE}\nmkdir -p used/member\necho kept >used/member/kept.txt"),
+    ),
+    (
+        "one member of Kubernetes is restored without a token",
+        (FIRST, SECOND, FOURTH),
+        "etcd-playbook snapshot restore backup.db --name m1 --data-dir restored",
+        Scene(codes=(3,), fragmented=False, before=KUBERNETES + BACKUP),
+    ),
+    (
+        "a backup would replace a file",
+        (),
+        RUN,
+        replace(one("{action: snapshot, with: {to: kept.txt}}", before="echo kept >kept.txt"), codes=(1, 3, 73)),
+    ),
+    (
+        "a defragmentation would cost the quorum",
+        (),
+        RUN,
+        Scene(down=(3,), codes=(3,), files=playbook("{action: defragment, with: {min-reclaim: 0B}}")),
+    ),
+    (
+        "a working member is removed while another one is down",
+        (),
+        f"{RUN} --confirm job",
+        Scene(down=(3,), fragmented=False, codes=(3,), files=playbook("{action: member-remove, with: {member: m2}}")),
+    ),
+    (
+        "a nightly check finds a member down",
+        (),
+        RUN,
+        Scene(down=(3,), fragmented=False, codes=(1,), files=playbook("{action: check-health}")),
+    ),
+    (
+        "the playbook is edited after its plan was saved",
+        (),
+        "etcd-playbook run job.plan",
+        fails(3, one(PUT, before="etcd-playbook plan job.yaml --out job.plan\nsed -i s/amber/red/ job.yaml")),
+    ),
+    (
+        "a wrong prefix is corrected before resume",
+        (FOURTH,),
+        "etcd-playbook resume",
+        fails(
+            3,
+            one(
+                PUT,
+                "{action: watch, with: {key: /never}, timeout: 300ms}",
+                "{action: delete, with: {prefix: /orders/}}",
+                before=f"{RUN} --confirm job || true\nsed -i s,/orders/,/old/, job.yaml",
+            ),
+        ),
+    ),
+    (
+        "a playbook is rendered with a password as a value",
+        (FOURTH,),
+        f"etcd-playbook plan job.yaml {ALL_REPORTS}\n{RUN} {ALL_REPORTS}",
+        replace(one("{action: put, with: {key: /db/password, value: rendered-4711}}"), secrets=("rendered-4711",)),
+    ),
+    (
+        "values of the cluster are read, replaced and deleted",
+        (),
+        f"etcd-playbook plan job.yaml {ALL_REPORTS}\n{RUN} {ALL_REPORTS} --events run.events",
+        replace(
+            one(
+                "{action: get, with: {key: /db/a}}",
+                "{action: put, with: {key: /db/a, value: other}}",
+                "{action: delete, with: {key: /db/b}}",
+                before="etcdctl put /db/a stored-4711\netcdctl put /db/b stored-4711",
+            ),
+            secrets=("stored-4711",),
+        ),
+    ),
+    (
+        "a login is refused",
+        (),
+        f"ETCDCTL_PASSWORD=mistyped-4711 {RUN} {ALL_REPORTS}",
+        replace(one(PUT), login=True, codes=(77,), secrets=("mistyped-4711",)),
+    ),
+]
+
+
+def protecting_jobs(release: Release) -> Iterator[Job]:
+    """The situations in which this release has protected its users."""
+    for title, unprotected, script, scene in JOBS:
+        if release.commit not in unprotected:
+            yield Job(release, f"protection: {title}", script, scene)
