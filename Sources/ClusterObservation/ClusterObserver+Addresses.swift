@@ -16,6 +16,21 @@ extension ClusterObserver {
         return observer
     }
 
+    /// Asks again if only a learner has responded, which knows nothing of the quorum. A load balancer may have chosen it
+    /// by chance.
+    func includingVoter(_ answers: [Answer]) async -> [Answer] {
+        guard answers.allSatisfy({ $0.header == nil || $0.status?.isLearner == true }),
+            let place = answers.firstIndex(where: { $0.header != nil })
+        else { return answers }
+        var answers = answers
+        for _ in 0..<Self.drawsOfBalancer where answers[place].status?.isLearner == true {
+            let next = await answer(of: answers[place].endpoint)
+            guard next.header != nil else { break }
+            answers[place] = next
+        }
+        return answers
+    }
+
     /// - Parameter answers: the responses at the client's endpoints.
     func reach(_ members: [Member], knowing answers: [Answer], tryingReads: Bool, metrics: Bool) async -> [Found] {
         // If the endpoints lead to all members, none of them is a load balancer for the others.

@@ -50,7 +50,7 @@ package struct ClusterObserver: Sendable {
     private func askMembers(
         tryingReads: Bool, quotas: Bool, peers: Bool, votes: Bool
     ) async throws(ObservationFailure) -> (ClusterView, [ServerMetrics?]) {
-        let answers = await answers(of: client.endpoints)
+        let answers = await includingVoter(answers(of: client.endpoints))
         client.avoid(answers.filter { $0.header == nil || $0.status?.leader == 0 }.map(\.endpoint))
         try Self.expectOneCluster(answers)
         guard let first = answers.lazy.compactMap(\.header).first else {
