@@ -69,6 +69,16 @@ extension Command {
                 .expect(1, "Cluster \(cluster.endpoints[0])", "not finished within 1s")
         }
 
+        @Test("The journal does not keep a password from a variable that a flag overrides")
+        func overriddenVariable() async throws {
+            let variables = ["ETCDCTL_ENDPOINTS": "http://root:Zq4-rT9x@127.0.0.1:1"]
+            try await folder.run(
+                ["do", "put", "key=a", "value=b", "--state-dir", "kept", "--endpoints", cluster.endpoints[0]],
+                environment: variables
+            ).expect(0)
+            try await folder.shell("grep -rq begun kept && ! grep -r Zq4-rT9x kept").expect(0)
+        }
+
         @Test("Quotes that are part of a variable are named")
         func quotes() async throws {
             let endpoint = cluster.endpoints[0]

@@ -156,7 +156,10 @@ extension HostEnvironment {
     /// secret, so a journal can keep them.
     package var addressOfCluster: [String: String]? {
         guard ContextChoice.variableWithPlace(self) != nil else { return nil }
-        return variables.filter { Self.addressVariables.contains($0.key) }
+        // An endpoint with a password is refused only if it is used.
+        return variables.filter {
+            Self.addressVariables.contains($0.key) && !($0.key == "ETCDCTL_ENDPOINTS" && $0.value.contains("@"))
+        }
     }
 
     /// This environment with those variables of an interrupted run, unless something names a cluster now.
