@@ -117,6 +117,8 @@ package struct KeptHistory: Sendable, Equatable {
     package var revisions: Int64
     /// Whether older revisions were discarded.
     package var isCompacted = false
+    /// The revision of that compaction; nil if there was none, or if it is unknown.
+    package var compacted: Int64?
 
     package init(keys: Int64, revisions: Int64) {
         self.keys = keys
@@ -139,7 +141,7 @@ package struct KeptHistory: Sendable, Equatable {
         else { return nil }
         // The metric is -1 before the first compaction.
         self.init(keys: keys, revisions: max(0, newest - max(compacted, 0)))
-        isCompacted = compacted > 0
+        (isCompacted, self.compacted) = (compacted > 0, compacted > 0 ? compacted : nil)
     }
 }
 

@@ -42,6 +42,13 @@ extension Fleet {
         context.map { path.replacing(placeholder, with: $0) } ?? path
     }
 
+    /// The warning for a path with `{context}` in a command without a context; nil if there is no such path.
+    package static func warning(aboutUnnamed paths: [String]) -> String? {
+        paths.first { $0.contains(placeholder) }.map {
+            "no context is in use, so {context} stays in the path \($0) as it is; add --context NAME, or change the path"
+        }
+    }
+
     /// Refuses paths that would be the same for all clusters.
     package static func expectOwn(_ paths: [String]) throws(SessionFailure) {
         guard let path = paths.first(where: { !$0.contains(placeholder) }) else { return }

@@ -153,6 +153,7 @@ extension PlaybookJob {
             defer { session.close() }
             session.setting.reportsAllOutputs =
                 options.events != nil || ([output.format] + options.reports.map(\.format)).contains(.json)
+            session.setting.rewriteNotes = (try? state.folder(output)).map { RewriteNotes(in: $0.parent) }
             session.setting.isFromCommandLine = output.origin != nil
             // A value on the command line can come from a secret variable.
             if output.origin != nil { session.setting.shownValues = .none }

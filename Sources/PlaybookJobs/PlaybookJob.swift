@@ -126,7 +126,8 @@ package struct PlaybookJob: Sendable {
         if let stale = staleness(of: plan, session.setting) {
             return Outcome(record: Runner.refuse(plan, session.setting, because: stale))
         }
-        if let folder = request.stamps, let context = request.context?.name, plan.blocker == nil {
+        // A run that is refused still takes the backups with which its playbook begins.
+        if let folder = request.stamps, let context = request.context?.name {
             try Fleet.claim(filesOf: Runner.record(of: plan, session.setting), for: context, in: folder)
         }
         // The changes of a rehearsal are temporary.

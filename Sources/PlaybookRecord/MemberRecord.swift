@@ -10,6 +10,8 @@ package struct MemberRecord: Sendable, Hashable {
     package var isHealthy: Bool
     /// Whether it responds to this host; nil if that is not recorded.
     package var isReachable: Bool?
+    /// Whether this host has no way to it, while the other members keep hearing from it.
+    package var worksOutOfReach = false
     package var version: String?
     package var dbSize: Int64?
     package var dbSizeInUse: Int64?
@@ -52,7 +54,7 @@ package struct MemberRecord: Sendable, Hashable {
 extension MemberRecord: Codable {
     private enum Key: String, CodingKey {
         case id, name, endpoint, version, role, isLearner, healthy, isHealthy, reachable, dbSize, dbSizeInUse, dbQuota,
-            raftIndex, raftLag, latency, alarms, certificateExpires, problem
+            raftIndex, raftLag, latency, alarms, certificateExpires, problem, worksOutOfReach
     }
 
     /// Health and role have two names each, because the reports of runs and those of `health` once used different ones.
@@ -67,6 +69,7 @@ extension MemberRecord: Codable {
         try object.encode(isHealthy, forKey: .healthy)
         try object.encode(isHealthy, forKey: .isHealthy)
         try object.encodeIfPresent(isReachable, forKey: .reachable)
+        if worksOutOfReach { try object.encode(true, forKey: .worksOutOfReach) }
         try object.encodeIfPresent(dbSize, forKey: .dbSize)
         try object.encodeIfPresent(dbSizeInUse, forKey: .dbSizeInUse)
         try object.encodeIfPresent(dbQuota, forKey: .dbQuota)
@@ -93,6 +96,7 @@ extension MemberRecord: Codable {
             dbSizeInUse: try object.decodeIfPresent(Int64.self, forKey: .dbSizeInUse),
             problem: try object.decodeIfPresent(String.self, forKey: .problem))
         isReachable = try object.decodeIfPresent(Bool.self, forKey: .reachable)
+        worksOutOfReach = try object.decodeIfPresent(Bool.self, forKey: .worksOutOfReach) ?? false
         dbQuota = try object.decodeIfPresent(Int64.self, forKey: .dbQuota)
         raftIndex = try object.decodeIfPresent(UInt64.self, forKey: .raftIndex)
         raftLag = try object.decodeIfPresent(UInt64.self, forKey: .raftLag)

@@ -56,6 +56,11 @@ extension Command {
                 (try await folder.run("plan", "both.yaml", environment: login)).expect(0)
                 (try await folder.run("plan", "both.yaml", environment: login.merging(request) { $1 }))
                     .expect(77, "the plan of a pull request")
+                // The playbook has another spelling of this host.
+                let spelt = "cluster: {endpoints: [\"\(own.replacing("127.0.0.1", with: "localhost"))\"]}\n"
+                try folder.playbook("spelt", cluster: spelt, Steps.put)
+                (try await folder.run("plan", "spelt.yaml", environment: login)).expect(0)
+                (try await folder.run("plan", "spelt.yaml", environment: login.merging(request) { $1 })).expect(77)
             }
         }
 
@@ -166,6 +171,39 @@ extension Command {
             }
         }
 
+        @Test("A plain defragment has nothing to do again until the next compaction")
+        func defragmentSettles() async throws {
+            try folder.playbook("plain", "  - {action: defragment, with: {allow-downtime: true}}")
+            try await withEtcdCluster(.one) { cluster in
+                try await withEtcdClient(cluster.clientConfiguration) { client in
+                    for _ in 0..<2 {
+                        try await client.put("small", "secret")
+                        let revision = try await client.put("small", "other").header.revision
+                        _ = try await client.compact(CompactRequest(revision: revision, physical: true))
+                        (try await run("plan", "plain.yaml", "--detailed-exitcode", on: cluster)).expect(2)
+                        (try await run("run", "plain.yaml", on: cluster)).expect(0)
+                        try await client.put("later", "write")
+                        (try await run("plan", "plain.yaml", "--detailed-exitcode", on: cluster)).expect(0, "skipped")
+                    }
+                }
+            }
+        }
+
+        @Test("An error in a subfolder fails validate for version 1 only with --strict")
+        func subfolder() async throws {
+            try folder.write("version: 1\nname: good\nsteps:\n  - action: status\n", to: "tree/good.yaml")
+            try folder.write("version: 1\nname: old\nsteps:\n  - action: nothing\n", to: "tree/archive/old.yaml")
+            (try await folder.run("validate", "tree")).expect(0, "warning", "nothing")
+            (try await folder.run("validate", "--strict", "tree")).expect(65)
+            (try await folder.run("validate", "tree/archive")).expect(65)
+        }
+
+        @Test("{context} in a path gets a warning if no context is in use")
+        func pathWithoutContext() async throws {
+            (try await run("do", "export", "prefix=none/", "to={context}.json")).expect(0, "no context is in use")
+            (try await run("do", "status", "--report", "json={context}-r.json")).expect(0, "no context is in use")
+        }
+
         @Test("A playbook with a secret in it is not copied")
         func secretInPlaybook() async throws {
             try folder.playbook(
@@ -212,10 +250,14 @@ extension Command {
             .enumerated() {
                 (try await folder.run(restore + ["one\(index)"] + flags)).expect(0, "--name=default")
             }
-            for (index, flags) in [[], ["--initial-cluster-token", "etcd-cluster-1"]].enumerated() {
+            let members = ["--initial-cluster", "m1=http://127.0.0.1:1,m2=http://127.0.0.1:2"]
+            for (index, flags) in [members, ["--initial-cluster-token", "etcd-cluster-1"]].enumerated() {
                 (try await folder.run(restore + ["each\(index)", "--name", "m1"] + flags))
                     .expect(0, "so Kubernetes can keep old data", "--bump-revision auto")
             }
+            // The first host proposes the token, and must not write a member that the others cannot join.
+            (try await folder.run(restore + ["first", "--name", "m1"])).expect(3, "--initial-cluster-token restored-")
+            #expect(!isFolder(folder.file("first")))
             (try await folder.run(restore + ["typo", "--name", "m9"])).expect(3, "m9 is not a member")
         }
 

@@ -52,7 +52,13 @@ struct BalancersOnClusters {
                 let work = try await session.run("- {action: defragment, with: {min-reclaim: 0B}}")
                 #expect(
                     work.verdict == .refused && work.problems.contains("this host cannot reach"), "\(work.problems)")
+                func heard() async throws -> Set<String> {
+                    let view = try await ClusterObserver(client).observe(quotas: true)
+                    return Set(view.members.map { MemberRecord($0, in: view) }.filter(\.worksOutOfReach).map(\.name))
+                }
+                #expect(try await heard().count == 2)
                 await down.kill()
+                #expect(try await heard() == Set(cluster.members.map(\.name)).subtracting([leader.name, down.name]))
                 let later = try await session.run("- action: check-health")
                 #expect(later.verdict == .failed && later.problems.contains(down.name), "\(later.problems)")
             }

@@ -24,8 +24,8 @@ package struct RestoreRequest: Sendable {
     package var data: String?
     /// The folder of the write-ahead log; nil for the usual one.
     package var wal: String?
-    /// Nil for ``Rise/automatic`` if the snapshot has the keys of Kubernetes and all members can get the same revision,
-    /// and for no change otherwise.
+    /// Nil for ``Rise/automatic`` if the snapshot has the keys of Kubernetes, unless one of several members is restored
+    /// with an own token or list of members; and for no change otherwise.
     package var rise: Rise?
     package var options = RestoreOptions()
     /// The words that name exactly this backup, if it was chosen among several; another host may choose another one.
@@ -102,7 +102,9 @@ package struct RestoreRequest: Sendable {
         let isWhole = restoresAll || cluster.members.count == 1
         let time = token.flatMap(Self.time) ?? (isWhole ? now : nil)
         var options = options
-        switch rise ?? (summary.hasKubernetesKeys && time != nil || isSalvaged ? .automatic : .by(0)) {
+        // Scripts that were written for etcdutl name their members or their token. They only get a warning.
+        let raises = time != nil || token == nil && initialCluster == nil
+        switch rise ?? (summary.hasKubernetesKeys && raises || isSalvaged ? .automatic : .by(0)) {
         case .by(let number): options.bumpRevision = number
         case .automatic:
             guard let time else { throw needsToken(Self.token(now) + (chosen == nil ? "" : Self.seal(of: summary))) }

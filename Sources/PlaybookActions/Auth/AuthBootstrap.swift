@@ -202,7 +202,7 @@ struct AuthBootstrap: Action {
         help: "declare {name: root, password: {env: NAME}, roles: [root]}, with no-password: true if root has a client "
             + "certificate, or write enable: false")
     private static let onlyCertificates =
-        "warning: root gets no password, so the members must run with --client-cert-auth"
+        "\(StepNote.warning)root gets no password, so the members must run with --client-cert-auth"
     private static let passwordsUnread =
         "authentication is off, so existing passwords cannot be checked: the declared ones are set"
 }

@@ -33,7 +33,7 @@ struct LockoutGuard {
             failure.help = lockout.help + ". If that is wrong or intended, set even-if-locked-out: true"
             throw failure
         }
-        return lockouts.map { "warning: \($0.problem); even-if-locked-out accepts that" }
+        return lockouts.map { "\(StepNote.warning)\($0.problem); even-if-locked-out accepts that" }
             + kubernetesNotes(before, after)
     }
 
@@ -117,7 +117,7 @@ struct LockoutGuard {
             let note =
                 "\(condition): that must be the common name of its certificate, and etcd needs --client-cert-auth"
             let warning =
-                "warning: \(note). With any other name it is locked out; with kubeadm, add "
+                "\(StepNote.warning)\(note). With any other name it is locked out; with kubeadm, add "
                 + "{name: \(Self.knownNames[0]), no-password: true, roles: [root]}"
             return [left.allSatisfy(Self.knownNames.contains) ? note : warning]
                 + (limited.count < left.count ? [] : [Self.withoutRoot])
@@ -129,12 +129,12 @@ struct LockoutGuard {
                 || before.allows(user, toChange: compaction) && !after.allows(user, toChange: compaction)
         }
         let ofKeys =
-            "warning: \(Self.words(lost)) can no longer write \(KeyWords.range(seen.kubernetesKeys)); \(condition)"
+            "\(StepNote.warning)\(Self.words(lost)) can no longer write \(KeyWords.range(seen.kubernetesKeys)); \(condition)"
         return (lost.isEmpty ? [] : [ofKeys]) + (stopsCompacting ? [Self.withoutRoot] : [])
     }
 
     private static let withoutRoot =
-        "warning: without the role root, the API server also needs readwrite on the key compact_rev_key, and etcd 3.5.28, "
+        "\(StepNote.warning)without the role root, the API server also needs readwrite on the key compact_rev_key, and etcd 3.5.28, "
         + "3.6.9 and later do not let it compact; the database then grows until its quota"
 
     private static func words(_ users: [String], _ junction: String = "and") -> String {

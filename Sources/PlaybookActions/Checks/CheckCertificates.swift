@@ -131,7 +131,7 @@ struct CheckCertificates: Action {
                     help: "bring that member back, or remove it, and check again")
             }
         }
-        let notes = try seen.view.certificateGaps.map { "warning: \($0)" } + checkAccepted(seen)
+        let notes = try seen.view.certificateGaps.map { "\(StepNote.warning)\($0)" } + checkAccepted(seen)
         var outputs = Outputs()
         outputs.certificates = all.map(CertificateSummary.init)
         return Prediction(outputs: outputs, notes: notes)

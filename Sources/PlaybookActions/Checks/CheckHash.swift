@@ -15,6 +15,7 @@ struct CheckHash: Action {
         times. If authentication is on, this requires the role root.
         """
     static let changesCluster = false
+    static let isInstantCheck = true
     static let isCheck = true
     static let examples = [ActionExample("All members hold the same data.", "- action: check-hash")]
 

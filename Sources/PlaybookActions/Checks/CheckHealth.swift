@@ -26,6 +26,7 @@ struct CheckHealth: Action {
             """)
     ]
     static let changesCluster = false
+    static let isInstantCheck = true
     static let isCheck = true
 
     @Argument("The number of voters that the cluster must have.", in: 1...Int64.max) var voters: Int64?
@@ -60,7 +61,7 @@ struct CheckHealth: Action {
         let remote = seen.members.filter(seen.worksOutOfReach).map {
             seen.isConfinedToItsHost($0)
                 ? "\($0.reference) sends messages to this member; only a run on its own host can check more"
-                : "warning: \($0.reference) sends messages to the others, and was not checked further: \($0.healthProblem)"
+                : "\(StepNote.warning)\($0.reference) sends messages to the others, and was not checked further: \($0.healthProblem)"
         }
         return Prediction(outputs: outputs, notes: [seen.fullest].compactMap { $0 } + remote + seen.warnings())
     }

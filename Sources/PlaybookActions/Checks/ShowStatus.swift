@@ -18,6 +18,7 @@ struct ShowStatus: Action {
             """)
     ]
     static let changesCluster = false
+    static let isInstantCheck = true
 
     struct Outputs: OutputSet {
         @Output("Each member.") var members: [MemberSummary]?

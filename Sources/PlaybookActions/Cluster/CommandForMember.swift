@@ -28,7 +28,7 @@ extension MemberCommand {
     /// Warnings for the plan.
     var notes: [String] {
         strayPlaceholders.map {
-            "warning: \($0) stays as it is in the command; placeholders are {name}, {host} and {id}"
+            "\(StepNote.warning)\($0) stays as it is in the command; placeholders are {name}, {host} and {id}"
         }
     }
 
@@ -40,7 +40,7 @@ extension MemberCommand {
             !line[patch.upperBound..<reboot.lowerBound].contains("stop")
         else { return [] }
         return [
-            "warning: a new package can restart etcd before the reboot, and the next host must not follow then; "
+            "\(StepNote.warning)a new package can restart etcd before the reboot, and the next host must not follow then; "
                 + "write \"sudo systemctl stop etcd\" before the reboot"
         ]
     }
@@ -49,6 +49,14 @@ extension MemberCommand {
 extension StartedCommand {
     /// Whether it has ended as ssh does when it loses its connection, as in a reboot.
     var hasLostConnection: Bool { status == .exited(255) }
+
+    /// Whether its output begins with an error of ssh that comes before any remote command. ssh has the same exit code
+    /// then as for a lost connection.
+    func neverConnected() async -> Bool {
+        let lines = await lastLines().drop { $0.hasPrefix("Warning: ") }
+        let error = /^(ssh: (connect to host|Could not resolve)|Host key verification failed|\S+: Permission denied \()/
+        return lines.count <= 2 && lines.first?.contains(error) == true
+    }
 
     /// Whether it has ended with another exit code than 0.
     var hasFailed: Bool { status.map { $0 != .exited(0) } ?? false }

@@ -75,7 +75,7 @@ struct MemberPromote: Action {
         }
         if !wait, !seen.isOutOfReach(target), let late = Self.lateness(of: target, in: seen) { throw .late(late) }
         let effect = Effect("promote", .memberPromote(target.reference), before: "learner", after: "voter")
-        let fragile = "warning: a cluster of two voters stops if either of them fails: add a third one soon"
+        let fragile = "\(StepNote.warning)a cluster of two voters stops if either of them fails: add a third one soon"
         return Prediction(
             effects: [effect], outputs: outputs, notes: seen.voters.count == 1 ? [fragile] : [], restsOn: [])
     }

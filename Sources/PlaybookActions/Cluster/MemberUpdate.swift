@@ -72,7 +72,8 @@ struct MemberUpdate: Action {
             before: Member.words(isLearner: target.isLearner, peerURLs: target.peerURLs),
             after: Member.words(isLearner: target.isLearner, peerURLs: peerUrls),
             contents: .init(facts: target.peerURLs.sorted()))
-        let warning = danger(in: seen).map { ["warning: \($0.message); a playbook with version: 2 refuses this"] } ?? []
+        let warning =
+            danger(in: seen).map { ["\(StepNote.warning)\($0.message); a playbook with version: 2 refuses this"] } ?? []
         return Prediction(
             effects: [effect], outputs: outputs, notes: warning + [Self.restart(target, peerUrls)], restsOn: [])
     }

@@ -100,10 +100,13 @@ struct Restart: Action {
             } else if let reason = try reasonToLeave(member, view, cluster) {
                 seen.notes.append("skipped: \(member.reference): \(reason)")
             } else {
-                try await cluster.expectOwnAddress(of: member, in: view)
-                try expectProof(for: member, view, cluster)
                 seen.targets.append(member)
             }
+        }
+        try view.expectInReach(seen.targets)
+        for member in seen.targets {
+            try await cluster.expectOwnAddress(of: member, in: view)
+            try expectProof(for: member, view, cluster)
         }
         seen.targets = Self.inOrder(seen.targets, view)
         if let down = seen.targets.last, !down.isWorking, seen.targets.count > 1 {
@@ -145,13 +148,12 @@ struct Restart: Action {
             names.append(member.name)
         }
         for member in seen.finished {
-            // A member that came back alone must not pass for restarted because the run is resumed.
-            if cluster.earlierCalls.contains(where: { $0.intent.quorum?.voters ?? 1 > 1 }),
-                (try? await cluster.members(knownTo: member))?.count == 1
-            {
-                throw .standsAlone("\(member.reference) was restarted before the run was interrupted")
+            let watch = watch(member, view, performer)
+            if !cluster.wasMade(Self.effectID(of: member)) { try await watch.awaitStay() }
+            if cluster.earlierCalls.contains(where: { $0.intent.quorum?.voters ?? 1 > 1 }) {
+                try await watch.expectCompany()
             }
-            try await watch(member, view, performer).awaitCondition()
+            try await watch.awaitCondition()
             try await passGate(after: member)
         }
         if seen.finished.isEmpty, seen.targets.allSatisfy(\.isWorking) { try await performer.repeatChecks() }

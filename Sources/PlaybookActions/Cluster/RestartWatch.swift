@@ -85,10 +85,7 @@ struct RestartWatch: Sendable {
     private func expectSameVoters() async throws(StepFailure) {
         let asked = (try? await cluster.view().member(member.id)).flatMap { $0.isReachable ? $0 : nil } ?? member
         guard !asked.isLearner, before.voters.count > 1 else { return }
-        let listed: [Member]
-        do { listed = try await cluster.members(knownTo: asked) } catch {
-            return performer.note("warning: the member list of \(member.reference) was not checked: \(error.message)")
-        }
+        guard let listed = await members(knownTo: asked) else { return }
         let lost = before.voters.filter { voter in !listed.contains { $0.id == voter.id } }
         guard !lost.isEmpty else { return }
         let what =
@@ -99,6 +96,20 @@ struct RestartWatch: Sendable {
             )
         }
         throw .standsAlone(what)
+    }
+
+    /// A member that came back alone must not pass for restarted because the run is resumed.
+    func expectCompany() async throws(StepFailure) {
+        guard !member.isLearner, await members(knownTo: member)?.count == 1 else { return }
+        throw .standsAlone("\(member.reference) was restarted before the run was interrupted")
+    }
+
+    /// Nil, with a warning, if the member does not show its list.
+    private func members(knownTo asked: MemberView) async -> [Member]? {
+        do { return try await cluster.members(knownTo: asked) } catch {
+            cluster.warn("the member list of \(member.reference) was not checked: \(error.message)")
+            return nil
+        }
     }
 
     private func made(_ result: Result, _ effect: Effect) -> [Effect] {
@@ -139,13 +150,16 @@ struct RestartWatch: Sendable {
         let command = try await performer.start(words, for: member.name)
         var end = ContinuousClock.now + limit
         var failed: ContinuousClock.Instant?
-        var isEnded = false
+        var (isEnded, mayShutDown) = (false, false)
         while true {
             // Read first: only a look after the end of the command shows all that it has done.
             let hasEnded = command.status != nil
             if command.hasFailed, failed == nil {
                 failed = .now
-                if command.hasLostConnection { comeback.loseConnection(at: .now) }
+                if command.hasLostConnection {
+                    comeback.loseConnection(at: .now)
+                    mayShutDown = await !command.neverConnected()
+                }
                 performer.remark("\(member.name): \(await command.words())")
             }
             // The command cannot be taken back, so a failure to look does not end the wait.
@@ -162,7 +176,7 @@ struct RestartWatch: Sendable {
                 return Result(isDone: isBack, other: other, command: words)
             }
             // Other services of a host can take minutes to stop before etcd does.
-            if isOld, !command.hasLostConnection, let failed, min(failed + graceOfFailedCommand, end) <= .now {
+            if isOld, !mayShutDown, let failed, min(failed + graceOfFailedCommand, end) <= .now {
                 throw await notRestarted(by: command)
             }
             if ContinuousClock.now >= end, !hasEnded, !isEnded, comeback.serves {
@@ -200,6 +214,25 @@ struct RestartWatch: Sendable {
             try await instruction.see(view, about: [member.id])
             cluster.wait(for: unmet ?? (comeback.serves ? "\(member.reference) to stay up" : waiting(isOld: isOld)))
             try await cluster.sleep(.milliseconds(500))
+        }
+    }
+
+    /// Waits until the member has stayed up, if the run was interrupted before it had seen that.
+    func awaitStay() async throws(StepFailure) {
+        var comeback = Comeback(stayUp: stayUp, limit: limit, at: .now)
+        let end = ContinuousClock.now + limit
+        while true {
+            let now = try await cluster.viewIfReachable(quotas: true, peers: false)?.member(member.id)
+            comeback.see(now?.isHealthy == true ? .new(started: now?.runningSince) : .away, at: .now)
+            if comeback.isBack(at: .now) { return }
+            guard ContinuousClock.now < end || comeback.mayStay(beyond: end) else {
+                throw StepFailure(
+                    .timedOut,
+                    "\(member.reference) has restarted, but did not stay up within \(PlaybookDuration(limit))",
+                    help: "on its host, run etcd-playbook diagnose. Start it there, then resume", next: .resume)
+            }
+            cluster.wait(for: "\(member.reference) to stay up for \(PlaybookDuration(comeback.stay))")
+            try await cluster.sleep(.milliseconds(200))
         }
     }
 

@@ -156,7 +156,7 @@ struct Mirror: Action {
         }
         if !keepLeases, seen.leased > 0 {
             notes.append(
-                "warning: the copy of \(KeyWords.count(seen.leased)) with a lease never expires; to change that, set "
+                "\(StepNote.warning)the copy of \(KeyWords.count(seen.leased)) with a lease never expires; to change that, set "
                     + "keep-leases: true")
         }
         return notes
@@ -181,7 +181,8 @@ struct Mirror: Action {
             }
         }
         if writer.madePermanent > seen.leased {
-            performer.note("warning: keys with a lease were copied while following, and their copies never expire")
+            performer.note(
+                "\(StepNote.warning)keys with a lease were copied while following, and their copies never expire")
         }
         outputs.written = writer.written
         outputs.deleted = writer.deleted

@@ -21,7 +21,8 @@ struct Defragment: Action {
         Members that would reclaim less than min-reclaim are skipped. etcd counts compacted space as free only with \
         the next write, so omit min-reclaim after compact. Without where and min-reclaim, every member is rewritten, \
         which also removes compacted values from its file. The exception is a member that would reclaim less than \
-        1MiB in a cluster that was never compacted: its file has no such values. min-reclaim: 0B rewrites it anyway.
+        1MiB and has no such values, because the cluster was never compacted, or not since a run with the same state \
+        folder defragmented that member. min-reclaim: 0B rewrites it anyway.
 
         If a member exceeds member-timeout, the step waits again for the same time, until the member serves \
         reads. If its file has shrunk by then, the member counts as done. Otherwise the step ends with an unknown \
@@ -101,6 +102,8 @@ struct Defragment: Action {
         var remainingShare: Double?
         /// Whether a small gain is a reason to skip a member, although the step sets no limit.
         var skipsSmallGains = false
+        /// The revision of the latest compaction, if the step skips members that were defragmented after it.
+        var compacted: Int64?
         /// Whether the observation is for a plan, which also says what the step needs.
         var isForPlan = true
     }
@@ -113,10 +116,15 @@ struct Defragment: Action {
             seen.longHistory = await cluster.longHistory(in: view)
         }
         let isPlain = minReclaim == nil && `where` == nil && !view.hasAlarm(.noSpace)
-        let hasFreedNothing = isPlain ? await Self.wasNeverCompacted(view, cluster) : false
-        (seen.skipsSmallGains, seen.isForPlan) = (hasFreedNothing, cluster.isPlanning)
+        let history = isPlain && !Self.runCompacts(cluster) ? await cluster.history(in: view) : nil
+        (seen.compacted, seen.isForPlan) = (history?.compacted, cluster.isPlanning)
         try view.expectInReach(try view.members(members).filter { !$0.isLearner })
         for member in try view.members(members) {
+            // Sizes do not show whether a value was freed: a small secret stays in a free page of the file.
+            let hasFreedNothing =
+                history?.isCompacted == false
+                || seen.compacted.map { cluster.rewriteNotes?.has(member, of: view, compactedTo: $0) } == true
+            seen.skipsSmallGains = seen.skipsSmallGains || hasFreedNothing
             // Releases differ in which of the small gains they skip, so a saved plan decides.
             let maySkip = isPlain && (cluster.isInSavedPlan(effect(on: member)).map { !$0 } ?? hasFreedNothing)
             let reason = try reasonToLeave(member, view, cluster) ?? (maySkip ? smallGain(member, view) : nil)
@@ -190,6 +198,9 @@ struct Defragment: Action {
             let result = try await defragment(next, view, performer)
             done.append(result)
             result.add(to: performer.reader)
+            if let compacted = seen.compacted {
+                await performer.reader.rewriteNotes?.add(next, of: view, compactedTo: compacted)
+            }
             view = try await gate.pass(after: next, before: view, &leadership, performer.reader)
         }
         var outputs = Outputs()
@@ -224,11 +235,6 @@ struct Defragment: Action {
             return "it would reclaim \(ByteSize(status.dbSizeFree)), less than min-reclaim \(minReclaim)"
         }
         return nil
-    }
-
-    /// Whether no value can have been freed. Sizes do not show that: a small secret stays in a free page of the file.
-    private static func wasNeverCompacted(_ view: ClusterView, _ cluster: ClusterReader) async -> Bool {
-        runCompacts(cluster) ? false : await cluster.history(in: view)?.isCompacted == false
     }
 
     /// Whether an earlier step of the run or plan compacts.

@@ -88,5 +88,5 @@ struct CheckUpgrade: Action {
 
 extension UpgradeFinding {
     /// A warning with its cure, as a note.
-    fileprivate var note: String { "warning: \(problem); \(cure)" }
+    fileprivate var note: String { "\(StepNote.warning)\(problem); \(cure)" }
 }

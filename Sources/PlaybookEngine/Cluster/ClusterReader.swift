@@ -107,7 +107,7 @@ package struct ClusterReader: Sendable {
 
     /// Adds a warning to the notes of the step in a run, unless it has this one.
     package func warn(_ message: String) {
-        let note = "warning: \(message)"
+        let note = "\(StepNote.warning)\(message)"
         if !context.log.log(of: context.step).notes.contains(note) { context.log.addNote(note, step: context.step) }
     }
 

@@ -35,7 +35,7 @@ extension Planner {
 
     private func note(on file: String, _ action: any Action, _ step: PlaybookStep) async throws(StepOutcome) -> String {
         guard file.contains("://") || file.hasPrefix("rclone:") || isRegularFile(file) || isFolder(file) else {
-            return "warning: \(file) does not exist here; the run needs it"
+            return "\(StepNote.warning)\(file) does not exist here; the run needs it"
         }
         let context = try context(of: step, reading: RecordedState(recorded: setting.started, revision: 0))
         do throws(StepFailure) {

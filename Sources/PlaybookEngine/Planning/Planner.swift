@@ -264,7 +264,7 @@ package struct Planner: PlaybookWalk {
         (context.clusters, context.lockKey) = (setting.clusters, setting.playbook.lock.key)
         (context.control, context.recorded) = (setting.control, state.map(RecordedCluster.init))
         context.expectsError = step.expectedError != nil
-        context.approved = setting.approved
+        (context.approved, context.rewriteNotes) = (setting.approved, setting.rewriteNotes)
         (context.usesKeys, context.usesValues) = setting.uses(of: step, isReported: setting.isOnlyPlanned)
         let takesLock = setting.isLocked && view.map { $0.hasAlarm(.noSpace) || $0.hasAlarm(.corrupt) } != true
         context.lockRevisions = takesLock ? 1 : 0

@@ -57,7 +57,7 @@ extension ClusterReader {
         guard let program = words.first, !program.contains("{"), context.control?.lacks(program) == true else {
             return []
         }
-        return ["warning: this host has no program \(program); check its name and PATH"]
+        return ["\(StepNote.warning)this host has no program \(program); check its name and PATH"]
     }
 
     /// Throws `configuration` unless the run may start this command.

@@ -51,7 +51,7 @@ extension MemberRecord {
             role: role,
             isHealthy: member.isHealthy, version: member.version,
             problem: member.isHealthy ? nil : member.healthProblem + member.peersWord)
-        isReachable = member.isReachable
+        (isReachable, worksOutOfReach) = (member.isReachable, view.worksOutOfReach(member))
         alarms = view.alarms.filter { $0.member == member.id }.map { "\($0.name)" }
         certificateExpires = member.certificateExpires
         guard let status = member.status else { return }

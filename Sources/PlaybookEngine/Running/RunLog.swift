@@ -153,7 +153,7 @@ package final class RunLog: Sendable {
 
     /// Remembers the warnings among the notes of a step, for the next instruction to the operator.
     func addWarnings(_ notes: [String], step: Int) {
-        let warnings = notes.filter { $0.hasPrefix("warning: ") }
+        let warnings = notes.filter(StepNote.isWarning)
         guard !warnings.isEmpty else { return }
         state.withLock { state in
             for text in warnings where !state.warnings.contains(where: { $0.text == text }) {

@@ -84,7 +84,7 @@ extension Runner {
             place.isCleanedUp = true
         } else if !cleanUp.isEmpty {
             record.notes.append(
-                "warning: its always section has run before, and runs again; with version: 2, the block is not continued"
+                "\(StepNote.warning)its always section has run before, and runs again; with version: 2, the block is not continued"
             )
         }
         var inBlock = place

@@ -24,6 +24,8 @@ package struct Runner: PlaybookWalk {
     /// The plans of iterations that the run may use.
     private let iterations: [StepPath: any PlannedAction]
     private let count: Int
+    /// The instant checks at the start of a run that changes nothing, by number. No question or lock comes before them.
+    private let leadingChecks: Set<Int>
     /// The steps whose values may be shown, by number.
     let showingValues: Set<Int>
     /// The deadline of the run; nil if there is none.
@@ -54,6 +56,14 @@ package struct Runner: PlaybookWalk {
             plan.steps.filter(\.isCertainIteration).compactMap { step in step.action.map { (step.path, $0) } }
         ) { first, _ in first }
         count = setting.playbook.allSteps.count
+        let checks = setting.playbook.allSteps.prefix {
+            setting.catalog.action(named: $0.action)?.isInstantCheck == true && $0.retry == nil && $0.question == nil
+                && $0.login == nil
+        }
+        let changes = setting.playbook.allSteps.contains {
+            setting.catalog.action(named: $0.action)?.changesCluster != false
+        }
+        leadingChecks = changes || plan.hasChanges ? [] : Set(checks.map(\.number))
         showingValues = Set(setting.playbook.allSteps.filter(\.showsValues).map(\.number))
         course =
             setting.history.map { Course($0, setting.playbook, setting.journal) } ?? Course(setting.journal)
@@ -264,6 +274,7 @@ package struct Runner: PlaybookWalk {
         } catch { return StepResult(failure: error) }
         context.before.readRevision = earlierReadRevision
         context.leases = place.leases + (keeper.map { [$0] } ?? [])
+        context.followsPlan = leadingChecks.contains(step.number)
         let plan = planIsOld ? nil : certainPlan(step, place)
         if step.retry != nil || place.retryOfUnknown != nil { context.calls = StepCalls(context.before.calls) }
         if place.isCleanedUp, earlierReadRevision == nil, !context.before.calls.isEmpty {
@@ -300,7 +311,7 @@ package struct Runner: PlaybookWalk {
             operatorPrompt: setting.operatorPrompt, showsValues: step.showsValues, approved: setting.approved)
         (context.clusters, context.lockKey) = (setting.clusters, setting.playbook.lock.key)
         (context.control, context.need) = (setting.control, setting.need(of: step))
-        context.expectsError = step.expectedError != nil
+        (context.expectsError, context.rewriteNotes) = (step.expectedError != nil, setting.rewriteNotes)
         (context.usesKeys, context.usesValues) = setting.uses(of: step)
         context.report = ReportSoFar(
             playbook: setting.identity, run: setting.runID, cluster: plan.view.map { String($0.id, radix: 16) },

@@ -30,6 +30,10 @@ package struct StepContext: Sendable {
     var clusters: (any ClusterOpening)?
     /// Runs the commands for members; nil if none can run.
     var control: (any MemberControl)?
+    /// The earlier defragmentations of this host; nil if there is no folder for them.
+    var rewriteNotes: RewriteNotes?
+    /// Whether the step is an instant check that the plan has made a moment ago.
+    var followsPlan = false
     /// The key of the run lock, which actions do not copy or write.
     var lockKey: String?
     /// What its observations wait for.

@@ -30,6 +30,9 @@ package protocol Action: ArgumentSet {
     /// Whether each write compares what it overwrites with the observation, so that the run can reuse the plan's
     /// observation.
     static var comparesBeforeWriting: Bool { get }
+    /// Whether it only judges the present state of the cluster, without waiting. A run without changes follows its
+    /// plan at once, so such steps at its start reuse the plan's observations.
+    static var isInstantCheck: Bool { get }
 
     /// Whether it can change the cluster. It then needs a leader, and if its effects are unknown in a plan, all later
     /// steps are uncertain.
@@ -129,6 +132,7 @@ extension Action {
     package static var findsKeysToDelete: Bool { false }
     package static var waitsForOthers: Bool { false }
     package static var changesCluster: Bool { true }
+    package static var isInstantCheck: Bool { false }
     package static var isRehearsed: Bool { true }
     package static var isCheck: Bool { false }
     package static var mayAddVoter: Bool { false }

@@ -23,6 +23,8 @@ package struct RunSetting: Sendable {
     package var clusters: (any ClusterOpening)?
     /// Runs the commands for members; nil if none can run.
     package var control: (any MemberControl)?
+    /// The earlier defragmentations of this host; nil if there is no folder for them.
+    package var rewriteNotes: RewriteNotes?
     /// Nil if there is no terminal.
     package var operatorPrompt: (any OperatorPrompt)?
     package var runID: String

@@ -204,7 +204,11 @@ package struct ContextFile: Sendable {
     }
 
     /// Names are separated by commas in a list, and can be part of a file name.
-    private static func isName(_ text: String) -> Bool { text.wholeMatch(of: /[A-Za-z0-9][A-Za-z0-9._-]*/) != nil }
+    private static func isName(_ text: String) -> Bool {
+        // A regular expression would be compiled again for each context, in the process of each cluster.
+        func isPlain(_ character: Character) -> Bool { character.isASCII && (character.isLetter || character.isNumber) }
+        return text.first.map(isPlain) == true && text.allSatisfy { isPlain($0) || "._-".contains($0) }
+    }
 }
 
 private func wrongName(_ name: String) -> String {

@@ -68,9 +68,12 @@ extension ConnectionSettings {
         return other.discovery == nil && endpoints?.allSatisfy { known.contains(Self.address($0)) } == true
     }
 
-    /// Whether both settings name one of the same endpoints.
+    /// Whether both settings name one of the same endpoints, with either spelling of this host.
     fileprivate func overlaps(_ other: ConnectionSettings) -> Bool {
-        !Set((endpoints ?? []).map(Self.address)).isDisjoint(with: (other.endpoints ?? []).map(Self.address))
+        func addresses(_ settings: ConnectionSettings) -> Set<Substring> {
+            Set((settings.endpoints ?? []).map { Self.address($0).replacing(/^localhost:/, with: "127.0.0.1:") })
+        }
+        return !addresses(self).isDisjoint(with: addresses(other))
     }
 
     /// An endpoint without its scheme.

@@ -16,6 +16,8 @@ package enum StricterRule: Sendable, CaseIterable {
     case storeKeysForCommands
     case cutImport
     case dividedDeletion
+    case writtenValues
+    case errorInSubfolder
 
     /// The table in `docs/compatibility.md`.
     package static var markdown: String {
@@ -83,6 +85,10 @@ package enum StricterRule: Sendable, CaseIterable {
             ("`import` of an output of etcdctl that `--limit` has cut", "warns", "is refused")
         case .dividedDeletion:
             ("[`delete`](actions.md#delete) uses several transactions", "above 500,000 keys", "above 100,000 keys")
+        case .writtenValues:
+            ("a plan without `--show-values`", "shows no values", "shows the values that are written in the playbook")
+        case .errorInSubfolder:
+            ("`validate FOLDER` finds an error in a subfolder", "warns, and fails with `--strict`", "fails")
         }
     }
 }

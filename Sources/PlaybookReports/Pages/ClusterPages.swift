@@ -18,7 +18,8 @@ extension Page {
         }
         for member in record.members {
             guard let problem = member.problem else { continue }
-            prose(problem, label: "\(member.shownName): ", tone: .bad, indent: 2)
+            prose(
+                problem, label: "\(member.shownName): ", tone: member.worksOutOfReach ? .doubtfulHead : .bad, indent: 2)
         }
         for alarm in record.alarms { prose(alarm, label: "alarm: ", tone: .badHead, indent: 2) }
         for warning in record.warnings { prose(warning, label: "warning: ", tone: .doubtfulHead, indent: 2) }
@@ -90,6 +91,7 @@ extension Page {
     }
 
     private static func state(_ member: MemberRecord) -> TextTable.Cell {
+        guard !member.worksOutOfReach else { return .init("heard by its peers", .doubtfulHead) }
         guard member.isHealthy else {
             return .init(member.isReachable == false ? "NO ANSWER" : "NOT HEALTHY", .badHead)
         }
@@ -106,8 +108,9 @@ extension Page {
         let state = record.alarms.isEmpty ? "healthy" : "otherwise healthy"
         let count = "\(healthy) of \(HumanValue.count(record.members.count, "member")) \(state)"
         let alarms = record.alarms.isEmpty ? "no alarm" : HumanValue.count(record.alarms.count, "alarm")
-        return Result(
-            subject: "Health", word: record.healthy ? "good" : "NOT GOOD", details: [count, alarms], tone: tone)
+        let hidden = record.members.count(where: \.worksOutOfReach)
+        let details = [count] + (hidden > 0 ? ["\(hidden) out of reach, but heard by the others"] : []) + [alarms]
+        return Result(subject: "Health", word: record.healthy ? "good" : "NOT GOOD", details: details, tone: tone)
     }
 }
 

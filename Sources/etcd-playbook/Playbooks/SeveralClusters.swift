@@ -54,8 +54,9 @@ struct SeveralClusters: Sendable {
             let recorded = ContextFile.exists(output.environment) ? nil : state.map(namesOfContexts(inPath:))
             let contexts = try connection.contexts(
                 output.environment, readsOnly: readsOnly || asks && output.environment.inputIsTerminal, among: recorded)
-            guard contexts.count > 1 else { return contexts.first }
             let written = outputs.reports.map(\.path) + (paths + [outputs.events]).compactMap { $0 }
+            if contexts.isEmpty, let warning = Fleet.warning(aboutUnnamed: written) { output.warn(warning) }
+            guard contexts.count > 1 else { return contexts.first }
             try Fleet.expectOwn(written)
             if let state, !state.contains(Fleet.placeholder) { throw .oneState(state) }
             if inputs.contains("-") { throw .readsInput }

@@ -118,6 +118,8 @@ struct SingleStep {
         try await surroundings.run(confirmation, reading: [], writing: paths, origin: origin) {
             output, context throws(SessionFailure) in
             for warning in warnings { output.warn(warning) }
+            let named = self.paths.compactMap { lines[$0].split(separator: ": ", maxSplits: 1).last.map(String.init) }
+            if context == nil, file == nil, let warning = Fleet.warning(aboutUnnamed: named) { output.warn(warning) }
             let file = try KeptPlaybook(
                 file == nil && !hasCommand ? playbook(of: context) : Fleet.path(playbook, of: context), name: action,
                 in: surroundings.state.folder(output))

@@ -144,7 +144,7 @@ private struct Validation {
             case .failure(let failure): note(failure, of: path)
             case .success(let checked):
                 if all.count == 1 || isOwn && checked.playbook != nil || !included.contains(absolutePath(path)) {
-                    add(checked, takesInputs: isOwn)
+                    add(checked, isNested: !isOwn)
                 }
             }
         }
@@ -173,9 +173,13 @@ private struct Validation {
         } catch { noteUnread(error, path) }
     }
 
-    /// - Parameter takesInputs: false for a playbook in a subfolder, for which `--set` and `--inputs` are not meant.
-    private mutating func add(_ checked: CheckedPlaybook, takesInputs: Bool) {
-        var found = checked.findings + (takesInputs ? inputFindings(checked) : [])
+    /// - Parameter isNested: whether it is in a subfolder, for which `--set` and `--inputs` are not meant.
+    private mutating func add(_ checked: CheckedPlaybook, isNested: Bool) {
+        var found = checked.findings + (isNested ? [] : inputFindings(checked))
+        // A file that does not state its version is checked as version 1, too.
+        if isNested, !checked.scope.version.has(.errorInSubfolder), checked.source.text.contains(/(?m)^version: *1\b/) {
+            for index in found.indices { found[index].severity = .warning }
+        }
         if !found.isEmpty {
             let secrets = SourceSecrets(checked.sources + (inputs.map { [$0.source] } ?? []))
             found = found.map(secrets.clean)

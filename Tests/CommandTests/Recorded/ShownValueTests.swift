@@ -27,7 +27,7 @@ extension Command {
             }
             try folder.write("first\nnew-line a-known-secret\n```\nlast", to: "text")
             try folder.playbook(
-                "p",
+                "p", version: 2,
                 """
                   - {action: put, with: {key: shown/limit, value: new-limit}}
                   - {action: put, with: {key: shown/text, value: {file: text}}}
@@ -45,6 +45,16 @@ extension Command {
             }
             #expect(try !folder.read("p.plan").contains("old-l"))
             #expect(try await !run("do put key=shown/limit value=typed-value --dry-run").output.contains("typed-value"))
+        }
+
+        @Test("A playbook of version 1 may be rendered with a password, so only the flag shows its values")
+        func renderedPlaybook() async throws {
+            try folder.playbook("old", "  - {action: put, with: {key: rendered, value: made-up-4711}}")
+            for format in ["text", "markdown", "html", "json"] {
+                let plan = try await run("plan old.yaml -w \(format)")
+                #expect(plan.code == 0 && !"\(plan)".contains("made-up-4711"), "\(plan)")
+            }
+            (try await run("plan old.yaml --show-values")).expect(0, "+ made-up-4711")
         }
 
         @Test("The JSON says at its top whether anything changes")

@@ -196,6 +196,19 @@ struct RestartTests {
         }
     }
 
+    @Test("If ssh has never connected, the restart has failed, and the lock is free")
+    func refusedConnection() async throws {
+        try await withEtcdCluster(.three) { cluster in
+            let refusal = "echo 'ssh: connect to host m1 port 22: Connection refused' >&2; exit 255"
+            let hosts = try MemberHosts(cluster, waits: false, ending: refusal)
+            let member = try await cluster.followers()[0]
+            for _ in 0..<2 {
+                let run = try await hosts.restart("members=\(member.name)", "member-timeout=3s")
+                #expect(run.code == 1 && run.text.contains("was not restarted"), "\(run.text)")
+            }
+        }
+    }
+
     @Test("If another member restarts while the member is down, the outcome is unknown")
     func otherWhileDown() async throws {
         try await withEtcdCluster(.five) { cluster in
@@ -272,6 +285,27 @@ struct RestartTests {
             }
             #expect(hosts.calls.sorted() == ["m1", "m2", "m3"] && hosts.fewestRunning >= 2)
             #expect(readFile(hosts.folder.file("ended"), limit: 100)?.split(separator: "\n").count == 3)
+        }
+    }
+
+    @Test("After a kill, resume waits for the stay of a member that has restarted in the meantime")
+    func stayAfterResume() async throws {
+        try await withEtcdCluster(.three) { cluster in
+            let (hosts, member) = (try MemberHosts(cluster), try await cluster.followers()[0])
+            let tool = try await BuiltCommand.start(
+                ["do", "restart", "members=\(member.name)", "stay-up=6s", "--"] + hosts.command,
+                environment: hosts.environment)
+            try await hosts.serving { name in
+                tool.signal(SIGKILL)
+                try await hosts.restartProcess(name)
+                try writeFile(hosts.folder.file("restarted"), [])
+            } _: {
+                try await eventually("it has restarted") { isRegularFile(hosts.folder.file("restarted")) }
+                try await member.waitUntilHealthy()
+                let resumed = try await hosts.tool(["resume", "--events", hosts.folder.file("events")])
+                #expect(resumed.code == 0 && hosts.calls.count == 1, "\(resumed.text)")
+                #expect(readFile(hosts.folder.file("events"), limit: 1 << 20)?.contains("to stay up for 6s") == true)
+            }
         }
     }
 
