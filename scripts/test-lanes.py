@@ -37,7 +37,7 @@ LONG = "|".join([
 # These run a sample of their repetitions in their own lane, and all of them in the long lane; see Repetitions.swift.
 SAMPLED = "|".join([
     r"CommandTests\.(KilledInCalls|Command/KilledInMemberCalls|Command/KilledAtLines)/",
-    r"CommandTests\.Command/(RandomPlans/|Lockouts/random)",
+    r"CommandTests\.Command/(RandomPlans/|Lockouts/random|Accidents/random)",
     r"CommandTests\.ShippedPlaybookRunTests/recoverQuorum\(",
     r"EtcdClientTests\.GarbageAnswerTests/calls",
     r"PlaybookActionsTests\.OnRealClusters/(CutOffMembers/|CutOffAuth/|Advice/briefly)",

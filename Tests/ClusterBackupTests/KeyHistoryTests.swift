@@ -23,6 +23,16 @@ struct KeyHistoryTests {
         #expect(losses.map(\.exists) == [true, false, true])
     }
 
+    @Test("Writing the same value again loses nothing")
+    func sameValue() {
+        let losses = Self.history([
+            ("default", 10, nil, false), ("default", 11, "a", true), ("default", 12, "a", false),
+            ("twice", 13, "a", true), ("twice", 14, "b", false), ("twice", 15, "b", false),
+        ]).losses
+        #expect(losses.map(\.revisions) == [13...13, 9...9])
+        #expect(losses.map(\.isDeletion) == [false, true])
+    }
+
     @Test("Values that one revision has are read there")
     func moments() {
         func loss(_ key: String, _ revisions: ClosedRange<Int64>) -> KeyHistory.Loss {

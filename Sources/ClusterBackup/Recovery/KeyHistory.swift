@@ -3,6 +3,7 @@ import KubernetesObjects
 import PlaybookEngine
 
 /// What keys have lost in a range of revisions: of each key, the last value that was deleted or replaced.
+/// Writing the same value again loses nothing.
 package struct KeyHistory: Sendable {
     /// The last earlier value of a key.
     package struct Loss: Sendable, Hashable {
@@ -27,11 +28,28 @@ package struct KeyHistory: Sendable {
         package var revision: Int64 { revisions.upperBound + 1 }
     }
 
+    /// How a key came and went.
+    struct Lives: Sendable {
+        /// The revision before which it did not exist; 0 if it is older than the history.
+        var appeared: Int64 = 0
+        /// When the key that was deleted last had been created; 0 if that was before the history.
+        var created: Int64 = 0
+        var deletions = 0
+        /// When it was created again after that, and whether with the value that it had.
+        var comeback: (revision: Int64, isSame: Bool)?
+    }
+
     private struct State {
         /// The revision of the last write.
         var written: Int64
         var lease: Int64?
+        var created: Int64 = 0
+        /// The hash of the value; after a deletion, of the last one. Nil if it is unknown.
+        var value: Int?
+        var lives = Lives()
         var loss: Loss?
+        /// The last deletion, if it is not the last loss.
+        var deletion: Loss?
         /// Whether Kubernetes has marked the object for deletion. The value before that is the one to bring back.
         var isEnding = false
     }
@@ -45,6 +63,10 @@ package struct KeyHistory: Sendable {
     /// Objects of Kubernetes whose deletion began before the first revision, so that no good value of them is known.
     private(set) var ending: [Loss] = []
 
+    /// The revisions at which one request deleted several keys.
+    private(set) var sweeps: Set<Int64> = []
+    private var lastDeletion: Int64 = 0
+
     package init(from first: Int64) { self.first = first }
 
     /// All losses, the newest first.
@@ -53,6 +75,11 @@ package struct KeyHistory: Sendable {
             $0.revision != $1.revision ? $0.revision > $1.revision : $0.key.lexicographicallyPrecedes($1.key)
         }
     }
+
+    /// The deletions of keys that were created again, and have lost another value since.
+    var coveredDeletions: [Loss] { states.values.compactMap(\.deletion) }
+
+    func lives(of key: [UInt8]) -> Lives { states[key]?.lives ?? Lives() }
 
     /// Adds the next change.
     ///
@@ -66,6 +93,11 @@ package struct KeyHistory: Sendable {
             return
         }
         let isEnding = value.map { Self.isEnding(key, $0) } ?? state.isEnding
+        let hash = value.map(Self.hash)
+        if value == nil {
+            if lastDeletion == revision { sweeps.insert(revision) }
+            lastDeletion = revision
+        }
         // The last value is at least one revision old.
         var loss = Loss(
             key: key, revisions: min(state.written, revision - 1)...(revision - 1),
@@ -73,14 +105,20 @@ package struct KeyHistory: Sendable {
             exists: value != nil)
         loss.lease = state.lease
         if isNew {
+            if state.written < first { state.lives.appeared = revision }
+            (state.created, state.lives.comeback) = (revision, (revision, hash == state.value))
             state.loss?.exists = true
         } else if state.isEnding && isEnding {
             state.loss?.exists = value != nil
             state.loss?.completed = revision
-        } else {
+        } else if loss.isDeletion {
+            (state.loss, state.deletion, state.lives.created) = (loss, nil, state.created)
+            (state.lives.deletions, state.lives.comeback) = (state.lives.deletions + 1, nil)
+        } else if hash != state.value {
+            if state.loss?.isDeletion == true { state.deletion = state.loss }
             state.loss = loss
         }
-        (state.written, state.lease) = (revision, lease)
+        (state.written, state.lease, state.value) = (revision, lease, hash ?? state.value)
         state.isEnding = isEnding && value != nil
         states[key] = state
     }
@@ -92,6 +130,12 @@ package struct KeyHistory: Sendable {
 
     static func isEnding(_ key: [UInt8], _ value: [UInt8]) -> Bool {
         KubernetesRoot(of: key) != nil && KubernetesObject(value)?.isBeingDeleted == true
+    }
+
+    private static func hash(_ value: [UInt8]) -> Int {
+        var hasher = Hasher()
+        value.withUnsafeBytes { hasher.combine(bytes: $0) }
+        return hasher.finalize()
     }
 
     private static let mostKeys = 200_000

@@ -29,7 +29,7 @@ enum LossSource: Sendable {
             return history.losses.map(entry).sorted { $0.loss.completed > $1.loss.completed } + ending
         }
 
-        private func entry(_ loss: KeyHistory.Loss) -> LostKey {
+        func entry(_ loss: KeyHistory.Loss) -> LostKey {
             var entry = LostKey(loss: loss, origin: .init(), notBefore: stored?.time)
             if let time = times[loss.revision] {
                 entry.times = time...max(time, times[loss.completed] ?? stored?.time ?? time)
@@ -39,6 +39,21 @@ enum LossSource: Sendable {
             if entry.origin.backup == nil { entry.leftOut = .notStored }
             return entry
         }
+
+        /// The last state before a time or a revision, or else the first one that can be read; nil if that is unknown.
+        func origin(before since: Since) -> LostKey.Origin? {
+            let next: Int64? =
+                switch since {
+                case .revision(let revision): revision
+                case .time(let time): times.filter { $0.value >= time }.keys.min()
+                }
+            guard let next else { return nil }
+            let revision = max(next, history.first) - 1
+            guard let stored, revision < stored.revision else { return LostKey.Origin(revision: revision) }
+            return spans.filter { $0.revisions.upperBound >= revision }
+                .min { $0.revisions.lowerBound < $1.revisions.lowerBound }
+                .map { LostKey.Origin(backup: $0.backup, revision: max(revision, $0.revisions.lowerBound)) }
+        }
     }
 
     struct State: Sendable {
@@ -46,6 +61,8 @@ enum LossSource: Sendable {
         /// Nil if they are not known before it is read.
         var time: Timestamp?
         var revision: Int64?
+        /// The moment of a continuous backup, as the operator has named it.
+        var moment: Moment?
     }
 
     /// For the order of sources. What a state shows happened after the changes that lead to it.
@@ -61,12 +78,18 @@ enum LossSource: Sendable {
 extension LostKeysSearch {
     /// Where to look, the newest first.
     func sources() async throws(StepFailure) -> [LossSource] {
-        guard let from else { return [.changes(try await ownHistory(continuing: nil))] }
-        let folder = try await StepFailure.wrapping { () async throws(BackupProblem) in try await from.folder() }
-        guard let folder, from.moment == nil else {
-            return [.state(.init(origin: .init(backup: from.name, isState: true)))]
+        guard var from else {
+            if let revision { return [.state(ownState(at: revision))] }
+            return [.changes(try await ownHistory(continuing: nil))]
         }
-        let identities = try await StepFailure.wrapping { () async throws(BackupProblem) in
+        let moment = from.moment
+        from.moment = nil
+        let folder = try await StepFailure.wrapping { [from] () async throws(BackupProblem) in try await from.folder() }
+        guard let folder else {
+            return [.state(.init(origin: .init(backup: from.name, isState: true), moment: moment))]
+        }
+        if let moment, let place = folder.followed { return [.state(try await state(at: moment, of: place, from))] }
+        let identities = try await StepFailure.wrapping { [from] () async throws(BackupProblem) in
             try await from.reader.places.identities(of: folder.backups)
         }
         // Other clusters can have backups in the same folder.
@@ -75,12 +98,13 @@ extension LostKeysSearch {
         let others = ours.map { ours in
             NewestBackups(identities).backups.contains(where: ours.contains) ? identities : ours
         }
-        let snapshots = NewestBackups(others ?? identities).backups.map { backup in
-            LossSource.state(
-                .init(
-                    origin: .init(backup: backup.path, isState: true), time: Timestamp(milliseconds: backup.taken),
-                    revision: backup.members.isEmpty ? nil : backup.revision))
+        let backups = NewestBackups(others ?? identities).backups.map { backup in
+            LossSource.State(
+                origin: .init(backup: backup.path, isState: true), time: Timestamp(milliseconds: backup.taken),
+                revision: backup.members.isEmpty ? nil : backup.revision)
         }
+        if let moment { return [.state(try await state(at: moment, among: backups, areOurs: ours != nil, from))] }
+        let snapshots = backups.map(LossSource.state)
         guard let place = folder.followed else {
             // For a key that is named, a backup alone is enough.
             return namesKeys ? snapshots : [.changes(try await ownHistory(continuing: nil))] + snapshots
@@ -115,10 +139,21 @@ extension LostKeysSearch {
 
     /// The changes that the cluster still has; with those of a follower before them, if there is no gap in between.
     private func ownHistory(continuing stored: LossSource.Stretch?) async throws(StepFailure) -> LossSource.Stretch {
-        let history = try await display.showing("Reading the history of the cluster", SnapshotProgress()) {
-            () async throws(StepFailure) in
-            try await OwnHistory(client, of: selection).read(
-                after: stored.map { ($0.history, $0.stored?.revision ?? 0) })
+        let history: KeyHistory
+        do throws(StepFailure) {
+            history = try await display.showing("Reading the history of the cluster", SnapshotProgress()) {
+                () async throws(StepFailure) in
+                try await OwnHistory(client, of: selection).read(
+                    after: stored.map { ($0.history, $0.stored?.revision ?? 0) })
+            }
+        } catch {
+            guard error.code == .permissionDenied else { throw error }
+            var failure = error
+            failure.message = "permission denied: searching the cluster's history needs permission to read all keys"
+            failure.help =
+                "use a user who may read all keys; or name the state with --revision, or a snapshot with --from, "
+                + "which need permission only for the chosen keys"
+            throw failure
         }
         var stretch = stored.flatMap { $0.history.first == history.first ? $0 : nil } ?? .init(history: history)
         (stretch.history, stretch.isOfCluster) = (history, true)
@@ -161,7 +196,7 @@ extension LostKeysSearch {
             let doubtful = stretch.entries.filter { stretch.history.mayHaveBeenEnding($0.loss) }
             guard let first = doubtful.min(by: { $0.loss.revision < $1.loss.revision }) else { continue }
             let wanted = Set(doubtful.map(\.loss.key))
-            var state = KeySource(try await keys(before: first))
+            var state = KeySource(try await keys(in: first.before))
             while let pair = try await state.next() {
                 if wanted.contains(pair.key), KeyHistory.isEnding(pair.key, pair.value) { return false }
             }
@@ -228,7 +263,7 @@ extension LostKeysSearch {
 
 extension KeySelection {
     /// A key that a user may read who may read these.
-    fileprivate var readableKey: [UInt8] { if case .keys(let keys) = self { keys.first ?? [0] } else { range.key } }
+    var readableKey: [UInt8] { if case .keys(let keys) = self { keys.first ?? [0] } else { range.key } }
 }
 
 /// Keeps the warnings of a reading that may be repeated, so that none is shown twice.

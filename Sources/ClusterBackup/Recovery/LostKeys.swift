@@ -9,17 +9,27 @@ package struct LostKey: Sendable {
         package var backup: String?
         /// Whether it is one state, and not a list of changes.
         package var isState = false
-        /// The revision of that state in a followed place.
+        /// The revision at which to read; nil for a snapshot, and for the value that a key lost last.
         package var revision: Int64?
+
+        /// The state at this revision of a list of changes.
+        func state(until: Timestamp?, keys: Int = 0) -> LostKeysRecord.State {
+            var state = LostKeysRecord.State(
+                source: backup == nil ? .cluster : .continuous, backup: backup, revision: revision, keys: keys)
+            state.until = until
+            return state
+        }
     }
 
     /// Why a key does not come back unless it is named.
     package enum Reason: Sendable, Hashable, CaseIterable {
-        case earlier, exists, lock, endedLease, fleeting, notStored, wasEnding
+        case earlier, before, later, exists, lock, endedLease, fleeting, notStored, wasEnding
 
         package var words: String {
             switch self {
             case .earlier: "not in the last burst"
+            case .before: "lost before the proposed revision"
+            case .later: "created after the proposed revision"
             case .exists: "exists; add --overwrite"
             case .lock: "a released lock or election"
             case .endedLease: "its lease has ended; name the key to get it without one"
@@ -40,6 +50,9 @@ package struct LostKey: Sendable {
 
     /// Whether there is a value to write.
     package var isAvailable: Bool { leftOut != .notStored && leftOut != .wasEnding }
+
+    /// The state just before the loss.
+    var before: Origin { Origin(backup: origin.backup, revision: loss.revisions.upperBound) }
 
     package var name: String { KubernetesName(key: loss.key)?.description ?? "\(KeyText(loss.key))" }
 
@@ -69,19 +82,28 @@ package struct LostKeys: Sendable {
     package let backup: String?
     /// How many were left out while they were read.
     let omitted: Int
+    /// The states that were considered, the most likely first.
+    let candidates: [Candidate]
+    /// What is doubtful about the proposal.
+    package let doubts: [String]
 
-    init(_ entries: [LostKey], first: Int64?, backup: String?, omitted: Int = 0) {
+    /// A state, and how to read it.
+    typealias Candidate = (origin: LostKey.Origin, state: LostKeysRecord.State)
+
+    init(_ entries: [LostKey], first: Int64?, backup: String?, omitted: Int, candidates: [Candidate], doubts: [String])
+    {
         // The order within a rank stays.
         let ranks = Dictionary(grouping: entries, by: \.rank)
         self.entries = (0...3).flatMap { ranks[$0] ?? [] }
         (self.first, self.backup, self.omitted) = (first, backup, omitted)
+        (self.candidates, self.doubts) = (candidates, doubts)
     }
 
     /// What comes back if nobody chooses.
     package var proposed: [LostKey] { entries.filter { $0.leftOut == nil } }
 
     package func record(limit: Int) -> LostKeysRecord {
-        LostKeysRecord(
+        var record = LostKeysRecord(
             firstRevision: first, backup: backup,
             keys: entries.prefix(limit).map { entry in
                 LostKeysRecord.Key(
@@ -90,6 +112,8 @@ package struct LostKeys: Sendable {
                     revision: entry.origin.isState ? nil : entry.loss.revision, time: entry.times?.lowerBound,
                     leftOut: entry.leftOut?.words)
             }, omitted: max(entries.count - limit, 0) + omitted)
+        record.states = states
+        return record
     }
 
     /// The entries that an answer such as `1,3-5` or `all` names; nil if it names others than the shown ones.
@@ -107,19 +131,32 @@ package struct LostKeys: Sendable {
         return places.isEmpty ? nil : places.sorted().map { entries[$0 - 1] }
     }
 
-    /// When the proposed keys were lost; nil if they are only missing since a backup.
-    package var burst: String? {
-        let changes = proposed.filter { !$0.origin.isState }
-        guard let first = changes.map(\.loss.revision).min(), let last = changes.map(\.loss.completed).max() else {
-            return nil
+    /// The states from which these keys are read, each with its keys.
+    package static func parts(of entries: [LostKey]) -> [(origin: LostKey.Origin, keys: [[UInt8]])] {
+        let origins = Dictionary(grouping: entries, by: \.origin).sorted {
+            ($0.key.backup ?? "", $0.key.revision ?? 0) < ($1.key.backup ?? "", $1.key.revision ?? 0)
         }
-        let times = changes.compactMap(\.times)
-        let when = times.map(\.lowerBound).min().map { first in
-            let last = times.map(\.upperBound).max() ?? first
-            return first == last ? ", at \(first)" : ", from \(first) to \(last)"
+        return origins.flatMap { origin, entries -> [(origin: LostKey.Origin, keys: [[UInt8]])] in
+            guard !origin.isState, origin.revision == nil else { return [(origin, entries.map(\.loss.key))] }
+            return KeyHistory.moments(of: entries.map(\.loss)).map {
+                (LostKey.Origin(backup: origin.backup, revision: $0.revision), $0.keys)
+            }
         }
-        return "\(HumanValue.count(changes.count, "key")) lost at \(HumanValue.revisions(first...last))" + (when ?? "")
-            + (changes.count < proposed.count ? ", and \(proposed.count - changes.count) more at an unknown time" : "")
+    }
+
+    /// The states from which the proposed keys are read, and then the other candidates.
+    package var states: [LostKeysRecord.State] {
+        let parts = Self.parts(of: proposed)
+        let ends = Dictionary(proposed.lazy.compactMap { key in key.times.map { (key.before, $0.lowerBound) } }) { $1 }
+        let used = parts.map { origin, keys in
+            var state = candidates.first { $0.origin == origin }?.state ?? origin.state(until: ends[origin])
+            (state.keys, state.proposed) = (keys.count, true)
+            return state
+        }
+        let others = candidates.filter { candidate in
+            candidate.state.keys > 0 && !parts.contains { $0.origin == candidate.origin }
+        }
+        return used + others.map(\.state)
     }
 
     /// One line for each reason, with the keys that are left out for it.
@@ -127,7 +164,8 @@ package struct LostKeys: Sendable {
     /// - Parameter limit: how many keys a line names.
     package func omissions(limit: Int) -> [String] {
         let groups = Dictionary(
-            grouping: entries.filter { $0.loss.isDeletion || $0.leftOut == .earlier }, by: \.leftOut)
+            grouping: entries.filter { $0.loss.isDeletion || $0.leftOut == .earlier || $0.leftOut == .before },
+            by: \.leftOut)
         let lines = LostKey.Reason.allCases.compactMap { reason -> String? in
             guard let keys = groups[reason], let next = keys.first else { return nil }
             let more = keys.count > limit ? ", and \(keys.count - limit) more, which --limit shows" : ""
@@ -147,26 +185,4 @@ package struct LostKeys: Sendable {
 package enum Since: Sendable, Hashable {
     case time(Timestamp)
     case revision(Int64)
-}
-
-/// Losses that follow each other closely, and so count as one accident. It grows from the newest one to earlier ones.
-struct Burst {
-    /// The longest pause in a burst; in revisions where no times are known.
-    static let pause = Duration.seconds(60)
-    static let revisions: Int64 = 1000
-
-    private var earliest: LostKey
-
-    init(endingWith last: LostKey) { earliest = last }
-
-    /// Adds an earlier loss of the same list of changes, if it is close enough.
-    mutating func add(_ older: LostKey) -> Bool {
-        let time = earliest.times?.lowerBound ?? earliest.notBefore
-        if let time, let end = older.times?.upperBound, time.since(end) > Self.pause { return false }
-        guard earliest.times != nil || earliest.loss.revision - older.loss.completed <= Self.revisions else {
-            return false
-        }
-        if older.loss.revision < earliest.loss.revision { earliest = older }
-        return true
-    }
 }

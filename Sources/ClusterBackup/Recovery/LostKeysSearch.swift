@@ -7,8 +7,8 @@ import PlaybookRecord
 
 /// Finds keys that the cluster has lost: in its own history, in those of followers, or by comparing it with backups.
 ///
-/// A named moment or snapshot decides the values. Otherwise each key gets the value that it lost last, and only the last
-/// burst of losses is proposed.
+/// The keys come from one state: the one that is named, or the one before the last accident. Only keys that are named, and
+/// `since`, can reach several accidents.
 package struct LostKeysSearch: Sendable {
     let client: EtcdClient
     let selection: KeySelection
@@ -22,6 +22,8 @@ package struct LostKeysSearch: Sendable {
     package var keepsLeases = false
     /// Nil for the last burst.
     package var since: Since?
+    /// The revision of the cluster's own history that the operator has named.
+    package var revision: Int64?
 
     package init(_ client: EtcdClient, for selection: KeySelection, in from: BackupSource?, _ display: any WorkDisplay)
     {
@@ -31,7 +33,7 @@ package struct LostKeysSearch: Sendable {
     var cluster: ClusterReader { ClusterReader(outsideOfRuns: client) }
 
     /// What the search has found so far, from the newest source on.
-    private struct Findings {
+    struct Findings {
         var entries: [LostKey] = []
         var known: Set<[UInt8]> = []
         /// Whether all that is proposed has been found.
@@ -41,6 +43,8 @@ package struct LostKeysSearch: Sendable {
         var (first, backup, omitted): (Int64?, String?, Int) = (nil, nil, 0)
         /// The revisions that the cluster's own history has.
         var own: ClosedRange<Int64>?
+        var candidates: [LostKeys.Candidate] = []
+        var doubts: [String] = []
     }
 
     package func run() async throws(StepFailure) -> LostKeys {
@@ -64,8 +68,13 @@ package struct LostKeysSearch: Sendable {
         let entries = found.entries.filter {
             ($0.isAvailable || !usable.contains($0.loss.key)) && seen.insert($0.loss.key).inserted
         }
-        return LostKeys(entries, first: found.first, backup: found.backup ?? from?.name, omitted: found.omitted)
+        return LostKeys(
+            entries, first: found.first, backup: found.backup ?? (from?.moment == nil ? from?.name : nil),
+            omitted: found.omitted, candidates: found.candidates, doubts: found.doubts)
     }
+
+    /// Whether the operator wants such a loss undone.
+    func counts(_ entry: LostKey) -> Bool { entry.loss.isDeletion || overwrites }
 
     // MARK: Changes
 
@@ -87,16 +96,22 @@ package struct LostKeysSearch: Sendable {
         }
         if !namesKeys, !found.isComplete { try await addLeases(to: &entries) }
         var (burst, isOver): (Burst?, Bool) = (nil, found.isComplete)
-        for var entry in entries {
-            if !namesKeys, entry.loss.isDeletion || overwrites, entry.leftOut != .wasEnding {
-                if !isOver, let routine = try await routine(entry, &found) {
-                    entry.leftOut = routine
-                } else {
-                    if burst == nil { burst = Burst(endingWith: entry) }
-                    isOver = isOver || !(isAfterSince(entry, in: stretch) ?? burst?.add(entry) ?? false)
-                    if isOver { entry.leftOut = entry.leftOut ?? (entry.isFleeting ? .fleeting : .earlier) }
-                }
+        for (index, entry) in entries.enumerated() where !namesKeys && counts(entry) && entry.leftOut != .wasEnding {
+            if !isOver, let routine = try await routine(entry, &found) {
+                entries[index].leftOut = routine
+                continue
             }
+            if burst == nil { burst = Burst(endingWith: entry) }
+            isOver = isOver || !(isAfterSince(entry, in: stretch) ?? burst?.add(entry) ?? false)
+            if isOver { entries[index].leftOut = entry.leftOut ?? (entry.isFleeting ? .fleeting : .earlier) }
+        }
+        if let since {
+            try await proposeAll(since: since, of: stretch, &entries, &found)
+        } else if !namesKeys {
+            try await proposeRevision(of: stretch, &entries, &found)
+        }
+        if found.candidates.count < Self.mostCandidates { found.candidates += earlierCandidates(of: stretch, entries) }
+        for var entry in entries {
             if entry.loss.exists, !overwrites { entry.leftOut = .exists }
             found.entries.append(entry)
             if entry.isAvailable { found.known.insert(entry.loss.key) }
@@ -125,8 +140,7 @@ package struct LostKeysSearch: Sendable {
     private func addLeases(to entries: inout [LostKey]) async throws(StepFailure) {
         let unknown = entries.indices.filter { index in
             let entry = entries[index]
-            return entry.loss.lease == nil && entry.isAvailable && !entry.isFleeting
-                && (entry.loss.isDeletion || overwrites)
+            return entry.loss.lease == nil && entry.isAvailable && !entry.isFleeting && counts(entry)
         }
         // All of them had their value until the first one lost it.
         guard let first = unknown.map({ entries[$0] }).min(by: { $0.loss.revision < $1.loss.revision }) else { return }
@@ -135,19 +149,18 @@ package struct LostKeysSearch: Sendable {
         if first.origin.backup == nil {
             leases = try await pairs(of: keys, at: revision)
         } else {
-            leases = Dictionary(try await self.keys(before: first).leases.map { ($0.key, $0.id) }) { $1 }
+            leases = Dictionary(try await self.keys(in: first.before).leases.map { ($0.key, $0.id) }) { $1 }
         }
         for index in unknown { entries[index].loss.lease = leases[entries[index].loss.key] ?? 0 }
     }
 
-    /// The chosen keys as a follower has stored them, just before a loss.
-    func keys(before lost: LostKey) async throws(StepFailure) -> ExtractedKeys {
-        let origin = LostKey.Origin(backup: lost.origin.backup, isState: true, revision: lost.loss.revisions.upperBound)
-        return try await StepFailure.wrapping { () async throws(BackupProblem) in try await read(origin).keys }
+    /// The chosen keys as a follower has stored them.
+    func keys(in origin: LostKey.Origin) async throws(StepFailure) -> ExtractedKeys {
+        try await StepFailure.wrapping { () async throws(BackupProblem) in try await read(.init(origin: origin)).keys }
     }
 
     /// Those of the keys that the cluster has at a revision, with their leases.
-    private func pairs(of keys: [[UInt8]], at revision: Int64) async throws(StepFailure) -> [[UInt8]: Int64] {
+    func pairs(of keys: [[UInt8]], at revision: Int64) async throws(StepFailure) -> [[UInt8]: Int64] {
         let list = KeyPairs(
             keys.sorted { $0.lexicographicallyPrecedes($1) }.lazy.map { KeyFile.Pair(key: $0, value: []) })
         var found: [[UInt8]: Int64] = [:]
@@ -158,7 +171,7 @@ package struct LostKeysSearch: Sendable {
     }
 
     /// Why such a loss is no accident; nil if it can be one.
-    private func routine(_ entry: LostKey, _ found: inout Findings) async throws(StepFailure) -> LostKey.Reason? {
+    func routine(_ entry: LostKey, _ found: inout Findings) async throws(StepFailure) -> LostKey.Reason? {
         if entry.isFleeting { return .fleeting }
         if entry.isLock { return .lock }
         guard let lease = entry.loss.lease, lease != 0, !keepsLeases else { return nil }
@@ -174,29 +187,38 @@ package struct LostKeysSearch: Sendable {
     // MARK: States
 
     private func add(_ state: LossSource.State, isOnly: Bool, to found: inout Findings) async throws(StepFailure) {
-        let (keys, origin): (ExtractedKeys, LostKey.Origin)
-        do throws(BackupProblem) { (keys, origin) = try await read(state.origin) } catch {
-            guard !isOnly, [.damaged, .database(.damaged)].contains(error.kind) else { throw StepFailure(error) }
-            return display.warn("\(error.message); it is left out")
+        let (keys, opened): (ExtractedKeys, LossSource.State)
+        if state.origin.backup == nil, let revision = state.revision {
+            (keys, opened, found.first) = (try await ownKeys(at: revision), state, revision + 1)
+        } else {
+            do throws(BackupProblem) { (keys, opened) = try await read(state) } catch {
+                guard !isOnly, [.damaged, .database(.damaged)].contains(error.kind) else { throw StepFailure(error) }
+                return display.warn("\(error.message); it is left out")
+            }
         }
+        let origin = opened.origin
+        var candidate = origin.state(until: nil)
+        if origin.revision == nil { (candidate.source, candidate.revision) = (.snapshot, state.revision) }
+        candidate.time = opened.time
         var (hasLoss, reader) = (false, keys.reader)
         while let part = try await reader.next() {
             for var entry in try await losses(of: part.filter { !found.known.contains($0.key) }, origin) {
                 entry.notBefore = state.time
                 if !namesKeys {
-                    let counts = entry.loss.isDeletion || overwrites
-                    if counts {
+                    if counts(entry) {
                         entry.leftOut = try await routine(entry, &found) ?? (found.isComplete ? .earlier : nil)
                     }
-                    hasLoss = hasLoss || counts && entry.leftOut == nil
+                    hasLoss = hasLoss || counts(entry) && entry.leftOut == nil
                     if entry.loss.exists, !overwrites { entry.leftOut = .exists }
                 }
+                if entry.leftOut == nil || entry.leftOut == .earlier { candidate.keys += 1 }
                 found.entries.append(entry)
                 // An earlier backup can show that a key with another value was deleted in between.
                 if entry.loss.isDeletion || entry.leftOut == nil { found.known.insert(entry.loss.key) }
             }
         }
-        found.backup = from?.moment == nil ? origin.backup : from?.name
+        found.candidates.append((origin, candidate))
+        found.backup = state.origin.backup
         found.isComplete = found.isComplete || isComplete(after: state, hasLoss: hasLoss, found)
     }
 
@@ -230,18 +252,23 @@ package struct LostKeysSearch: Sendable {
     }
 
     /// The chosen keys of a state, and how to name exactly this state again.
-    private func read(_ origin: LostKey.Origin) async throws(BackupProblem) -> (
-        keys: ExtractedKeys, origin: LostKey.Origin
+    private func read(_ state: LossSource.State) async throws(BackupProblem) -> (
+        keys: ExtractedKeys, state: LossSource.State
     ) {
-        guard var source = from, let name = origin.backup else { throw BackupProblem(.missing, "there is no backup") }
-        let isNamed = source.moment != nil
-        (source.name, source.moment) = (name, source.moment ?? origin.revision.map(Moment.revision))
+        guard var source = from, let name = state.origin.backup else {
+            throw BackupProblem(.missing, "there is no backup")
+        }
+        (source.name, source.moment) = (name, state.moment ?? state.origin.revision.map(Moment.revision))
         let backup = try await OpenedBackup.open(source, display)
-        var origin = origin
-        if let choice = backup.choice, let moment = choice.moment, isNamed {
-            (origin.backup, origin.revision) = ("\(moment.source)", moment.revision)
+        var state = state
+        if let choice = backup.choice, let moment = choice.moment, state.moment != nil {
+            (state.origin.backup, state.origin.revision, state.time) = (
+                "\(moment.source)", moment.revision, moment.time
+            )
             display.tell(choice)
         }
-        return (try await ExtractedKeys(selection, of: backup), origin)
+        return (try await ExtractedKeys(selection, of: backup), state)
     }
+
+    private static let mostCandidates = 8
 }

@@ -123,7 +123,8 @@ package struct OwnHistory: Sendable {
                 continue
             }
             guard pair.modRevision >= revisions.lowerBound else { break }
-            let isLost = !changes.isEmpty
+            // A client can write the same value for ever, and each time costs a request here.
+            let isLost = changes.last.map { $0.version == 0 || $0.value != pair.value || changes.count >= 100 } ?? false
             changes.append(pair)
             if isLost, !KeyHistory.isEnding(key, pair.value) { break }
             revision = pair.modRevision - 1

@@ -16,6 +16,8 @@ package struct UndeleteJob: Sendable {
     private let output: CommandOutput
     package var from: BackupSource?
     package var since: Since?
+    /// The revision of the cluster's own history, if no backup is named.
+    package var revision: Int64?
     /// The file with the secret key for encrypted backups.
     package var keyFile: String?
     package var overwrites = false
@@ -51,6 +53,7 @@ package struct UndeleteJob: Sendable {
         (search.namesKeys, search.overwrites, search.keepsLeases, search.since) = (
             namesKeys, overwrites, keepsLeases, since
         )
+        search.revision = revision
         let found = try await output.untilStopped { [search] () async throws(SessionFailure) in
             try await SessionFailure.ofStep(search.run)
         }
@@ -59,7 +62,7 @@ package struct UndeleteJob: Sendable {
         let file = try KeptPlaybook(
             try UndeletePlaybook(chosen, of: found, self).text, name: "undelete", in: try state.folder(output))
         var request = request(file.path)
-        if !isListed { request.warnings = found.omissions(limit: limit) }
+        request.warnings = found.doubts + (isListed ? [] : found.omissions(limit: limit))
         if case .keys(let keys) = selection {
             let known = Set(found.entries.map(\.loss.key))
             request.warnings += keys.filter { !known.contains($0) }.map {
@@ -75,10 +78,8 @@ package struct UndeleteJob: Sendable {
     }
 
     private func proposal(_ found: LostKeys) throws(SessionFailure) -> [LostKey] {
+        if !output.isQuiet { LostKeysRecord.State.lines(found.states).forEach(output.console.say) }
         guard !found.proposed.isEmpty else { throw nothing(in: found) }
-        if let burst = found.burst, !output.isQuiet {
-            output.console.say(output.console.fitted(burst + ".", isProse: true))
-        }
         return found.proposed
     }
 
@@ -146,6 +147,11 @@ package struct UndeleteJob: Sendable {
             return SessionFailure(
                 .refused, "nothing of \(name) comes back; \(found.omissions(limit: limit).joined(separator: "; "))",
                 help: namesKeys ? "name an earlier backup with --from" : "name the keys that you want back")
+        }
+        if found.backup == nil, revision != nil || from?.moment != nil, let first = found.first {
+            return SessionFailure(
+                .refused, "revision \(first - 1) has no \(name)\(namesKeys ? "" : " that is missing in the cluster")",
+                help: "check the name, or choose another revision")
         }
         guard let backup = found.backup else {
             return SessionFailure(

@@ -30,7 +30,9 @@ struct UndeletePlaybook {
         var lines = ["version: 1", "name: undelete", "steps:"]
         for replaces in [false, true] {
             guard let entries = groups[replaces] else { continue }
-            let parts = Self.parts(of: entries)
+            let parts = LostKeys.parts(of: entries).map {
+                Part(backup: $0.origin.backup, revision: $0.origin.revision, keys: $0.keys)
+            }
             var fields = parts[0].fields
             if chosen.count > Self.mostKeys || parts.count > Self.mostParts {
                 fields = try Self.byPrefix(parts, isAll: groups.count == 1, found, job.selection)
@@ -47,27 +49,15 @@ struct UndeletePlaybook {
         text = lines.joined(separator: "\n") + "\n"
     }
 
-    private static func parts(of entries: [LostKey]) -> [Part] {
-        let origins = Dictionary(grouping: entries, by: \.origin).sorted {
-            ($0.key.backup ?? "", $0.key.revision ?? 0) < ($1.key.backup ?? "", $1.key.revision ?? 0)
-        }
-        return origins.flatMap { origin, entries in
-            origin.isState
-                ? [Part(backup: origin.backup, revision: origin.revision, keys: entries.map(\.loss.key))]
-                : KeyHistory.moments(of: entries.map(\.loss)).map {
-                    Part(backup: origin.backup, revision: $0.revision, keys: $0.keys)
-                }
-        }
-    }
-
     /// If one state has all of very many keys, their common beginning names them, too.
     private static func byPrefix(
         _ parts: [Part], isAll: Bool, _ found: LostKeys, _ selection: KeySelection
     ) throws(SessionFailure) -> Fields {
         let chosen = Set(parts.flatMap(\.keys))
-        // The state does not have a key that was lost before it.
+        let isProposed = found.proposed.first?.origin.revision == parts[0].revision
+        // The state does not have a key that was lost before it, or created after it.
         let others = found.entries.filter { entry in
-            !chosen.contains(entry.loss.key)
+            !chosen.contains(entry.loss.key) && !(entry.leftOut == .later && isProposed)
                 && (entry.origin.isState || entry.origin.backup != parts[0].backup || entry.loss.exists
                     || entry.loss.completed > parts[0].revision ?? 0)
         }

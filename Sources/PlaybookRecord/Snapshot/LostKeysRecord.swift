@@ -14,9 +14,34 @@ package struct LostKeysRecord: Sendable, Codable {
     package var keys: [Key]
     /// How many more there are.
     package var omitted: Int
+    /// The states from which the proposed keys are read, and then the other candidates.
+    package var states: [State]?
 
     package init(firstRevision: Int64?, backup: String?, keys: [Key], omitted: Int) {
         (self.firstRevision, self.backup, self.keys, self.omitted) = (firstRevision, backup, keys, omitted)
+    }
+
+    /// The keys as they were at one revision.
+    package struct State: Sendable, Codable, Hashable {
+        package enum Source: String, Sendable, Codable {
+            case cluster, continuous, snapshot
+        }
+
+        package var source: Source
+        /// The address of the snapshot or of the continuous backup.
+        package var backup: String?
+        package var revision: Int64?
+        /// A time at which the cluster had this state.
+        package var time: Timestamp?
+        /// When the change that ended it arrived at a follower.
+        package var until: Timestamp?
+        /// How many lost keys it is known to have.
+        package var keys: Int
+        package var proposed = false
+
+        package init(source: Source, backup: String?, revision: Int64?, keys: Int) {
+            (self.source, self.backup, self.revision, self.keys) = (source, backup, revision, keys)
+        }
     }
 
     package struct Key: Sendable, Codable {

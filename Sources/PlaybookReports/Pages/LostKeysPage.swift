@@ -36,6 +36,9 @@ extension Page {
             }
         }
         prose("Deleted or overwritten \(start).")
+        let states = LostKeysRecord.State.lines(record.states ?? [])
+        if !states.isEmpty { gap() }
+        for line in states { prose(line) }
     }
 
     /// As `1-3,7`.
@@ -50,5 +53,37 @@ extension Page {
         case .deleted: key.exists ? "deleted, but exists" : "deleted"
         case .overwritten: "overwritten"
         }
+    }
+}
+
+extension LostKeysRecord.State {
+    /// Says from which states the keys come, and how to choose another.
+    package static func lines(_ states: [Self]) -> [String] {
+        let (used, others, most) = (states.filter(\.proposed), states.filter { !$0.proposed }, 5)
+        var lines = used.prefix(most).map { state in
+            "Proposing \(HumanValue.count(state.keys, "key")) from \(state.name)"
+                + (state.when ?? (state.source == .cluster ? "; etcd does not record its time" : "")) + "."
+        }
+        if used.count > most { lines.append("More keys come from \(HumanValue.count(used.count - most, "state")).") }
+        return lines
+            + others.map {
+                "Candidate: \($0.flags) has at least \(HumanValue.count($0.keys, "lost key"))\($0.when ?? "")."
+            }
+    }
+
+    private var name: String {
+        switch source {
+        case .cluster: "revision \(revision ?? 0) of the cluster"
+        case .continuous: "revision \(revision ?? 0) in \(backup ?? "")"
+        case .snapshot: (revision.map { "revision \($0) in " } ?? "") + "the snapshot \(backup ?? "")"
+        }
+    }
+
+    private var when: String? { until.map { ", the state until \($0)" } ?? time.map { ", the state at \($0)" } }
+
+    private var flags: String {
+        let choice = source == .snapshot ? nil : revision
+        return [backup.map { "--from \($0)" }, choice.map { "--revision \($0)" }].compactMap(\.self)
+            .joined(separator: " ")
     }
 }

@@ -14,6 +14,7 @@ struct UndeleteCommand: AsyncParsableCommand {
             Examples:
               etcd-playbook undelete
               etcd-playbook undelete /config/mode
+              etcd-playbook undelete --prefix /config/ --revision 48212
               etcd-playbook undelete secret shop/database --from /var/backups/etcd
               etcd-playbook undelete --prefix "namespace shop" \\
                 --from s3://backups/etcd/prod/
@@ -22,8 +23,10 @@ struct UndeleteCommand: AsyncParsableCommand {
             snapshot, a folder with snapshots, or a continuous backup. At a terminal you choose from the list, \
             see the plan, and confirm it. Nothing else is changed.
 
-            A named snapshot or moment decides the values. Otherwise the last burst of deletions is proposed, and --since \
-            reaches further back. Released locks, and keys whose lease has ended, come back only if you name them.
+            The command proposes the revision before the last accident, prints it with the other candidates, and \
+            restores the keys as they were then. --revision, --at or a named snapshot choose another state. etcd \
+            records no times, so --at needs --from. --since reaches several accidents, and a key that you name gets \
+            the value that it lost last. Released locks, and keys whose lease has ended, come back only if you name them.
 
             Exit codes: as with run, and 1 if a named key did not come back. If the keys are only listed, 0.
             """
@@ -82,8 +85,9 @@ struct UndeleteCommand: AsyncParsableCommand {
             throw ValidationError("--yes needs the keys to bring back, or --prefix")
         }
         guard !keys.contains("") else { throw ValidationError("a key must not be empty") }
-        guard from != nil || backups.at == nil && backups.revision == nil else {
-            throw ValidationError("--at and --revision are for the backup that --from names")
+        guard from != nil || backups.at == nil else {
+            throw ValidationError(
+                "etcd's own history has no times; use --revision instead of --at, or name a backup with --from")
         }
         if since != nil, backups.moment != nil || !keys.isEmpty {
             throw ValidationError(
@@ -107,6 +111,7 @@ struct UndeleteCommand: AsyncParsableCommand {
                 from.map { BackupSource($0, at: backups.moment, reader) }, backups.decryption.keyFile
             )
             (job.since, job.overwrites, job.keepsLeases) = (since, overwrite, leases)
+            if from == nil { job.revision = backups.revision }
             (job.isConfirmed, job.onlyPlans, job.limit) = (yes, dryRun, limit)
             let context = try connection.oneContext(output.environment, readsOnly: !yes)
             let client = try await connection.client(output, readsOnly: !yes, flags: flags)

@@ -45,6 +45,7 @@ extension OnRealClusters {
                     for round in 0..<60 {
                         let key = keys[Int.random(in: 0..<7, using: &random)]
                         let revision = try await client.put(PutRequest(key: key, value: [UInt8(round)])).header.revision
+                        if round % 3 == 0 { try await client.put(PutRequest(key: key, value: [UInt8(round)])) }
                         if Bool.random(using: &random) { try await client.delete(DeleteRequest(.key(key))) }
                         if round == compaction { try await client.compact(CompactRequest(revision: revision)) }
                         let others = Int.random(in: 0..<90, using: &random)

@@ -1,0 +1,82 @@
+import BackupPlaces
+import EtcdClient
+import PlaybookEngine
+import PlaybookRecord
+
+/// Finds the state that `--revision` or `--at` names.
+extension LostKeysSearch {
+    func ownState(at revision: Int64) -> LossSource.State {
+        LossSource.State(origin: .init(isState: true, revision: revision), revision: revision)
+    }
+
+    /// A moment of a continuous backup; or of the cluster that it follows, if only that has the revision.
+    func state(at moment: Moment, of place: FollowedPlace, _ from: BackupSource) async throws(StepFailure)
+        -> LossSource.State
+    {
+        let named = LossSource.State(origin: .init(backup: from.name, isState: true), moment: moment)
+        guard case .revision(let revision) = moment,
+            !place.histories.flatMap(\.spans).contains(where: { $0.revisions.contains(revision) })
+        else { return named }
+        let lineages = try await StepFailure.wrapping { () async throws(BackupProblem) in
+            try await place.lineages(from.reader)
+        }
+        let live = try await header()
+        guard let last = lineages.last, last.cluster == live.clusterID, last.lastRevision <= live.revision,
+            try await isKept(revision)
+        else { return named }
+        return ownState(at: revision)
+    }
+
+    /// The snapshot that was taken at a moment; or the cluster that they are of, if only that has the revision.
+    ///
+    /// - Parameter snapshots: the newest first.
+    func state(
+        at moment: Moment, among snapshots: [LossSource.State], areOurs: Bool, _ from: BackupSource
+    ) async throws(StepFailure) -> LossSource.State {
+        let before: LossSource.State?
+        switch moment {
+        case .revision(let revision):
+            before = snapshots.first { $0.revision.map { $0 <= revision } == true }
+            if let before, before.revision == revision { return before }
+            if areOurs, try await isKept(revision) { return ownState(at: revision) }
+        case .time(let time):
+            // Lists show whole seconds.
+            before = snapshots.first { $0.time.map { $0 < time.adding(.seconds(1)) } == true }
+            if let before, let taken = before.time, time.since(taken) <= .seconds(2) { return before }
+        case .newest: before = snapshots.first
+        }
+        let list = "etcd-playbook snapshot list \(from.name) shows all"
+        throw StepFailure(
+            .configuration, "\(from.name) is not a continuous backup, and none of its snapshots is of that moment",
+            help: before.map { snapshot in
+                "to use the last one before it\(snapshot.time.map { ", of \($0)," } ?? "") name it alone: "
+                    + "--from \(snapshot.origin.backup ?? from.name); \(list)"
+            } ?? "none is known to be earlier, so look for an older backup; \(list)")
+    }
+
+    private func isKept(_ revision: Int64) async throws(StepFailure) -> Bool {
+        guard try await revision <= header().revision else { return false }
+        var request = GetRequest(.key(selection.readableKey))
+        (request.revision, request.countOnly) = (revision, true)
+        return try await cluster.getIfKept(request) != nil
+    }
+
+    /// The chosen keys as the cluster had them.
+    func ownKeys(at revision: Int64) async throws(StepFailure) -> ExtractedKeys {
+        let ranges = if case .keys(let keys) = selection { keys.map { KeyRange.key($0) } } else { [selection.range] }
+        do throws(StepFailure) {
+            return try await ExtractedKeys(
+                ranges.map { KeySource(RangeReader($0, revision: revision), of: cluster) }, where: selection)
+        } catch {
+            if error.code == .compacted {
+                throw StepFailure(
+                    .failed, "the cluster no longer has revision \(revision): it was compacted",
+                    help: "name a backup with --from")
+            }
+            guard error.code == .futureRevision else { throw error }
+            throw StepFailure(
+                .failed, "the cluster has not reached revision \(revision)",
+                help: "check the number; if it is of a backup, name that with --from")
+        }
+    }
+}
