@@ -139,9 +139,22 @@ extension Command {
                 (try await app.undelete("--yes", "--revision", "\(first)")).expect(0, "from revision \(first)")
                 #expect(try await app.keys() == app.keys(at: first))
 
-                (try await app.undelete("--yes", "--revision", "\(first)")).expect(3, "that is missing")
+                (try await app.undelete("--yes", "--revision", "\(first)")).expect(3, "exists", "--overwrite")
+                (try await app.undelete("--yes", "--revision", "1")).expect(3, "revision 1 has no")
                 (try await app.undelete("--revision", "\(before + 1_000_000)")).expect(1, "has not reached")
                 (try await app.undelete("--at", "1m ago")).expect(64, "has no times", "--revision")
+            }
+        }
+
+        @Test("Of a queue alone, only the last job is proposed, with a warning")
+        func queue() async throws {
+            try await scene("queue") { app in
+                for job in 1...3 {
+                    try await app.put("\(job)")
+                    try await app.delete("\(job)")
+                }
+                (try await app.undelete("--yes")).expect(0, "the normal work of an application")
+                #expect(try await app.keys() == ["3": "good"])
             }
         }
 

@@ -27,7 +27,8 @@ struct Accident {
         var keys: Set<[UInt8]> = []
         for burst in Dictionary(grouping: deletions, by: Self.folder).values.flatMap(Burst.split) {
             // Two keys of a folder that never existed together were not lost in one accident.
-            let (firstEnd, lastStart) = (burst.map(\.loss.completed).min() ?? 0, burst.map(created).max() ?? 0)
+            let firstEnd = burst.filter { !$0.loss.exists }.map(\.loss.completed).min() ?? .max
+            let lastStart = burst.map(created).max() ?? 0
             let reusesNames = burst.allSatisfy { history.lives(of: $0.loss.key).deletions >= 3 }
             for lost in burst where !isInSweep(lost) {
                 guard reusesNames || created(lost) > firstEnd || lost.loss.completed < lastStart else { continue }
@@ -47,10 +48,16 @@ struct Accident {
         return keys
     }
 
+    /// Whether the burst has nothing but such keys.
+    var isOnlyFinishedWork: Bool {
+        losses.allSatisfy { $0.loss.isDeletion && !isInSweep($0) } && finishedWork.count == losses.count
+    }
+
     /// The losses that are most likely part of the accident.
     private var suspects: [LostKey] {
         let finished = finishedWork
-        guard let burst = Burst.split(losses.filter { !finished.contains($0.loss.key) }).first else {
+        guard let burst = Burst.split(losses.filter { !$0.loss.isDeletion || !finished.contains($0.loss.key) }).first
+        else {
             // If all keys come and go, the last ones that existed together count.
             let lastStart = losses.map { history.lives(of: $0.loss.key).created }.max() ?? 0
             return losses.filter { $0.loss.revision > lastStart }

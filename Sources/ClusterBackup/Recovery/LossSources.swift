@@ -152,7 +152,7 @@ extension LostKeysSearch {
             failure.message = "permission denied: searching the cluster's history needs permission to read all keys"
             failure.help =
                 "use a user who may read all keys; or name the state with --revision, or a snapshot with --from, "
-                + "which need permission only for the chosen keys"
+                + "so that only the chosen keys are read"
             throw failure
         }
         var stretch = stored.flatMap { $0.history.first == history.first ? $0 : nil } ?? .init(history: history)

@@ -13,6 +13,11 @@ extension LostKeysSearch {
         let candidates = candidates(in: burst, of: stretch)
         guard let origin = candidates.first?.origin, let revision = origin.revision else { return }
         found.candidates += candidates
+        if Accident(losses: burst, history: stretch.history).isOnlyFinishedWork {
+            found.doubts.append(
+                "the last deletions look like the normal work of an application. If the accident was earlier, "
+                    + "choose its state with --revision or --from")
+        }
         let later = entries.indices.filter { index in
             let entry = entries[index]
             return entry.loss.revision > revision && counts(entry) && (overwrites || !entry.loss.exists)
@@ -65,10 +70,12 @@ extension LostKeysSearch {
         found.candidates.append((origin, origin.state(until: stretch.times[revision + 1])))
     }
 
-    /// The most likely state of each of the last bursts before the proposed one.
+    /// The most likely state of the burst before the proposed one, and of the two largest ones before that.
     func earlierCandidates(of stretch: LossSource.Stretch, _ entries: [LostKey]) -> [LostKeys.Candidate] {
         let earlier = entries.filter { $0.leftOut == .earlier && $0.loss.lease ?? 0 == 0 }
-        return Burst.split(earlier).prefix(3).compactMap { candidates(in: $0, of: stretch).first }
+        let bursts = Burst.split(earlier)
+        let largest = bursts.dropFirst().sorted { $0.count > $1.count }.prefix(2)
+        return (bursts.prefix(1) + largest).compactMap { candidates(in: $0, of: stretch).first }
     }
 
     /// The states before a burst or within it, the most likely first.

@@ -62,7 +62,7 @@ package struct UndeleteJob: Sendable {
         let file = try KeptPlaybook(
             try UndeletePlaybook(chosen, of: found, self).text, name: "undelete", in: try state.folder(output))
         var request = request(file.path)
-        request.warnings = found.doubts + (isListed ? [] : found.omissions(limit: limit))
+        if !isListed { request.warnings = found.doubts + found.omissions(limit: limit) }
         if case .keys(let keys) = selection {
             let known = Set(found.entries.map(\.loss.key))
             request.warnings += keys.filter { !known.contains($0) }.map {
@@ -86,6 +86,7 @@ package struct UndeleteJob: Sendable {
     /// The keys that the operator chooses from the list; nil if they are only listed.
     private func ask(about found: LostKeys) throws(SessionFailure) -> [LostKey]? {
         let record = found.record(limit: limit)
+        found.doubts.forEach(output.warn)
         guard output.environment.inputIsTerminal, !found.entries.isEmpty else {
             try output.show(record) { Page($0) }
             return nil
@@ -146,7 +147,9 @@ package struct UndeleteJob: Sendable {
         guard found.entries.isEmpty else {
             return SessionFailure(
                 .refused, "nothing of \(name) comes back; \(found.omissions(limit: limit).joined(separator: "; "))",
-                help: namesKeys ? "name an earlier backup with --from" : "name the keys that you want back")
+                help: namesKeys
+                    ? "name an earlier backup with --from"
+                    : "name the keys that you want back, or choose another state with --revision")
         }
         if found.backup == nil, revision != nil || from?.moment != nil, let first = found.first {
             return SessionFailure(
