@@ -253,6 +253,22 @@ def lost_quorum():
 
 
 @trial
+def whole_cluster():
+    """All members go back to a backup, whose data directories are written on the operator's host."""
+    on("op", "etcdctl put /in-backup yes; etcd-playbook snapshot save backup.db; etcdctl put /after-backup yes")
+    each("systemctl stop etcd; mv /var/lib/etcd/default /var/lib/etcd/before-restore")
+    on("op", block("recovery.md", "--all-members"))
+    for host in MEMBERS:
+        on("op", f"tar -C restored/{host}.etcd -c . | ssh {host} 'cd /var/lib/etcd && sudo mkdir -m 700 default && "
+           "sudo tar -C default -x && sudo chown -R etcd: default && sudo systemctl start --no-block etcd'")
+    serves()
+    for number in 1, 2, 3:
+        get = f"ETCDCTL_ENDPOINTS=https://10.0.0.{number}:2379 etcdctl get --print-value-only"
+        assert on("op", f"{get} /in-backup; {get} /after-backup").split() == ["yes"]
+    each("rm -r /var/lib/etcd/before-restore")
+
+
+@trial
 def replace_ca():
     """It comes last, because the services keep the old certificates."""
     stage = block("certificates.md", "replace-ca.yaml")
