@@ -40,6 +40,7 @@ SAMPLED = "|".join([
     r"CommandTests\.Command/(RandomPlans/|Lockouts/random|Accidents/random)",
     r"CommandTests\.ShippedPlaybookRunTests/recoverQuorum\(",
     r"EtcdClientTests\.GarbageAnswerTests/calls",
+    r"EtcdConcurrencyTests\.OnClusters/Outages/random",
     r"PlaybookActionsTests\.OnRealClusters/(CutOffMembers/|CutOffAuth/|Advice/briefly)",
     r"PlaybookEngineTests\.ResumptionTests/everyLine",
 ])

@@ -5,15 +5,17 @@ struct Caller: Sendable {
     let task: TaskIdentity
     /// The turns that were held when an enclosing ``EtcdSession/whileAlive(_:)`` began.
     let inherited: Set<Int>
+    /// Whom it asks for.
+    var owner = LockOwner.task
 
     /// The task of the innermost such body, and whom it stands for.
     @TaskLocal private static var body: (task: TaskIdentity, caller: Caller)?
 
     /// The current task.
-    static func current() async -> Caller {
+    static func current(for owner: LockOwner = .task) async -> Caller {
         let task = await TaskIdentity.current()
-        guard let body else { return Caller(task: task, inherited: []) }
-        return body.task == task ? body.caller : Caller(task: task, inherited: body.caller.inherited)
+        guard let body else { return Caller(task: task, inherited: [], owner: owner) }
+        return Caller(task: body.task == task ? body.caller.task : task, inherited: body.caller.inherited, owner: owner)
     }
 
     /// Runs `work`, which is in another task, as this caller. The tasks that it starts inherit `turns`.

@@ -4,11 +4,15 @@ import Synchronization
 /// An election among sessions of any number of programs: one leads until it resigns or its session ends.
 ///
 /// Tasks that share a session lead one after another, too. A campaign of the task that leads only proclaims its value.
+/// With ``LockOwner/session``, so does a campaign of any task of the session that leads.
 public struct EtcdElection: Sendable {
     private let line: WaitingLine
 
-    /// The election of this name, for a session.
-    public init(_ session: EtcdSession, name: String) { line = WaitingLine(session, name) }
+    /// The election of this name, for a session. A leadership belongs to the task that has campaigned.
+    public init(_ session: EtcdSession, name: String) { self.init(session, name: name, owner: .task) }
+
+    /// The election of this name, for a session. `owner` says whether a task leads, or the whole session.
+    public init(_ session: EtcdSession, name: String, owner: LockOwner) { line = WaitingLine(session, name, owner) }
 
     /// Waits to be elected.
     ///
@@ -19,7 +23,9 @@ public struct EtcdElection: Sendable {
         let place = front.place
         let leadership = Leadership(line: line, ticket: front.ticket, revision: place.revision, header: place.header)
         do {
-            if let found = place.found, found.value != value { try await leadership.proclaim(value) }
+            if let found = place.found, found.value != value {
+                try await line.session.unlessLost { try await leadership.proclaim(value) }
+            }
         } catch {
             if !front.isAgain { await line.leave(place.revision, front.ticket) }
             throw error
@@ -35,11 +41,13 @@ public struct EtcdElection: Sendable {
     /// - Parameter revision: The leadership's ``Leadership/revision``.
     /// - Throws: `sessionExpired` if the session is lost; `notLeader` if the leadership is over for another reason.
     public func resume(revision: Int64) async throws -> Leadership {
+        if line.session.leftovers.isGivenUp(revision, in: line.prefix) { throw await line.session.notLeader() }
         let response = try await line.session.client.get(line.first)
         guard let first = response.keyValues.first, first.key == line.key, first.createRevision == revision else {
             throw await line.session.notLeader()
         }
-        let ticket = line.session.turns.resume(line.prefix, await Caller.current(), revision: revision)
+        line.session.leftovers.use(revision, in: line.prefix)
+        let ticket = line.session.turns.resume(line.prefix, await Caller.current(for: line.owner), revision: revision)
         return Leadership(line: line, ticket: ticket, revision: revision, header: response.header)
     }
 
@@ -109,6 +117,8 @@ public struct Leadership: Sendable {
     public func proclaim(_ value: String) async throws { try await proclaim([UInt8](value.utf8)) }
 
     /// Gives up the leadership; without effect where it is over.
+    ///
+    /// If the call fails, the leadership is given up all the same: the session deletes its key as soon as it can.
     public func resign() async throws { _ = try await line.release(revision, ticket) }
 }
 

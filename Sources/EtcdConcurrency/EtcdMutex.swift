@@ -1,9 +1,11 @@
 public import EtcdClient
+import Synchronization
 
 /// A lock that sessions of any number of programs take in turn, in the order in which they ask.
 ///
 /// Tasks that share a session take it one after another, too. The task that holds it can take it again, and so can the
-/// body of its ``withLock(_:)`` with the tasks that this body starts.
+/// body of its ``withLock(_:)`` with the tasks that this body starts. With ``LockOwner/session``, all tasks of the
+/// session share it.
 ///
 /// Such a lock cannot prevent that two clients believe they hold it: a holder that is suspended for longer than the life of
 /// its lease does not notice the loss. If a change must only happen under the lock, make it in a transaction that compares
@@ -11,19 +13,23 @@ public import EtcdClient
 public struct EtcdMutex: Sendable {
     private let line: WaitingLine
 
-    /// The lock of this name, for a session.
-    public init(_ session: EtcdSession, name: String) { line = WaitingLine(session, name) }
+    /// The lock of this name, for a session. It belongs to the task that takes it.
+    public init(_ session: EtcdSession, name: String) { self.init(session, name: name, owner: .task) }
+
+    /// The lock of this name, for a session. `owner` says whether a task holds it, or the whole session.
+    public init(_ session: EtcdSession, name: String, owner: LockOwner) { line = WaitingLine(session, name, owner) }
 
     /// Waits for the lock.
     ///
     /// That it is still ours is checked again after the wait. Throws `sessionExpired` where the session ends
-    /// meanwhile; who is cancelled gives up the place in the line.
+    /// meanwhile, also if no server responds. Who is cancelled gives up the place in the line; if etcd cannot be reached
+    /// then, the session deletes the key as soon as it can.
     public func lock() async throws -> EtcdLock { EtcdLock(line, try await line.reachFront([])) }
 
     /// Takes the lock if it is free; nil if another holder has it.
     ///
-    /// Where the place in the line could not be given up again, the error of that is thrown: until the session ends the
-    /// lock may come to it yet.
+    /// Where the place in the line could not be given up again, the error of that is thrown, and the session deletes the
+    /// key as soon as it can.
     public func tryLock() async throws -> EtcdLock? { try await line.tryFront().map { EtcdLock(line, $0) } }
 
     /// Runs `body` with the lock, and gives it back afterwards.
@@ -35,16 +41,18 @@ public struct EtcdMutex: Sendable {
     ) async throws -> Result {
         let lock = try await lockForBody()
         let result: Result
-        do { result = try await line.session.whileAlive { try await body(lock) } } catch {
+        do {
+            result = try await line.session.whileAlive { try await body(lock) }
+            // Once this body is no longer counted, another one may give the lock back.
+            if lock.ticket.hasOtherBodies { try await line.session.unlessLost { try await lock.expectHeld() } }
+        } catch {
             if lock.ticket.endBody() { await line.leave(lock.revision, lock.ticket) }
             throw error
         }
-        guard lock.ticket.endBody() else {
-            try await lock.expectHeld()
-            return result
-        }
-        do { try await lock.release() } catch {
-            await line.leave(lock.revision, lock.ticket)
+        guard lock.ticket.endBody() else { return result }
+        do { try await line.session.unlessLost { try await lock.release() } } catch {
+            // A task that was cancelled just now has not even sent the deletion.
+            await line.tryToRemoveLeftover()
             throw error
         }
         return result
@@ -84,13 +92,22 @@ public struct EtcdLock: Sendable {
     /// Gives the lock back, however often it was taken. If it was taken again inside of `withLock`, it is held until that
     /// ends.
     ///
+    /// If the call fails, the lock is given up all the same: the session deletes its key as soon as it can.
+    ///
     /// - Throws: `sessionExpired` if the session is lost; `lockReleased` if the lock is not held for another reason.
     public func unlock() async throws {
         if ticket.isNested { try await expectHeld() } else { try await release() }
     }
 
     fileprivate func release() async throws {
-        guard try await line.release(revision, ticket) else { throw await notHeld() }
+        let isRepeated = ticket.hasFailedRelease.exchange(false, ordering: .relaxed)
+        do { if try await line.release(revision, ticket) { return } } catch {
+            ticket.hasFailedRelease.store(true, ordering: .relaxed)
+            throw error
+        }
+        let error = await notHeld()
+        // A caller that tries again after a failure must not fail only because the session was faster.
+        guard isRepeated && error.code == .lockReleased else { throw error }
     }
 
     fileprivate func expectHeld() async throws {

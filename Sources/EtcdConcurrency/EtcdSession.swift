@@ -10,10 +10,12 @@ public final class EtcdSession: Sendable {
     /// The session's lease.
     public let lease: Int64
     let turns = Turns()
+    let leftovers = Leftovers()
 
     private struct State {
         var loss: EtcdError?
         var isOrphan = false
+        var reporter = LongWait.Reporter()
         var waiters: [Int: CheckedContinuation<Void, Never>] = [:]
         var lastWaiter = 0
     }
@@ -38,6 +40,28 @@ public final class EtcdSession: Sendable {
     public func orphan() {
         state.withLock { $0.isOrphan = true }
         stopRenewing.finish()
+    }
+
+    /// Chooses how a task is reported that waits long for another task of this session.
+    ///
+    /// Without this call, one line is written to standard error after 10 seconds. Only the task right behind the holder is
+    /// reported, and it goes on waiting. The choice applies to waits that begin later.
+    ///
+    /// - Parameters:
+    ///   - delay: How long a task may wait for one holder without a report.
+    ///   - report: Called with each such wait, from any task.
+    public func reportLongWaits(after delay: Duration = .seconds(10), to report: @escaping @Sendable (LongWait) -> Void)
+    {
+        // Longer timers overflow.
+        let delay = min(max(delay, .zero), .seconds(Int32.max))
+        state.withLock { $0.reporter = LongWait.Reporter(delay: delay, report: report) }
+    }
+
+    /// Reports a wait for another task, unless the caller is cancelled before it is long.
+    func reportIfLong(waitFor name: String) async {
+        let reporter = state.withLock { $0.reporter }
+        do { try await Task.sleep(for: reporter.delay) } catch { return }
+        reporter.report(LongWait(name: name, duration: reporter.delay))
     }
 
     /// Waits until the lease is lost.
@@ -75,6 +99,27 @@ public final class EtcdSession: Sendable {
         }
     }
 
+    /// Throws `sessionExpired` if the lease is known to be lost.
+    func expectAlive() throws(ConcurrencyError) {
+        if let loss { throw .sessionExpired(loss) }
+    }
+
+    /// Runs `work`, and cancels it when the lease is lost, which throws `sessionExpired`.
+    ///
+    /// Unlike ``whileAlive(_:)``, it gives the result of `work` also to a cancelled caller, who may have to undo it.
+    func unlessLost<Result: Sendable>(_ work: @escaping @Sendable () async throws -> Result) async throws -> Result {
+        try await withThrowingTaskGroup(of: Result?.self) { group in
+            group.addTask { .some(try await work()) }
+            group.addTask {
+                guard let loss = try? await self.waitUntilLost() else { return .none }
+                throw ConcurrencyError.sessionExpired(loss)
+            }
+            defer { group.cancelAll() }
+            while let ended = try await group.next() { if let ended { return ended } }
+            throw CancellationError()
+        }
+    }
+
     /// Why the session is lost: from the keep-alive, or else from the server, which may know it earlier.
     ///
     /// - Returns: `nil` if the lease exists, or no server responds.
@@ -95,13 +140,22 @@ public final class EtcdSession: Sendable {
         return .sessionExpired(loss)
     }
 
-    /// Renews the lease until it is lost, orphaned, or the task is cancelled.
+    /// Renews the lease and removes leftover keys, until the lease is lost, orphaned, or the task is cancelled.
     func keepAlive() async {
         await withTaskGroup(of: Void.self) { group in
             group.addTask { await self.renew() }
+            group.addTask { await self.removeLeftovers() }
             group.addTask { for await _ in self.renewals {} }
             await group.next()
             group.cancelAll()
+        }
+    }
+
+    private func removeLeftovers() async {
+        await withDiscardingTaskGroup { group in
+            for await order in leftovers.orders {
+                group.addTask { await WaitingLine(session: self, prefix: order.prefix).carryOut(order) }
+            }
         }
     }
 

@@ -2,7 +2,7 @@ import Synchronization
 
 /// The order among the tasks of one session. etcd cannot keep it, because a session has one key in each line.
 ///
-/// Only the task of the first turn of a line may create or delete that key.
+/// Only the task of the first turn of a line may create or use that key.
 final class Turns: Sendable {
     /// A turn whose key is the first in etcd.
     struct Holder: Sendable {
@@ -11,10 +11,13 @@ final class Turns: Sendable {
     }
 
     /// A share in a turn. The turn ends with its last ticket, because then no one could end it any more.
+    /// Only a lock that belongs to the session needs no ticket to be held.
     final class Ticket: Sendable {
         let number: Int
         /// Whether it was taken while a `withLock` held the turn, which then also ends it.
         let isNested: Bool
+        /// Whether its holder's last attempt to give the lock back has failed.
+        let hasFailedRelease = Atomic(false)
         fileprivate let line: [UInt8]
         private let turns: Turns
 
@@ -35,6 +38,9 @@ final class Turns: Sendable {
             } ?? false
         }
 
+        /// Whether more than one body of `withLock` is running.
+        var hasOtherBodies: Bool { turns.change(number, in: line) { $0.bodies > 1 } ?? false }
+
         /// Returns whether this was the last body, so that the caller must give the lock back.
         func endBody() -> Bool {
             turns.change(number, in: line) { turn in
@@ -47,9 +53,7 @@ final class Turns: Sendable {
         }
 
         /// Lets the next task go on.
-        ///
-        /// - Parameter revision: that of a key which may still exist, although it should have been deleted.
-        func end(leaving revision: Int64? = nil) { turns.end(number, in: line, leaving: revision) }
+        func end() { turns.end(number, in: line) }
     }
 
     /// What a task gets that asks for a turn.
@@ -58,13 +62,15 @@ final class Turns: Sendable {
         case first
         /// It holds the lock already, with this revision.
         case again(Int64)
-        /// It has to wait until `over` ends. `holder` names the turn right before it, once that has the lock.
+        /// It has to wait until `over` ends: then it is first, or can ask again to share the session's lock.
+        /// `holder` names the turn right before it, once that has the lock.
         case wait(over: AsyncStream<Never>, holder: AsyncStream<Holder>)
     }
 
     fileprivate struct Turn {
         let number: Int
         var owners: Set<TaskIdentity>
+        let isForSession: Bool
         /// Nil until etcd has given it the lock.
         var revision: Int64?
         var tickets = 1
@@ -73,19 +79,25 @@ final class Turns: Sendable {
         var over: AsyncStream<Never>.Continuation?
         var holder: AsyncStream<Holder>.Continuation?
 
+        /// Whether the session holds it for all its tasks.
+        var isShared: Bool { isForSession && revision != nil && !isEnding }
+
         func isHeld(by caller: Caller) -> Bool {
-            revision != nil && !isEnding && (owners.contains(caller.task) || caller.inherited.contains(number))
+            if isShared && caller.owner == .session { return true }
+            return revision != nil && !isEnding && (owners.contains(caller.task) || caller.inherited.contains(number))
         }
     }
 
     private struct Line {
         var turns: [Turn] = []
-        var leftBehind: Int64?
 
-        /// Wakes the first task, and tells the second whom it waits for.
+        /// Wakes the first task and those that can share its turn, and tells the second whom it waits for.
         mutating func notify() {
             guard !turns.isEmpty else { return }
             turns[0].over.take()?.finish()
+            if turns[0].isShared {
+                for index in turns.indices where turns[index].isForSession { turns[index].over.take()?.finish() }
+            }
             guard turns.count > 1, let revision = turns[0].revision else { return }
             turns[1].holder?.yield(Holder(number: turns[0].number, revision: revision))
         }
@@ -140,20 +152,16 @@ final class Turns: Sendable {
     /// Whether no turn is before this one.
     func isFirst(_ ticket: Ticket) -> Bool { change(ticket.line) { $0.turns.first?.number == ticket.number } }
 
-    /// Whether an earlier turn failed to delete the key of this revision.
-    func isLeftBehind(_ revision: Int64, in name: [UInt8]) -> Bool { change(name) { $0.leftBehind == revision } }
-
     /// Ends a turn; without effect if it is over.
-    func end(_ number: Int, in name: [UInt8], leaving revision: Int64? = nil) {
+    func end(_ number: Int, in name: [UInt8]) {
         change(name) { line in
-            guard let index = line.turns.firstIndex(where: { $0.number == number }) else { return }
-            if index == 0 { line.leftBehind = revision ?? (line.turns[0].revision == nil ? line.leftBehind : nil) }
-            line.turns.remove(at: index)
+            if let index = line.turns.firstIndex(where: { $0.number == number }) { line.turns.remove(at: index) }
         }
     }
 
     private static func turn(of caller: Caller) -> Turn {
-        Turn(number: lastNumber.add(1, ordering: .relaxed).newValue, owners: [caller.task])
+        let number = lastNumber.add(1, ordering: .relaxed).newValue
+        return Turn(number: number, owners: [caller.task], isForSession: caller.owner == .session)
     }
 
     /// Nil if the turn is over.
@@ -161,7 +169,7 @@ final class Turns: Sendable {
     private func change<Value>(_ number: Int, in name: [UInt8], _ body: (inout Turn) -> Value) -> Value? {
         change(name) { line in
             guard let index = line.turns.firstIndex(where: { $0.number == number }) else { return nil }
-            defer { if line.turns[index].tickets == 0 { line.turns.remove(at: index) } }
+            defer { if line.turns[index].tickets == 0 && !line.turns[index].isShared { line.turns.remove(at: index) } }
             return body(&line.turns[index])
         }
     }
@@ -171,7 +179,7 @@ final class Turns: Sendable {
             var line = lines.removeValue(forKey: name) ?? Line()
             let value = body(&line)
             line.notify()
-            if !line.turns.isEmpty || line.leftBehind != nil { lines[name] = line }
+            if !line.turns.isEmpty { lines[name] = line }
             return value
         }
     }

@@ -10,36 +10,57 @@ extension WaitingLine {
         var isAgain = false
     }
 
-    /// Waits until the calling task is first.
+    /// Waits until the calling task is first, or the session is lost.
     func reachFront(_ value: [UInt8]) async throws -> Front {
+        let caller = await Caller.current(for: owner)
+        try session.expectAlive()
+        return try await session.unlessLost { try await reachFront(value, caller) }
+    }
+
+    /// Nil if another task or session is first.
+    func tryFront() async throws -> Front? {
+        let caller = await Caller.current(for: owner)
+        try session.expectAlive()
+        return try await session.unlessLost { try await tryFront(caller) }
+    }
+
+    private func reachFront(_ value: [UInt8], _ caller: Caller) async throws -> Front {
         while true {
-            let (ticket, answer) = session.turns.ask(prefix, await Caller.current())
+            let (ticket, answer) = session.turns.ask(prefix, caller)
             switch answer {
             case .again(let revision):
                 if let front = try await stillHeld(ticket, revision) { return front }
                 continue
-            case .wait(let over, let holder): try await waitForTasks(ticket, over, holder)
+            case .wait(let over, let holder):
+                try await waitForTasks(ticket, over, holder)
+                guard session.turns.isFirst(ticket) else {
+                    // The session has got the lock, and the caller can share it.
+                    ticket.end()
+                    continue
+                }
             case .first: break
             }
             var place = try await join(value, ticket)
             do {
                 if !place.isFirst { place.header = try await waitForTurn(place.revision) }
+                // A caller that is cancelled by now would probably discard the lock.
+                try Task.checkCancellation()
             } catch {
+                let reason = Task.isCancelled ? CancellationError() : error
                 await leave(place.revision, ticket)
-                throw error
+                throw reason
             }
             ticket.hold(place.revision)
             return Front(ticket: ticket, place: place)
         }
     }
 
-    /// Nil if another task or session is first.
-    func tryFront() async throws -> Front? {
-        let (ticket, answer) = session.turns.ask(prefix, await Caller.current())
+    private func tryFront(_ caller: Caller) async throws -> Front? {
+        let (ticket, answer) = session.turns.ask(prefix, caller)
         switch answer {
         case .again(let revision):
             if let front = try await stillHeld(ticket, revision) { return front }
-            return try await tryFront()
+            return try await tryFront(caller)
         case .wait:
             if let holder = session.turns.holder(prefix), try await ownKey(holder.revision) == nil {
                 session.turns.end(holder.number, in: prefix)
@@ -56,51 +77,20 @@ extension WaitingLine {
         return Front(ticket: ticket, place: place)
     }
 
-    /// Deletes the key, and lets the next task go on, whatever the response is.
-    ///
-    /// - Returns: whether the key still existed.
-    func release(_ revision: Int64, _ ticket: Turns.Ticket) async throws(EtcdError) -> Bool {
-        do throws(EtcdError) {
-            let existed = try await session.client.txn(deletion(of: revision)).succeeded
-            ticket.end()
-            return existed
-        } catch {
-            ticket.end(leaving: revision)
-            throw error
-        }
-    }
-
-    /// Gives up the place that `revision` made, nil for whichever there is, also where the caller is cancelled.
-    ///
-    /// - Returns: why it could not be given up, so that it ends with the session; nil where it is.
-    @discardableResult
-    func leave(_ revision: Int64?, _ ticket: Turns.Ticket) async -> EtcdError? {
-        let result: EtcdError?? = await completing { [self] in
-            do throws(EtcdError) { try await session.client.txn(deletion(of: revision), options: .leaving) } catch {
-                ticket.end(leaving: revision)
-                return error
-            }
-            ticket.end()
-            return nil
-        }
-        return result ?? nil
-    }
-
-    private func deletion(of revision: Int64?) -> Txn {
-        let compares = revision.map { [Compare(.key(key), .equal, .createRevision($0))] } ?? []
-        return Txn(if: compares, then: [.delete(DeleteRequest(.key(key)))])
-    }
-
+    /// Takes the session's place for the first turn, which ends if that fails.
     private func join(_ value: [UInt8], _ ticket: Turns.Ticket) async throws -> Place {
+        var hasLostRequest = false
         do {
-            let place = try await join(value)
-            guard session.turns.isLeftBehind(place.revision, in: prefix) else { return place }
-            // Its deletion may still arrive, and the next holder needs a higher revision.
-            try await session.client.txn(deletion(of: place.revision))
-            return try await join(value)
+            // The deletion of a key that was given up may still arrive, and the next holder needs a higher revision.
+            if session.leftovers.beginJoining(prefix) { try await removeLeftover() }
+            let place = try await join(value, hasLostRequest: &hasLostRequest)
+            session.leftovers.endJoining(prefix, revision: place.revision, hasLostRequest: hasLostRequest)
+            return place
         } catch {
+            session.leftovers.endJoining(prefix, revision: nil, hasLostRequest: hasLostRequest)
             // The place may exist although no response said so.
-            if (error as? EtcdError)?.outcome == .unknown { await leave(nil, ticket) } else { ticket.end() }
+            if hasLostRequest { await tryToRemoveLeftover() }
+            ticket.end()
             throw error
         }
     }
@@ -119,18 +109,25 @@ extension WaitingLine {
         _ ticket: Turns.Ticket, _ over: AsyncStream<Never>, _ holder: AsyncStream<Turns.Holder>
     ) async throws {
         do {
-            try await session.whileAlive {
-                try await withThrowingTaskGroup(of: Void.self) { group in
-                    group.addTask { for await _ in over {} }
-                    group.addTask { for await holder in holder { try await endWhenDeleted(holder) } }
-                    defer { group.cancelAll() }
-                    try await group.next()
-                }
+            try await withThrowingTaskGroup(of: Void.self) { group in
+                group.addTask { for await _ in over {} }
+                group.addTask { for await holder in holder { try await follow(holder) } }
+                defer { group.cancelAll() }
+                try await group.next()
             }
             try Task.checkCancellation()
         } catch {
             ticket.end()
-            throw error
+            throw Task.isCancelled ? CancellationError() : error
+        }
+    }
+
+    /// The job of the task right behind the holder. So a long line of tasks has one watch, and makes one report.
+    private func follow(_ holder: Turns.Holder) async throws {
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            group.addTask { await session.reportIfLong(waitFor: name) }
+            defer { group.cancelAll() }
+            try await endWhenDeleted(holder)
         }
     }
 

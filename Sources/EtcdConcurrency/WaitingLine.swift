@@ -7,11 +7,10 @@ struct WaitingLine: Sendable {
     let session: EtcdSession
     /// What the keys begin with, up to and with a slash.
     let prefix: [UInt8]
+    var owner = LockOwner.task
 
-    init(_ session: EtcdSession, _ name: String) {
-        self.session = session
-        prefix = [UInt8]((name + "/").utf8)
-    }
+    /// The name of the lock or the election.
+    var name: String { String(decoding: prefix.dropLast(), as: UTF8.self) }
 
     /// The session's own key.
     var key: [UInt8] { prefix + [UInt8](String(UInt64(bitPattern: session.lease), radix: 16).utf8) }
@@ -28,14 +27,16 @@ struct WaitingLine: Sendable {
     }
 
     /// Takes the session's place, or finds it where the session has one.
-    func join(_ value: [UInt8]) async throws -> Place {
+    ///
+    /// - Parameter hasLostRequest: set if a request got no response, so that it may create the key at any later time.
+    func join(_ value: [UInt8], hasLostRequest: inout Bool) async throws -> Place {
         let txn = Txn(
             if: [.absent(key)],
             then: [.put(PutRequest(key: key, value: value, lease: session.lease)), .get(first)],
             else: [.get(GetRequest(.key(key))), .get(first)])
         let response: TxnResponse
         do throws(EtcdError) {
-            response = try await repeatingUnknown { () async throws(EtcdError) in try await session.client.txn(txn) }
+            response = try await repeatingUnknown(txn, &hasLostRequest)
         } catch {
             throw await session.errorIfLost(after: error) ?? error
         }
@@ -53,13 +54,12 @@ struct WaitingLine: Sendable {
     var first: GetRequest { .first(of: .prefix(prefix), by: .createRevision) }
 
     /// Joining twice is joining once.
-    private func repeatingUnknown(
-        _ call: () async throws(EtcdError) -> TxnResponse
-    ) async throws(EtcdError) -> TxnResponse {
+    private func repeatingUnknown(_ txn: Txn, _ hasLostRequest: inout Bool) async throws(EtcdError) -> TxnResponse {
         var tries = 0
         while true {
-            do throws(EtcdError) { return try await call() } catch {
+            do throws(EtcdError) { return try await session.client.txn(txn) } catch {
                 tries += 1
+                if error.outcome == .unknown { hasLostRequest = true }
                 guard error.outcome == .unknown, error.code != .cancelled, tries < 3 else { throw error }
             }
         }
@@ -69,9 +69,7 @@ struct WaitingLine: Sendable {
     ///
     /// - Returns: the header of the read that saw it.
     func waitForTurn(_ revision: Int64) async throws -> ResponseHeader {
-        try await session.whileAlive {
-            while let before = try await predecessor(of: revision) { try await waitForDeletion(before) }
-        }
+        while let before = try await predecessor(of: revision) { try await waitForDeletion(before) }
         guard let own = try await ownKey(revision) else { throw ConcurrencyError.sessionExpired(session.loss) }
         return own.header
     }
@@ -102,5 +100,11 @@ struct WaitingLine: Sendable {
         } catch let error as EtcdError where error.code == .compacted {
             // Whether it is still there is read again.
         }
+    }
+}
+
+extension WaitingLine {
+    init(_ session: EtcdSession, _ name: String, _ owner: LockOwner) {
+        self.init(session: session, prefix: [UInt8]((name + "/").utf8), owner: owner)
     }
 }

@@ -67,6 +67,21 @@ extension Examples {
         }
     }
 
+    @Test("A session leads with all its tasks")
+    func sessionAsOwner() async throws {
+        try await Self.onCluster { _, client in
+            try await client.withSession { session in
+                session.reportLongWaits(after: .seconds(60)) { wait in print("warning: \(wait)") }
+                let election = EtcdElection(session, name: "elections/reporter", owner: .session)
+                let leadership = try await Task { try await election.campaign("starting") }.value
+                // The session leads already, so this call only changes the value.
+                _ = try await election.campaign("ready")
+                try await leadership.resign()
+                #expect(try await client.get(prefix: "elections/reporter/").count == 0)
+            }
+        }
+    }
+
     @Test("A ledger refuses who holds the lock no more")
     func fencing() throws {
         struct StaleHolder: Error {}
