@@ -32,20 +32,27 @@ extension OnClusters.Outages {
         "Random cancellations and outages let one holder in at a time, and leave no key behind",
         arguments: Repetitions.first(2, of: 1...20 as ClosedRange<UInt64>))
     func random(seed: UInt64) async throws {
-        let (top, tasksPerRound) = (OnClusters.uniqueName(), 5)
+        let (top, tasksPerRound) = (OnClusters.uniqueName(), 6)
         try await OnClusters.Outage.with { outage in
             var random = SeededGenerator(seed: seed)
             var (rooms, all) = ([Room](), [Task<Void, Never>]())
             for round in 0..<12 {
                 let visit = Visit(outage, "\(top)/\(round)", random.once(in: 4) ? .session : .task)
-                let tasks = (0..<tasksPerRound).map { _ in
-                    let (session, way) = (random.once(in: 4) ? outage.direct : outage.troubled, random.number(0...3))
-                    return Task { await visit.run(session, way) }
+                func startHalf() -> [Task<Void, Never>] {
+                    (0..<tasksPerRound / 2).map { _ in
+                        let session = random.once(in: 4) ? outage.direct : outage.troubled
+                        let way = random.number(0...3)
+                        return Task { await visit.run(session, way) }
+                    }
                 }
-                let entries = random.number(0...3)
+                var tasks = startHalf()
+                let entries = random.number(0...2)
                 try await eventually(every: .milliseconds(1)) {
-                    visit.room.entries >= entries || visit.room.endedTasks == tasksPerRound
+                    visit.room.entries >= entries || visit.room.endedTasks == tasks.count
                 }
+                // These ask while the lock is held.
+                tasks += startHalf()
+                try await Task.sleep(for: .milliseconds(random.number(0...8)))
                 disturb(outage.proxy, &random)
                 for task in tasks where random.once(in: 2) {
                     try await Task.sleep(for: .milliseconds(random.number(0...4)))
@@ -113,6 +120,7 @@ private struct Visit: Sendable {
     private func stay(_ session: EtcdSession, _ revision: Int64) async {
         let others = room.enter(session.lease)
         #expect(others.allSatisfy { owner == .session && $0 == session.lease }, "\(name)")
+        try? await Task.sleep(for: .milliseconds(5))
         // In a task that is not cancelled.
         let keys = try? await Task { try await judge.get(prefix: name + "/").keyValues }.value
         #expect(keys?.map(\.createRevision).min() == revision, "\(name)")
