@@ -83,6 +83,18 @@ package struct AWSSettings: Sendable {
         return warnings
     }
 
+    /// The settings that choose another host of Amazon, which are ignored.
+    package func warningsAboutHosts(in region: String) -> [String] {
+        [("use_fips_endpoint", "s3-fips"), ("use_dualstack_endpoint", "s3.dualstack")].compactMap { name, host in
+            let variable = "AWS_\(name.uppercased())"
+            let value = environment.value(variable) ?? setting("s3.\(name)") ?? setting(name)
+            guard value?.lowercased() == "true" else { return nil }
+            return
+                "\(environment.value(variable) == nil ? name : variable) is ignored; set AWS_ENDPOINT_URL_S3 to that "
+                + "host, as in https://\(host).\(region).amazonaws.com, and ETCD_PLAYBOOK_S3_ADDRESSING_STYLE=virtual"
+        }
+    }
+
     var keysInEnvironment: AccessKeys? {
         guard let id = environment.value("AWS_ACCESS_KEY_ID"), let secret = environment.value("AWS_SECRET_ACCESS_KEY")
         else { return nil }

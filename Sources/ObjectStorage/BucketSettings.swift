@@ -10,6 +10,8 @@ package struct BucketSettings: Sendable {
     package var usesPathStyle: Bool
     /// Has the keys, and renews them. Copies of these settings share it.
     package var keyCache: KeyCache
+    /// Nil if only the keys of the login are used.
+    package var spareKeys: SpareKeys?
     /// A file with the CA certificates to trust; nil for those of the system.
     package var authorities: String?
     /// Further headers for new objects, such as `x-amz-server-side-encryption`; names in lower case.
@@ -39,7 +41,9 @@ package struct BucketSettings: Sendable {
         guard let origin = endpoint.map(HTTPOrigin.init(url:)) ?? .amazon("s3", in: region) else {
             throw StoreError(
                 .configuration, "\"\(endpoint ?? "")\" is not the address of an object store",
-                advice: "write it as in https://minio.example:9000, without a path")
+                advice:
+                    "write it as in https://minio.example:9000, without a path; a store below a path needs rclone:REMOTE:PATH"
+            )
         }
         self.origin = origin
         self.usesPathStyle = (usesPathStyle ?? (endpoint != nil)) || !origin.canHaveSubdomain(name)

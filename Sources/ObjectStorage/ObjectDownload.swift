@@ -62,19 +62,20 @@ package final class ObjectDownload {
         _ bucket: Bucket, _ name: String, from place: Int64, tag: String?
     ) async throws(StoreError) -> (HTTPStream, HTTPResponseHead, [UInt8]?) {
         try await Bucket.trying("reading \(name)") { () async throws(StoreError) in
-            try await openOnce(bucket, name, from: place, tag: tag)
+            try await bucket.settings.withKeys { keys async throws(StoreError) in
+                try await openOnce(bucket, name, from: place, tag: tag, keys: keys)
+            }
         }
     }
 
     private static func openOnce(
-        _ bucket: Bucket, _ name: String, from place: Int64, tag: String?
+        _ bucket: Bucket, _ name: String, from place: Int64, tag: String?, keys: AccessKeys
     ) async throws(StoreError) -> (HTTPStream, HTTPResponseHead, [UInt8]?) {
         let what = "reading \(name)"
         var fields: [(name: String, value: String)] = []
         if let tag { fields = [("range", "bytes=\(place)-"), ("if-match", tag)] }
         var request = bucket.request(
-            .get, name, fields: fields, bodyDigest: SHA256Hasher.hash([]).hexadecimal,
-            keys: try await bucket.settings.currentKeys())
+            .get, name, fields: fields, bodyDigest: SHA256Hasher.hash([]).hexadecimal, keys: keys)
         request.longestSilence = bucket.patience
         let (stream, start): (HTTPStream, [UInt8]?)
         do throws(HTTPError) {

@@ -82,7 +82,8 @@ extension StoreError {
             self.init(.exists, "\(what): an object with this name exists in \(place)")
         case "BadDigest", "XAmzContentSHA256Mismatch", "XAmzContentChecksumMismatch", "InvalidDigest":
             self.init(.damaged, "\(what): \(place) received other data than was sent", isTemporary: true)
-        case "XMinioStorageFull", "InsufficientStorage", "QuotaExceeded", "ServiceQuotaExceeded":
+        case "XMinioStorageFull", "InsufficientStorage", "QuotaExceeded", "ServiceQuotaExceeded",
+            _ where response.status == 507:
             self.init(.full, "\(what): \(place) has no space left", advice: "free space there, or use another bucket")
         case "InvalidObjectState":
             self.init(
