@@ -22,6 +22,8 @@ public struct SnapshotError: Error, Sendable, Hashable, CustomStringConvertible 
     public let message: String
     /// What to do next.
     public let advice: String
+    /// Nil unless the file is one that another program must unpack.
+    package internal(set) var archive: Archive?
 
     package init(_ kind: Kind, _ message: String, advice: String) {
         self.kind = kind

@@ -44,6 +44,7 @@ final class BoltFile: Sendable {
             // File systems can have times that no calendar has.
             let seconds = min(max(Int64(facts.st_mtim.tv_sec), 0), Self.lastSecond)
             modified = seconds * 1000 + Int64(facts.st_mtim.tv_nsec) / 1_000_000
+            if let archive = Archive(descriptor, path) { throw archive.refusal(path) }
             if let compressed = CompressedFile(descriptor, path) {
                 let digest = StreamDigest()
                 source = try compressed.decompressToFile(digest)

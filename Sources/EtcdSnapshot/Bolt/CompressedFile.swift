@@ -13,6 +13,9 @@ struct CompressedFile {
         init?(_ start: [UInt8]) {
             switch start.prefix(4) {
             case [0x28, 0xB5, 0x2F, 0xFD]: self = .zstd
+            // pzstd writes a frame that is skipped before each frame of data.
+            case _ where start.first.map({ $0 >> 4 }) == 5 && start.dropFirst().starts(with: [0x2A, 0x4D, 0x18]):
+                self = .zstd
             case [0x50, 0x4B, 3, 4]: self = .zip
             case _ where start.starts(with: [0x1F, 0x8B, 8]): self = .gzip
             default: return nil
@@ -22,7 +25,7 @@ struct CompressedFile {
 
     private let source: Int32
     private let path: String
-    private let format: Format
+    let format: Format
 
     /// Whether a file begins like an etcd database, perhaps a compressed one. It can still be damaged.
     static func isDatabase(_ path: String) -> Bool {
@@ -30,7 +33,7 @@ struct CompressedFile {
         guard source >= 0 else { return false }
         defer { close(source) }
         let file = CompressedFile(source, path)
-        return BoltMeta.isRecognised(in: file?.start() ?? start(of: source, 1 << 14))
+        return BoltMeta.isRecognised(in: file?.start(BoltMeta.end) ?? start(of: source, 1 << 14))
     }
 
     /// Nil if the file is not compressed.
@@ -40,23 +43,36 @@ struct CompressedFile {
     }
 
     /// The first bytes of a file; fewer if it is shorter.
-    private static func start(of source: Int32, _ count: Int) -> [UInt8] {
+    static func start(of source: Int32, _ count: Int) -> [UInt8] {
         var start = [UInt8](repeating: 0, count: count)
         let found = pread(source, &start, count, 0)
         return Array(start.prefix(max(found, 0)))
     }
 
     /// The first bytes of the content; none if the file is damaged.
-    private func start() -> [UInt8] {
+    func start(_ count: Int) -> [UInt8] {
         var start: [UInt8] = []
         // The error ends the decompression after the first piece.
         _ = Result { () throws(SnapshotError) in
             try decompress { (piece: ArraySlice<UInt8>) throws(SnapshotError) in
                 start += piece
-                if start.count >= BoltMeta.end { throw damage("the rest is not needed") }
+                if start.count >= count { throw damage("the rest is not needed") }
             }
         }
         return start
+    }
+
+    /// Whether a zip file that does not begin with a database may have one: in a later file, or packed in another way.
+    ///
+    /// - Parameter content: the beginning of its first file.
+    func isZipForUnzip(_ content: [UInt8]) -> Bool {
+        guard let entry = try? ZipEntry(source, self.damage) else { return false }
+        if entry.isForeign { return true }
+        // The record at the end of the file counts its files and folders.
+        var end = [UInt8](repeating: 0, count: 22)
+        let isRead = pread(source, &end, 22, max(lseek(source, 0, SEEK_END) - 22, 0)) == 22
+        guard isRead, end.starts(with: [0x50, 0x4B, 5, 6]) else { return !content.isEmpty }
+        return Int(end.withUnsafeBytes { $0.integer16(at: 10) }) > entry.folders + 1
     }
 
     /// Decompresses everything to a temporary file without a name.
@@ -152,6 +168,11 @@ struct CompressedFile {
         var place = 0
         if format == .zip {
             let entry = try ZipEntry(source, self.damage)
+            guard !entry.isForeign else {
+                throw SnapshotError(
+                    .unreadable, "\(path) is a zip archive that is encrypted, or packed in an unusual way",
+                    advice: "unpack it with unzip first")
+            }
             place = entry.start
             if let size = entry.storedSize { return try copy(place..<(place + size), body) }
         }
@@ -244,6 +265,10 @@ private struct ZipEntry {
     var start = 0
     /// How many bytes it has, if they are not compressed.
     var storedSize: Int?
+    /// How many folders come before it.
+    var folders = 0
+    /// Whether it is encrypted, or packed in a way that only unzip knows.
+    var isForeign = false
 
     init(_ source: Int32, _ damage: (String) -> SnapshotError) throws(SnapshotError) {
         while true {
@@ -260,10 +285,12 @@ private struct ZipEntry {
             guard extra + extraSize <= count else { throw damage("its first file has a name that is too long") }
             start += extra + extraSize
             // A folder has no data.
-            if nameSize > 0, head[extra - 1] == UInt8(ascii: "/"), size == 0 { continue }
-            guard flags & 1 == 0 else { throw damage("it is encrypted") }
-            if method == 8 { return }
-            guard method == 0, flags & 8 == 0 else { throw damage("it is compressed in a way that is not supported") }
+            if nameSize > 0, head[extra - 1] == UInt8(ascii: "/"), size == 0 {
+                folders += 1
+                continue
+            }
+            isForeign = flags & 1 != 0 || method != 8 && (method != 0 || flags & 8 != 0)
+            if isForeign || method == 8 { return }
             // The size of a large file is the first number of the first extra field.
             let isLarge = size == .max && extraSize >= 12
             let stored = isLarge ? head.withUnsafeBytes { $0.integer64(at: extra + 4) } : UInt64(size)

@@ -123,6 +123,21 @@ package struct ChangeSegment: Sendable {
     /// Notes how long a lease lasts.
     package mutating func add(lease: Int64, seconds: Int64) { leases[lease] = seconds }
 
+    /// This segment and the next one as one; nil if that does not continue it, in its revisions and in its times.
+    package func merged(with next: ChangeSegment) -> ChangeSegment? {
+        let isLater = zip([marks, looks], [next.marks, next.looks]).allSatisfy { own, later in
+            own.last?.time ?? .min <= later.first?.time ?? .max
+        }
+        guard next.cluster == cluster, next.first == last + 1, hasLooks, next.hasLooks, isLater else { return nil }
+        var both = self
+        both.changes += next.changes
+        (both.last, both.count) = (next.last, count + next.count)
+        (both.marks, both.looks) = (marks + next.marks, looks + next.looks)
+        both.leases.merge(next.leases) { $1 }
+        if !next.counts.isEmpty { both.counts = next.counts }
+        return both
+    }
+
     /// The encoded form.
     package func encoded() -> [UInt8] {
         var head = ByteWriter()
