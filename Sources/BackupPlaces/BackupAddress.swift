@@ -1,3 +1,5 @@
+import SystemTools
+
 /// Where a backup is.
 package enum BackupAddress: Sendable, Hashable, CustomStringConvertible {
     /// A file or folder of this host.
@@ -7,10 +9,12 @@ package enum BackupAddress: Sendable, Hashable, CustomStringConvertible {
     /// A file or folder of a remote in the operator's configuration of rclone.
     case remote(String, path: String)
 
-    /// Every text that does not begin with `s3://` or `rclone:` is a path.
+    /// Every text that does not begin with `s3://` or `rclone:REMOTE:` is a path. `rclone:REMOTE` is the top folder of
+    /// that remote, unless this host has a file or folder of that name.
     package init(_ text: String) {
         if text.hasPrefix("rclone:"),
-            case let parts = text.split(separator: ":", maxSplits: 2, omittingEmptySubsequences: false)
+            case let parts = text.split(separator: ":", maxSplits: 2, omittingEmptySubsequences: false),
+            parts.count > 2 || Rclone.problem(String(parts[1])) == nil && !isRegularFile(text) && !isFolder(text)
         {
             self = .remote(String(parts[1]), path: parts.count > 2 ? String(parts[2]) : "")
             return
@@ -28,6 +32,17 @@ package enum BackupAddress: Sendable, Hashable, CustomStringConvertible {
     package init(new text: String) {
         self.init(text)
         if case .object = self { self = naming(name.replacing(/\/{2,}/, with: "/")) }
+        if case .remote = self, text.count(where: { $0 == ":" }) == 1 { self = .file(text) }
+    }
+
+    /// A warning if this is a path that rclone or scp would take for another host; a time such as 02:30 is none.
+    package var warningIfLocal: String? {
+        guard case .file(let path) = self, let colon = path.firstIndex(of: ":"), colon > path.startIndex,
+            !path[..<colon].contains("/"),
+            !(path[..<colon].last?.isNumber == true && path[colon...].dropFirst().first?.isNumber == true)
+        else { return nil }
+        return "\(path) is on this host, at \(absolutePath("."))/\(path); for another host, write rclone:REMOTE:PATH, "
+            + "and for this one begin the path with ./"
     }
 
     /// The name of the file in its place.
@@ -68,12 +83,13 @@ package enum BackupAddress: Sendable, Hashable, CustomStringConvertible {
     /// What is wrong with the address of a new backup; nil if nothing is.
     package var problem: String? {
         if case .remote(let remote, let path) = self {
-            return RclonePlace.problem(remote)
+            return Rclone.problem(remote)
                 ?? (path.isEmpty || path.hasSuffix("/")
                     ? "the address names no file; write rclone:\(remote):PATH" : nil)
         }
         guard case .object(let bucket, let name) = self else { return nil }
-        if bucket.wholeMatch(of: /[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]/) == nil {
+        // Stores differ in the names that they allow.
+        if bucket.wholeMatch(of: /[A-Za-z0-9_][A-Za-z0-9._-]{0,254}/) == nil {
             return "\"\(bucket)\" is not the name of a bucket; write s3://BUCKET/NAME"
         }
         if name.isEmpty || name.hasSuffix("/") { return "the address names no object; write s3://\(bucket)/NAME" }

@@ -8,6 +8,16 @@ package struct BackupFolder: Sendable {
     package var backups: [BackupAddress]
     /// Nil if no follower has written there.
     package var followed: FollowedPlace?
+    /// What could not be read, so that backups may be missing here. ``Places/noteGap(_:)`` was told of each.
+    package var gaps: [String] = []
+    /// Files that may be backups, and that are used only if they are named.
+    package var aside: [Aside] = []
+
+    package struct Aside: Sendable {
+        package var address: BackupAddress
+        /// Why, and how to use it: a sentence without its subject.
+        package var reason: String
+    }
 }
 
 extension Places {
@@ -16,6 +26,7 @@ extension Places {
     /// - Returns: nil if it is one file or the data folder of a member, or if nothing is there.
     package func folder(at address: BackupAddress) async throws(BackupProblem) -> BackupFolder? {
         if let path = path(of: address) {
+            if let warning = address.warningIfLocal { warn(warning) }
             return isFolder(path) && !EtcdDatabase.isDataFolder(path) ? try await content(of: address) : nil
         }
         // An object can have the name of a folder, too. Then the slash decides.
@@ -25,31 +36,73 @@ extension Places {
             guard folder.isEmpty, !address.name.isEmpty else { return folder }
             return (try? await facts(of: single)) == nil ? folder : nil
         }
+        if of(address) is any BatchPlace { return try await folderAskingAtOnce(at: address) }
         do throws(BackupProblem) { if try await facts(of: single) != nil { return nil } } catch {
             // A policy can deny this name, and allow those below it.
             guard error.kind == .denied else { throw error }
         }
         do throws(BackupProblem) {
             let folder = try await content(of: address)
-            return folder.isEmpty ? nil : folder
+            return folder.isEmpty && folder.aside.isEmpty ? nil : folder
         } catch {
             guard error.kind == .denied else { throw error }
             return nil
         }
     }
 
+    /// Where each request takes a login, it asks for the file and for the folder at the same time.
+    private func folderAskingAtOnce(at address: BackupAddress) async throws(BackupProblem) -> BackupFolder? {
+        let (listing, file): (Result<Listing, BackupProblem>, Result<StoredFacts?, BackupProblem>) = await both(
+            {
+                do throws(BackupProblem) { return .success(try await FollowedPlace.files(in: address, self)) } catch {
+                    return .failure(error)
+                }
+            },
+            {
+                do throws(BackupProblem) { return .success(try await self.of(address).size(of: address.name)) } catch {
+                    return .failure(error)
+                }
+            })
+        do throws(BackupProblem) { if try file.get() != nil { return nil } } catch {
+            guard error.kind == .denied else { throw error }
+        }
+        let folder = try await content(of: address, try listing.get())
+        return folder.isEmpty && folder.aside.isEmpty ? nil : folder
+    }
+
     private func content(of address: BackupAddress) async throws(BackupProblem) -> BackupFolder {
-        let files = try await FollowedPlace.files(in: address, self)
-        let followed = FollowedPlace(address, files)
+        try await content(of: address, try await FollowedPlace.files(in: address, self))
+    }
+
+    private func content(of address: BackupAddress, _ listing: Listing) async throws(BackupProblem) -> BackupFolder {
+        var folder = BackupFolder(backups: [], followed: FollowedPlace(address, listing.files), gaps: listing.gaps)
         let start = address.appending("").name.count
-        let others = files.map { address.naming($0.name) }.filter { file in
+        var others: [BackupAddress] = []
+        for file in listing.files.map({ address.naming($0.name) }) where folder.followed?.contains(file) != true {
             let name = file.name.dropFirst(start)
+            guard Self.mayBeBackup(name) else { continue }
             // In a folder of this host, only followers have folders of their own.
-            let isBelow = path(of: file) != nil && name.contains("/")
-            return !isBelow && followed?.contains(file) != true && Self.mayBeBackup(name)
-        }.sorted { $0.name < $1.name }
-        let found = try await each(others) { file async throws(BackupProblem) in await self.isBackup(file) }
-        return BackupFolder(backups: zip(others, found).filter(\.1).map(\.0), followed: followed)
+            if path(of: file) == nil || !name.contains("/") {
+                others.append(file)
+            } else if BackupFolder.isNameOfSnapshot(file.name) {
+                folder.aside.append(.init(address: file, reason: BackupFolder.furtherDown))
+            }
+        }
+        others.sort { $0.name < $1.name }
+        let kinds = try await each(others) { file async throws(BackupProblem) in await self.kind(of: file) }
+        for (file, kind) in zip(others, kinds) {
+            switch kind {
+            case .value(.snapshot): folder.backups.append(file)
+            case .value(.archive(let archive)):
+                folder.aside.append(
+                    .init(address: file, reason: "is \(archive.kind); \(archive.advice(for: "\(file)"))"))
+            case .absent: break
+            case .unreadable(let reason):
+                folder.gaps.append("\(reason); it may be a backup, and is left out: check its permissions and its disk")
+            }
+        }
+        folder.gaps.forEach(noteGap)
+        return folder
     }
 
     /// Leaves out hidden files, exported keys, followed places further down, and what etcdctl, rclone or a script is still writing.
@@ -59,16 +112,36 @@ extension Places {
             && !name.contains(/\.(json|ya?ml)(\.(zst|age))*$/)
     }
 
-    /// A snapshot can have any name. A file with the name of one counts even if it is damaged.
-    private func isBackup(_ file: BackupAddress) async -> Bool {
-        if file.name.contains(/\.db(\.(zst|gz|zip|age))*$/) { return true }
+    private enum FileKind: Sendable {
+        case snapshot
+        case archive(Archive)
+    }
+
+    /// A snapshot can have any name. A file with the name of one counts even if it is damaged. Absent for other files.
+    private func kind(of file: BackupAddress) async -> Readout<FileKind> {
+        if BackupFolder.isNameOfSnapshot(file.name) { return .value(.snapshot) }
+        let start: [UInt8]
         // A compressed one shows its first page only after a whole block.
-        guard let start = try? await of(file).start(of: file.name, count: 256 << 10) else {
-            return path(of: file) == nil
+        do throws(BackupProblem) { start = try await of(file).start(of: file.name, count: 256 << 10) } catch {
+            // An object can be archived. Whoever needs it learns why it cannot be read.
+            guard let path = path(of: file) else { return .value(.snapshot) }
+            return isRegularFile(path) ? .unreadable(error.message) : .absent
         }
-        if AgeDecryption.recognizes(start) { return true }
-        guard let copy = try? UnnamedFile(), (try? await copy.write(start)) != nil else { return true }
-        return await FileThread.shared.run { withExtendedLifetime(copy) { EtcdDatabase.isSnapshot(copy.path) } }
+        if AgeDecryption.recognizes(start) { return .value(.snapshot) }
+        guard let copy = try? UnnamedFile(), (try? await copy.write(start)) != nil else { return .value(.snapshot) }
+        return await FileThread.shared.run {
+            withExtendedLifetime(copy) {
+                if EtcdDatabase.isSnapshot(copy.path) { return .value(.snapshot) }
+                return Archive(path: copy.path).map { .value(.archive($0)) } ?? .absent
+            }
+        }
+    }
+
+    /// When files were written, as their names and dates tell, in milliseconds since 1970.
+    package func times(of files: [BackupAddress]) async throws(BackupProblem) -> [Int64] {
+        try await each(files) { file async throws(BackupProblem) in
+            Self.identity(of: file, try await self.of(file).size(of: file.name), nil).taken
+        }
     }
 
     /// What these backups are; their paths are their addresses. A file that cannot be read, and an object that this tool did
@@ -82,8 +155,18 @@ extension Places {
         let path = path(of: backup)
         if let path, let plain = await FileThread.shared.run({ try? BackupIdentity(path: path) }) { return plain }
         let facts = try await facts(of: backup)
-        let header = path == nil ? nil : await ageHeader(of: backup)
-        let notes = BackupNotes(facts?.metadata ?? [:]) ?? header.flatMap { BackupNotes(words: $0.notes) }
+        let notes = path == nil ? BackupNotes(facts?.metadata ?? [:]) : await notesInHeader(of: backup)
+        return Self.identity(of: backup, facts, notes)
+    }
+
+    /// What the header of an encrypted backup says about it; nil for every other file.
+    package func notesInHeader(of backup: BackupAddress) async -> BackupNotes? {
+        await ageHeader(of: backup).flatMap { BackupNotes(words: $0.notes) }
+    }
+
+    private static func identity(of backup: BackupAddress, _ facts: StoredFacts?, _ notes: BackupNotes?)
+        -> BackupIdentity
+    {
         let now = Timestamp.now()
         var identity = BackupIdentity(
             path: "\(backup)", members: notes?.members ?? [], revision: notes?.revision ?? 0,
@@ -121,4 +204,16 @@ extension Places {
 extension BackupFolder {
     /// Whether it has no backup of any kind.
     package var isEmpty: Bool { backups.isEmpty && followed == nil }
+
+    /// What a command that shows or checks all backups says about those that it leaves out; nil if there are none.
+    package var noteOnAside: String? {
+        aside.max { $0.address.name < $1.address.name }.map { last in
+            "left out\(aside.count > 1 ? ", with \(aside.count - 1) more" : ""): \(last.address) \(last.reason)"
+        }
+    }
+
+    /// Why a backup in a folder further down is not used.
+    package static let furtherDown = "is in a folder further down; to use it, name that folder"
+
+    static func isNameOfSnapshot(_ name: String) -> Bool { name.contains(/\.db(\.(zst|gz|zip|age))*$/) }
 }

@@ -1,4 +1,5 @@
 package import EtcdSnapshot
+import Glibc
 package import ObjectStorage
 package import SystemTools
 
@@ -28,6 +29,10 @@ package struct BackupProblem: Error, Sendable, Equatable {
     package var advice: String
     /// Whether the store may accept the same request later.
     package private(set) var isTemporary = false
+    /// Whether the place has no space left.
+    package private(set) var isFull = false
+    /// Nil unless the file is one that another program must unpack.
+    package private(set) var archive: Archive?
 
     package init(_ kind: Kind, _ message: String, advice: String = "") {
         self.kind = kind
@@ -35,7 +40,16 @@ package struct BackupProblem: Error, Sendable, Equatable {
         self.advice = advice
     }
 
-    package init(_ problem: FileProblem) { self.init(.place, "\(problem)") }
+    package init(_ problem: FileProblem) {
+        self.init(.place, "\(problem)")
+        isFull = [ENOSPC, EDQUOT].contains(problem.code)
+    }
+
+    /// A store that has no space left.
+    init(full message: String) {
+        self.init(.database(.unwritable), message, advice: "free space there")
+        isFull = true
+    }
 
     /// A temporary copy cannot be written.
     init(temporary problem: FileProblem) {
@@ -50,6 +64,7 @@ package struct BackupProblem: Error, Sendable, Equatable {
 
     package init(_ error: SnapshotError) {
         self.init(error.kind == .cancelled ? .cancelled : .database(error.kind), error.message, advice: error.advice)
+        archive = error.archive
     }
 
     package init(_ error: StoreError) {
@@ -65,7 +80,7 @@ package struct BackupProblem: Error, Sendable, Equatable {
             case .exists, .failed: .place
             }
         self.init(kind, error.message, advice: error.advice)
-        isTemporary = error.isTemporary
+        (isTemporary, isFull) = (error.isTemporary, error.kind == .full)
     }
 
     /// Whether it concerns one file, so that another backup may still be read.

@@ -47,11 +47,16 @@ package struct BackupReader: Sendable {
 
     /// Reads a file with changes, and checks its digest.
     package func read(_ segment: FollowedPlace.Segment) async throws(BackupProblem) -> ChangeSegment {
+        try await read(segment, stored: nil)
+    }
+
+    /// - Parameter stored: its bytes, if they were fetched already.
+    private func read(_ segment: FollowedPlace.Segment, stored: [UInt8]?) async throws(BackupProblem) -> ChangeSegment {
         var bytes: [UInt8] = []
         do throws(BackupProblem) {
             let tooLarge = BackupProblem(.damaged, ChangeSegment.tooLarge("\(segment.address)").message)
             guard segment.bytes <= ChangeSegment.largest else { throw tooLarge }
-            _ = try await read(segment.address, nil) { piece throws(BackupProblem) in
+            _ = try await read(segment.address, stored: stored, nil) { piece throws(BackupProblem) in
                 guard bytes.count + piece.count <= ChangeSegment.largest else { throw tooLarge }
                 bytes += piece
             }
@@ -72,25 +77,38 @@ package struct BackupReader: Sendable {
     package func read<Failure>(
         _ segments: [FollowedPlace.Segment],
         _ take: (FollowedPlace.Segment, Result<ChangeSegment, BackupProblem>) async throws(Failure) -> Void
+    ) async throws(Failure) { try await read(segments, in: SegmentBatches(segments, places), take) }
+
+    func read<Failure>(
+        _ segments: [FollowedPlace.Segment], in batches: SegmentBatches?,
+        _ take: (FollowedPlace.Segment, Result<ChangeSegment, BackupProblem>) async throws(Failure) -> Void
     ) async throws(Failure) {
         var reading: [Task<Result<ChangeSegment, BackupProblem>, Never>] = []
         defer { for task in reading { task.cancel() } }
         var (rest, bytes) = (segments[...], Int64(0))
-        let most = segments.first.map { places.of($0.address).readsAtOnce } ?? 1
+        // Each read at a time needs a connection, which is worth its handshake only for several files.
+        let most = min(segments.first.map { places.of($0.address).readsAtOnce } ?? 1, max(segments.count / 4, 4))
         for segment in segments {
             // Files are compressed, and take several times their size in memory.
             while reading.count < 2 || reading.count < most && bytes < 4 << 20, let next = rest.popFirst() {
                 bytes += min(next.bytes, 4 << 20)
                 reading.append(
                     Task {
-                        do throws(BackupProblem) { return .success(try await read(next)) } catch {
+                        let stored = await batches?.bytes(of: next.address)
+                        do throws(BackupProblem) { return .success(try await read(next, stored: stored)) } catch {
                             return .failure(error)
                         }
                     })
             }
             bytes -= min(segment.bytes, 4 << 20)
             let stopped = BackupProblem(.cancelled, "reading the changes was cancelled")
-            try await take(segment, Task.isCancelled ? .failure(stopped) : await reading.removeFirst().value)
+            let first = reading.removeFirst()
+            let result = await withTaskCancellationHandler {
+                await first.value
+            } onCancel: {
+                first.cancel()
+            }
+            try await take(segment, Task.isCancelled ? .failure(stopped) : result)
         }
     }
 
@@ -100,10 +118,11 @@ package struct BackupReader: Sendable {
 
     /// Calls `take` with the decrypted pieces of a file. Returns its date.
     private func read(
-        _ address: BackupAddress, _ progress: SnapshotProgress?, _ take: ([UInt8]) async throws(BackupProblem) -> Void
+        _ address: BackupAddress, stored: [UInt8]? = nil, _ progress: SnapshotProgress?,
+        _ take: ([UInt8]) async throws(BackupProblem) -> Void
     ) async throws(BackupProblem) -> Timestamp? {
         var (decryption, first): (AgeDecryption?, StoredFacts?) = (nil, nil)
-        try await places.of(address).read(address.name) { piece, facts async throws(BackupProblem) in
+        func add(_ piece: [UInt8], _ facts: StoredFacts) async throws(BackupProblem) {
             if first == nil {
                 first = facts
                 progress?.expect(Int(facts.bytes))
@@ -115,6 +134,11 @@ package struct BackupReader: Sendable {
             }
             try await take(content)
             progress?.advance(piece.count)
+        }
+        if let stored {
+            try await add(stored, StoredFacts(bytes: Int64(stored.count), modified: nil))
+        } else {
+            try await places.of(address).read(address.name, add)
         }
         let rest: [UInt8]
         do throws(AgeProblem) { rest = try decryption?.finish() ?? [] } catch { throw problem(error, address) }

@@ -46,6 +46,8 @@ package struct BackupSeries: Sendable {
         package var bytes: Int64
         /// Whether the store does not let it be deleted yet.
         package var isLocked: Bool
+        /// Whether it is not needed even without the new backup, as after `keep` was lowered.
+        package var isSpare: Bool
     }
 
     /// A folder, or the beginning of the names in a bucket, with its last slash.
@@ -94,6 +96,7 @@ package struct BackupSeries: Sendable {
         // A member that was wiped has its old id. What it has lost is kept as if no backup had been taken since.
         let ahead = own.filter { $0.revision > new.revision }.sorted { $0.path > $1.path }
         let surplus = asked.subtracting(retention.kept(ahead.map { Self.time(in: $0.path) }).map { ahead[$0].path })
+        let needed = kept(own, retention, countingNew: false)
         let unread = found.count(where: \.members.isEmpty)
         others += [
             (
@@ -107,7 +110,9 @@ package struct BackupSeries: Sendable {
         for file in alike.sorted(by: { $0.name < $1.name }) where surplus.contains("\(address(of: file.name))") {
             let address = address(of: file.name)
             let isLocked = try await places.facts(of: address)?.isLocked ?? false
-            result.append(Surplus(address: address, bytes: file.bytes, isLocked: isLocked))
+            result.append(
+                Surplus(
+                    address: address, bytes: file.bytes, isLocked: isLocked, isSpare: !needed.contains("\(address)")))
         }
         return (result, Self.notes(others))
     }
@@ -124,14 +129,14 @@ package struct BackupSeries: Sendable {
 
     /// Backups are ordered by the times in their names, and by their revisions. A clock that was behind once, or a restore,
     /// makes these differ; both orders then keep their newest ones.
-    private func kept(_ backups: [BackupIdentity], _ retention: Retention) -> Set<String> {
+    private func kept(_ backups: [BackupIdentity], _ retention: Retention, countingNew: Bool = true) -> Set<String> {
         let byName = backups.sorted { $0.path > $1.path }
         let byRevision = backups.sorted { ($0.revision, $0.path) > ($1.revision, $1.path) }
         // The new backup is the newest of all, and of its day, week, month and year.
-        let times = ([ownName] + byName.map(\.path)).map(Self.time)
-        let places = retention.kept(times)
-        return Set(places.filter { $0 > 0 }.map { byName[$0 - 1].path })
-            .union(byRevision.prefix(retention.newest - 1).map(\.path))
+        let new = countingNew ? [ownName] : []
+        let places = retention.kept((new + byName.map(\.path)).map(Self.time))
+        return Set(places.filter { $0 >= new.count }.map { byName[$0 - new.count].path })
+            .union(byRevision.prefix(retention.newest - new.count).map(\.path))
     }
 
     /// Deletes the temporary files of such backups that dead processes have left.
@@ -148,7 +153,7 @@ package struct BackupSeries: Sendable {
     private func address(of name: String) -> BackupAddress { newest.naming(folder + name) }
 
     private func files(_ places: Places) async throws(BackupProblem) -> [StoredFile] {
-        try await places.of(newest).list(folder + prefix) { _ in false }
+        try await places.of(newest).list(folder + prefix) { _ in false }.files
             .map { StoredFile(name: String($0.name.dropFirst(folder.count)), bytes: $0.bytes) }
     }
 }

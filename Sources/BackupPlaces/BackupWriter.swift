@@ -20,11 +20,19 @@ package actor BackupWriter {
     private let compression: ZstdCompression?
     private var encryption: AgeEncryption?
     private var written: Int64 = 0
+    /// Nil if each write waits for the place.
+    private let backlog: Backlog?
+    /// Moves the backlog to the file, and ends when it is empty.
+    private var sending: Task<Void, Never>?
+    private var hasMore = false
+    /// Why the place has not taken the file.
+    private(set) var failure: BackupProblem?
 
     init(
         _ address: BackupAddress, in place: any Place, replacing: Bool, _ encoding: BackupEncoding,
-        _ notes: BackupNotes?
+        _ notes: BackupNotes?, spools: Bool
     ) async throws(BackupProblem) {
+        backlog = spools ? Backlog() : nil
         compression = encoding.compresses ? ZstdCompression() : nil
         guard !encoding.compresses || compression != nil else {
             throw BackupProblem(
@@ -49,11 +57,21 @@ package actor BackupWriter {
     /// Makes the backup visible. Returns its size.
     func commit() async throws(BackupProblem) -> Int64 {
         try await send([], ends: true)
-        try await file.commit()
+        let sending = sending
+        await withTaskCancellationHandler {
+            await sending?.value
+        } onCancel: {
+            sending?.cancel()
+        }
+        try await attempt { () async throws(BackupProblem) in try await file.commit() }
         return written
     }
 
-    func discard() async { await file.discard() }
+    func discard() async {
+        sending?.cancel()
+        await sending?.value
+        await file.discard()
+    }
 
     private func send(_ content: [UInt8], ends: Bool) async throws(BackupProblem) {
         var bytes = content
@@ -65,8 +83,40 @@ package actor BackupWriter {
         }
         guard !bytes.isEmpty else { return }
         written += Int64(bytes.count)
-        try await file.write(bytes)
+        guard let backlog else {
+            return try await attempt { () async throws(BackupProblem) in try await file.write(bytes) }
+        }
+        while failure == nil, await !backlog.add(bytes) {
+            do { try await Task.sleep(for: .milliseconds(5)) } catch { throw Self.cancelled }
+        }
+        if let failure { throw failure }
+        hasMore = true
+        sending = sending ?? Task { await drain(backlog) }
     }
+
+    private func drain(_ backlog: Backlog) async {
+        try? await attempt { () async throws(BackupProblem) in
+            while hasMore {
+                hasMore = false
+                while let piece = try await backlog.take() {
+                    guard !Task.isCancelled else { throw Self.cancelled }
+                    try await file.write(piece)
+                }
+            }
+            sending = nil
+        }
+    }
+
+    /// After a failure, a piece is missing, so nothing more is tried.
+    private func attempt(_ work: () async throws(BackupProblem) -> Void) async throws(BackupProblem) {
+        if let failure { throw failure }
+        do throws(BackupProblem) { try await work() } catch {
+            failure = error
+            throw error
+        }
+    }
+
+    private static let cancelled = BackupProblem(.cancelled, "writing the backup was cancelled")
 
     private static func expect(_ bytes: [UInt8]?, _ problem: String) throws(BackupProblem) -> [UInt8] {
         if let bytes { return bytes }

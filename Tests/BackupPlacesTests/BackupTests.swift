@@ -97,8 +97,38 @@ struct BackupTests {
     func addresses() {
         #expect(BackupAddress("backups/a.db") == .file("backups/a.db"))
         #expect(BackupAddress("s3://backups/a/b.db") == .object(bucket: "backups", name: "a/b.db"))
-        for wrong in ["s3://", "s3://x", "s3://backups", "s3://backups/", "s3://backups/a//b", "s3://Backups/a"] {
+        for wrong in [
+            "s3://", "s3://x", "s3://backups", "s3://backups/", "s3://backups/a//b", "s3://back ups/a", "s3://../a",
+        ] {
             #expect(BackupAddress(wrong).problem != nil, "\(wrong)")
         }
+        for right in ["s3://etcd_backups/a", "s3://Backups/a"] { #expect(BackupAddress(right).problem == nil) }
+    }
+
+    @Test("Without a second colon, rclone: begins a path, or names the top folder of a remote")
+    func remotes() {
+        #expect(BackupAddress("rclone:nas:a") == .remote("nas", path: "a"))
+        #expect(BackupAddress("rclone:nas") == .remote("nas", path: ""))
+        #expect(BackupAddress("rclone:old/a.db") == .file("rclone:old/a.db"))
+        #expect(BackupAddress(new: "rclone:a.db") == .file("rclone:a.db"))
+        for path in ["nas:etcd", "me@nas2:/etcd", "rclone:old/a.db"] {
+            #expect(BackupAddress(path).warningIfLocal != nil, "\(path)")
+        }
+        for path in ["./nas:etcd", "/nas:etcd", "etcd-02:30.db", "rclone:nas:etcd", "s3://b/a"] {
+            #expect(BackupAddress(path).warningIfLocal == nil, "\(path)")
+        }
+    }
+
+    @Test("A file that cannot be read is a gap, and no other file is")
+    func unreadable() async throws {
+        let place = MemoryPlace(hasPaths: true)
+        let folder = try TemporaryFolder()
+        defer { folder.remove() }
+        try "text".write(toFile: folder.file("notes"), atomically: true, encoding: .utf8)
+        (place[folder.file("notes")], place[folder.file("a.db")]) = (Array("text".utf8), [1])
+        let (places, top) = (Places { _ in place }, BackupAddress.object(bucket: "disk", name: folder.path))
+        #expect(try await places.folder(at: top)?.gaps == [])
+        place.closeFiles()
+        #expect(try await places.folder(at: top)?.gaps.map { $0.contains("notes cannot be opened") } == [true])
     }
 }

@@ -47,6 +47,35 @@ struct LoginTests {
         }
     }
 
+    @Test("The keys of a profile are used if the store denies its role")
+    func deniedRole() async throws {
+        let server = try BucketServer()
+        let setting = try LoginSetting(
+            config: """
+                [default]
+                role_arn = arn:other
+                source_profile = default
+                aws_access_key_id = \(BucketServer.keys.id)
+                aws_secret_access_key = \(BucketServer.keys.secret)
+                """)
+        let variables = ["AWS_ENDPOINT_URL_S3": server.url, "AWS_REGION": BucketServer.region]
+        let bucket = Bucket(try await setting.settings(variables))
+        for name in ["a", "b"] { try await bucket.put(name, [1]) }
+        #expect(server.requests.map { $0.fields["authorization"]?.contains("=key1/") } == [true, false, false])
+        #expect(try await ObjectDownload(Bucket(try await setting.settings(variables)), "a").next() == [1])
+        #expect(setting.warnings.map { $0.contains("testkey of the profile is used instead") } == [true, true])
+    }
+
+    @Test("Settings for other hosts of Amazon get a warning, unless an endpoint is set")
+    func otherHosts() async throws {
+        let setting = try LoginSetting(config: "[default]\nuse_dualstack_endpoint = true\n" + Self.ownKeys)
+        _ = try await setting.settings(["AWS_USE_FIPS_ENDPOINT": "true", "AWS_ENDPOINT_URL_S3": "URL"])
+        #expect(setting.warnings.isEmpty)
+        _ = try await setting.settings(["AWS_USE_FIPS_ENDPOINT": "true"])
+        #expect(
+            setting.warnings.map { $0.prefix { $0 != " " } } == ["AWS_USE_FIPS_ENDPOINT", "use_dualstack_endpoint"])
+    }
+
     @Test("A container gets its keys with its token")
     func containerKeys() async throws {
         let setting = try LoginSetting()

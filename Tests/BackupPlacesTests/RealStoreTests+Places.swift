@@ -1,5 +1,6 @@
 import BackupPlaces
 import EtcdSandbox
+import EtcdSnapshot
 import Foundation
 import SystemTools
 import TestSupport
@@ -45,6 +46,32 @@ extension RealStoreTests {
                 "\(problem.debugDescription)")
         }
         #expect(!isRegularFile(file))
+    }
+
+    @Test("Batches are sent, read and deleted, and nothing else is")
+    func batches() async throws {
+        try await RealStore.with(.minio) { store in
+            try await store.createBucket()
+            let folder = try TemporaryFolder()
+            defer { folder.remove() }
+            let places = Places(environment: store.environment.merging(Self.rclone(folder)) { $1 })
+            let local = BackupAddress(folder.file("waiting"))
+            var names: [String] = []
+            for revision in Int64(2)..<12 {
+                var segment = ChangeSegment(cluster: 1, first: revision)
+                segment.add(revision, [.init(key: [1], written: nil)], at: revision * 1000)
+                names.append(FollowedPlace.name(revision < 7 ? "one" : "two [*]", segment))
+                try await places.write(segment.encoded(), to: local.appending(names[names.count - 1]))
+            }
+            for top in ["rclone:store:backups/a", "rclone:disk:\(folder.file("a b"))"].map({ BackupAddress($0) }) {
+                for _ in 0..<2 { try await places.copy(names, from: local, to: top) { _ in } }
+                let segments = try #require(try await FollowedPlace(top, places)).histories.flatMap(\.segments)
+                #expect(try await places.delete(all: [segments[1].address, segments[2].address]) == 0)
+                var read: [Int64?] = []
+                await BackupReader(places).read(segments) { _, result in read.append(try? result.get().first) }
+                #expect(read == [2, nil, nil, 5, 6, 7, 8, 9, 10, 11])
+            }
+        }
     }
 
     private static func rclone(_ folder: TemporaryFolder) -> [String: String] {

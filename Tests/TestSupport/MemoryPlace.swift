@@ -1,4 +1,5 @@
 package import BackupPlaces
+import ObjectStorage
 import Synchronization
 
 /// A place whose files are in memory.
@@ -7,11 +8,31 @@ package final class MemoryPlace: Place {
         var files: [String: (bytes: [UInt8], metadata: [String: String])] = [:]
         var isAway = false
         var deniesReading = false
+        var areFilesClosed = false
+        var capacity = Int.max
+        var afterWrite: @Sendable () -> Void = {}
+
+        var size: Int { files.values.reduce(0) { $0 + $1.bytes.count } }
     }
 
     private let state = Mutex(State())
 
-    package init() {}
+    private let hasPaths: Bool
+
+    /// - Parameter hasPaths: whether it stands for a folder of this host.
+    package init(hasPaths: Bool = false) { self.hasPaths = hasPaths }
+
+    /// All files, without their metadata.
+    package var content: [String: [UInt8]] {
+        get { state.withLock { $0.files.mapValues(\.bytes) } }
+        set { state.withLock { $0.files = newValue.mapValues { ($0, [:]) } } }
+    }
+
+    /// Calls `body` whenever a file was written or deleted.
+    package func afterEachWrite(_ body: @escaping @Sendable () -> Void) { state.withLock { $0.afterWrite = body } }
+
+    /// From now on, it is full with so many more bytes.
+    package func leaveRoom(_ bytes: Int) { state.withLock { $0.capacity = $0.size + bytes } }
 
     /// The names of all files, in their order.
     package var names: [String] { state.withLock { $0.files.keys.sorted() } }
@@ -24,6 +45,9 @@ package final class MemoryPlace: Place {
 
     /// Lets listings and looks at files fail, as with keys that may only write.
     package func denyReading() { state.withLock { $0.deniesReading = true } }
+
+    /// Lets reads of the files fail, and not the listings.
+    package func closeFiles() { state.withLock { $0.areFilesClosed = true } }
 
     private func expectReadable() throws(BackupProblem) {
         if state.withLock(\.deniesReading) { throw BackupProblem(.denied, "the place denies reading") }
@@ -43,14 +67,15 @@ package final class MemoryPlace: Place {
     }
 
     package func list(_ prefix: String, entering enters: @escaping @Sendable (String) -> Bool) throws(BackupProblem)
-        -> [StoredFile]
+        -> Listing
     {
         try expectReadable()
-        return try asking {
+        let files = try asking {
             $0.files.filter { $0.key.hasPrefix(prefix) }.map {
                 StoredFile(name: $0.key, bytes: Int64($0.value.bytes.count))
             }
         }
+        return Listing(files)
     }
 
     package func facts(of name: String) throws(BackupProblem) -> StoredFacts? {
@@ -62,6 +87,7 @@ package final class MemoryPlace: Place {
     }
 
     package func start(of name: String, count: Int) throws(BackupProblem) -> [UInt8] {
+        if state.withLock(\.areFilesClosed) { throw BackupProblem(.place, "\(name) cannot be opened") }
         guard let file = try asking({ $0.files[name] }) else { throw BackupProblem(.place, "\(name) does not exist") }
         return Array(file.bytes.prefix(count))
     }
@@ -80,13 +106,20 @@ package final class MemoryPlace: Place {
     package func create(_ name: String, replacing: Bool, metadata: [String: String]) -> any UnfinishedFile {
         File { bytes throws(BackupProblem) in
             try self.check(name, replacing: replacing)
+            guard try self.asking({ $0.capacity == .max || $0.size + bytes.count <= $0.capacity }) else {
+                throw BackupProblem(StoreError(.full, "the place is full"))
+            }
             try self.asking { $0.files[name] = (bytes, metadata) }
+            self.state.withLock { $0.afterWrite }()
         }
     }
 
-    package func delete(_ name: String) throws(BackupProblem) { try asking { $0.files[name] = nil } }
+    package func delete(_ name: String) throws(BackupProblem) {
+        try asking { $0.files[name] = nil }
+        state.withLock { $0.afterWrite }()
+    }
 
-    package func path(of name: String) -> String? { nil }
+    package func path(of name: String) -> String? { hasPaths ? name : nil }
 
     private final class File: UnfinishedFile {
         private var bytes: [UInt8] = []

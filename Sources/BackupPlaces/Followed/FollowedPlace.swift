@@ -41,11 +41,13 @@ package struct FollowedPlace: Sendable {
 
     /// Lists a place; nil if nothing there was stored by a follower.
     package init?(_ address: BackupAddress, _ places: Places) async throws(BackupProblem) {
-        self.init(address, try await Self.files(in: address, places))
+        let listing = try await Self.files(in: address, places)
+        listing.gaps.forEach(places.noteGap)
+        self.init(address, listing.files)
     }
 
     /// The files of a folder, and those that followers can have written below it.
-    static func files(in address: BackupAddress, _ places: Places) async throws(BackupProblem) -> [StoredFile] {
+    static func files(in address: BackupAddress, _ places: Places) async throws(BackupProblem) -> Listing {
         try await places.of(address).list(address.appending("").name) { folder in
             let parts = folder.split(separator: "/")
             return !folder.hasPrefix(".")

@@ -13,12 +13,17 @@ package struct MomentRetention: Sendable, Equatable {
 extension FollowedPlace {
     /// What is no longer needed, in the order in which to delete it: changes first, then snapshots.
     ///
-    /// - Parameter names: the histories that the follower has begun. Another follower has its own rules.
-    package func surplus(keeping retention: MomentRetention, of names: [String], now: Timestamp) -> [BackupAddress] {
+    /// - Parameters:
+    ///   - names: the histories that the follower has begun. Another follower has its own rules.
+    ///   - trustsNewest: false if the newest snapshot may be of no use, so that it must not replace older ones.
+    package func surplus(
+        keeping retention: MomentRetention, of names: [String], now: Timestamp, trustsNewest: Bool = true
+    ) -> [BackupAddress] {
         let oldest = now.adding(.zero - retention.moments)
         let own = histories.filter { $0.belongs(to: names) }
         // The oldest moment of a history is restored from the snapshot before it.
-        let bases = own.map { $0.snapshots.last { $0.time.adding(.seconds(1)) <= oldest } }
+        let doubted = trustsNewest ? nil : own.flatMap(\.snapshots).max { $0.time < $1.time }
+        let bases = own.map { $0.snapshots.last { $0.time.adding(.seconds(1)) <= oldest && $0 != doubted } }
         guard let newest = bases.compactMap({ $0?.time }).max() else { return [] }
         var (segments, older): ([Segment], [Snapshot]) = ([], [])
         for (history, base) in zip(own, bases) {

@@ -84,11 +84,17 @@ package struct MomentSearch: Sendable {
             doubts.append(Doubt("\(time) is in the future, so a clock has jumped or is wrong\(others.joined())"))
         }
         var ways = ways(to: revision, at: time, in: index, doubts)
+        var own = [lineages[index]]
         if let before = ends.last(where: { $0.0 < index && !lineages[$0.0].overlaps(lineages[index]) })?.0 {
+            if lineages[before].cluster == lineages[index].cluster { own.append(lineages[before]) }
             let earlier = StoredMoment.Earlier(
                 keys: lineages[before].keys, revision: lineages[before].lastRevision, advice: alternative(before))
             for way in ways.indices { ways[way].earlier = earlier }
         }
+        let snapshots = own.flatMap(\.histories).flatMap(\.snapshots).filter { $0.revision != revision }
+            .sorted { $0.time < $1.time }
+        let previous = snapshots.last { $0.time <= time.adding(.seconds(-86_400)) } ?? snapshots.first
+        for way in ways.indices { ways[way].previous = previous?.address }
         return ways
     }
 

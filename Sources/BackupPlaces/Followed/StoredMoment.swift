@@ -25,6 +25,8 @@ package struct StoredMoment: Sendable {
     /// How many leases got a time to live that is a guess.
     package var guessedLeases = 0
     var earlier: Earlier?
+    /// For the newest moment, the snapshot that stands for the backup of the day before.
+    package var previous: BackupAddress?
 }
 
 extension BackupReader {
@@ -73,8 +75,13 @@ extension BackupReader {
     private func restore(
         _ moment: inout StoredMoment, from base: FollowedPlace.Snapshot, _ progress: SnapshotProgress?
     ) async throws(Obstacle) -> LocalBackup {
-        let (database, start) = try await open(base, progress)
         let revision = moment.revision
+        let following = moment.history.following(base.revision).filter {
+            $0.hasChanges && $0.last > base.revision && $0.first <= revision && base.revision < revision
+        }
+        // They arrive while the snapshot does.
+        let batches = SegmentBatches(following.reversed(), places)
+        let (database, start) = try await open(base, progress)
         let later = try await blocking(nil) { () throws(SnapshotError) in try LaterChanges(after: start, upTo: revision)
         }
         // A snapshot can have more revisions than its name says.
@@ -82,7 +89,7 @@ extension BackupReader {
             $0.hasChanges && $0.last > start && $0.first <= revision && start < revision
         }
         progress?.expect(segments.reduce(0) { $0 + Int($1.bytes) })
-        try await read(segments.reversed()) { segment, result async throws(Obstacle) in
+        try await read(segments.reversed(), in: batches) { segment, result async throws(Obstacle) in
             let content: ChangeSegment
             do throws(BackupProblem) { content = try result.get() } catch { throw Obstacle(error, segment.address) }
             try Self.expect(content, as: segment)

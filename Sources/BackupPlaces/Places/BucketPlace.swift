@@ -21,11 +21,11 @@ final class BucketPlace: Place {
     }
 
     func list(_ prefix: String, entering enters: @escaping @Sendable (String) -> Bool) async throws(BackupProblem)
-        -> [StoredFile]
+        -> Listing
     {
         // Web consoles make a folder as an empty object.
-        try await using { bucket async throws(StoreError) in try await bucket.list(prefix) }
-            .filter { !$0.name.hasSuffix("/") }.map { StoredFile(name: $0.name, bytes: $0.bytes) }
+        let entries = try await using { bucket async throws(StoreError) in try await bucket.list(prefix) }
+        return Listing(entries.filter { !$0.name.hasSuffix("/") }.map { StoredFile(name: $0.name, bytes: $0.bytes) })
     }
 
     func facts(of name: String) async throws(BackupProblem) -> StoredFacts? {

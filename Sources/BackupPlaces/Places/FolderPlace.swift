@@ -4,35 +4,47 @@ import SystemTools
 /// The files of this host. A name is a path.
 struct FolderPlace: Place {
     func list(_ prefix: String, entering enters: @escaping @Sendable (String) -> Bool) async throws(BackupProblem)
-        -> [StoredFile]
+        -> Listing
     {
         let folder = prefix.lastIndex(of: "/").map { String(prefix[...$0]) } ?? ""
         return try await Self.onFileThread { () throws(FileProblem) in
-            try Self.files(in: folder, below: "", enters).filter { $0.name.hasPrefix(prefix) }
+            var listing = Listing()
+            try Self.add(folder, below: "", enters, to: &listing)
+            listing.files.removeAll { !$0.name.hasPrefix(prefix) }
+            return listing
         }
     }
 
-    private static func files(
-        in top: String, below: String, _ enters: (String) -> Bool
-    ) throws(FileProblem) -> [StoredFile] {
+    private static func add(
+        _ top: String, below: String, _ enters: (String) -> Bool, to listing: inout Listing
+    ) throws(FileProblem) {
         let folder = top + below
+        let path = folder.count > 1 ? String(folder.dropLast()) : folder.isEmpty ? "." : folder
         let names: [String]
         do throws(FileProblem) {
-            names = try namesInFolder(folder.count > 1 ? String(folder.dropLast()) : folder.isEmpty ? "." : folder)
+            names = try namesInFolder(path)
+            // Without the right to enter it, each of its files would seem to be gone.
+            guard names.isEmpty || isFolder(path + "/.") else { throw FileProblem(path, "cannot be listed", EACCES) }
         } catch {
-            // A folder beside ours can be closed, as lost+found is.
-            guard error.isMissing || error.code == EACCES && below.count(where: { $0 == "/" }) == 1 else { throw error }
-            return []
+            if error.isMissing { return }
+            // A folder beside ours can be closed.
+            guard error.code == EACCES, below.count(where: { $0 == "/" }) == 1 else { throw error }
+            return listing.addClosed(.file(folder), systemMessage(error.code))
         }
-        var found: [StoredFile] = []
         for name in names {
             if let facts = FileFacts(folder + name) {
-                found.append(StoredFile(name: folder + name, bytes: facts.bytes))
-            } else if enters(below + name), isFolder(folder + name) {
-                found += try files(in: top, below: below + name + "/", enters)
+                listing.files.append(StoredFile(name: folder + name, bytes: facts.bytes))
+            } else if isFolder(folder + name) {
+                if enters(below + name) { try add(top, below: below + name + "/", enters, to: &listing) }
+            } else if below.isEmpty, BackupFolder.isNameOfSnapshot(name), leadsAway(folder + name, from: path) {
+                listing.gaps.append("\(folder + name) is a link to another folder, and is left out; to use it, name it")
             }
         }
-        return found
+    }
+
+    /// A link such as `latest.db` usually leads to a file that is listed anyway.
+    private static func leadsAway(_ link: String, from folder: String) -> Bool {
+        isRegularFile(link) && parentFolder(of: absolutePath(link)) != absolutePath(folder)
     }
 
     func facts(of name: String) async -> StoredFacts? {

@@ -7,9 +7,11 @@ package protocol Place: Sendable {
     /// - Parameter enters: whether to look into a folder, by its name behind the prefix. A place that has no real folders
     ///   lists everything.
     func list(_ prefix: String, entering enters: @escaping @Sendable (String) -> Bool) async throws(BackupProblem)
-        -> [StoredFile]
+        -> Listing
     /// Nil if there is no such file.
     func facts(of name: String) async throws(BackupProblem) -> StoredFacts?
+    /// The same without the metadata, which can take a request of its own.
+    func size(of name: String) async throws(BackupProblem) -> StoredFacts?
     /// The first bytes of a file.
     func start(of name: String, count: Int) async throws(BackupProblem) -> [UInt8]
     /// Calls `take` with each piece of a file, and with the facts that arrive with it.
@@ -32,6 +34,34 @@ package protocol Place: Sendable {
 
 extension Place {
     package var readsAtOnce: Int { 8 }
+
+    package func size(of name: String) async throws(BackupProblem) -> StoredFacts? { try await facts(of: name) }
+}
+
+/// A place at which a request for many files takes little longer than one for a single file.
+///
+/// Names are below the folder, which ends in a slash.
+package protocol BatchPlace: Place {
+    /// Copies files of this host, in the order of their names. None is ever visible in part.
+    func send(_ names: [String], from local: String, to folder: String) async throws(BackupProblem)
+    /// Copies files to this host, and leaves out those that do not exist.
+    func fetch(_ names: [String], from folder: String, to local: String) async throws(BackupProblem)
+    func delete(_ names: [String], in folder: String) async throws(BackupProblem)
+}
+
+/// The files that a place has shown.
+package struct Listing: Sendable {
+    package var files: [StoredFile]
+    /// What could not be looked at, each with the reason and what to do.
+    package var gaps: [String] = []
+
+    package init(_ files: [StoredFile] = []) { self.files = files }
+
+    /// Notes a folder that cannot be listed. Many disks have a closed `lost+found`, which has no backups.
+    mutating func addClosed(_ folder: BackupAddress, _ reason: String) {
+        guard !folder.name.hasSuffix("lost+found/") else { return }
+        gaps.append("\(folder) cannot be listed (\(reason)), so backups in it are left out; check its permissions")
+    }
 }
 
 /// A file in a list.

@@ -5,28 +5,61 @@ import SystemTools
 package final class Places: Sendable {
     private let open: @Sendable (_ bucket: String) -> any Place
     private let environment: [String: String]
-    private let buckets = Mutex<[String: any Place]>([:])
+    private let opened = Mutex<[BackupAddress: any Place]>([:])
+    private let warnings: SaidOnce
+    private let gaps: SaidOnce
+    private let full = Atomic(false)
 
-    /// - Parameter environment: the variables that the AWS tools and rclone read.
-    package convenience init(_ choices: StoreChoices = StoreChoices(), environment: [String: String]) {
-        self.init(environment: environment) { BucketPlace($0, choices, environment: environment) }
+    /// - Parameters:
+    ///   - environment: the variables that the AWS tools and rclone read.
+    ///   - noteGap: is told of backups that may be left out; nil if that is a warning like others.
+    package convenience init(
+        _ choices: StoreChoices = StoreChoices(), environment: [String: String],
+        noteGap: (@Sendable (String) -> Void)? = nil
+    ) {
+        self.init(environment: environment, warn: choices.warn, noteGap: noteGap ?? choices.warn) {
+            BucketPlace($0, choices, environment: environment)
+        }
     }
 
     /// - Parameter open: gives the place for the name of a bucket.
-    package init(environment: [String: String] = [:], open: @escaping @Sendable (_ bucket: String) -> any Place) {
+    package convenience init(
+        environment: [String: String] = [:], open: @escaping @Sendable (_ bucket: String) -> any Place
+    ) { self.init(environment: environment, warn: { _ in }, noteGap: { _ in }, open: open) }
+
+    private init(
+        environment: [String: String], warn: @escaping @Sendable (String) -> Void,
+        noteGap: @escaping @Sendable (String) -> Void, open: @escaping @Sendable (_ bucket: String) -> any Place
+    ) {
         (self.environment, self.open) = (environment, open)
+        (warnings, gaps) = (SaidOnce(warn), SaidOnce(noteGap))
     }
 
     /// The place that has the file `address.name`.
     package func of(_ address: BackupAddress) -> any Place {
-        if case .remote(let remote, _) = address { return RclonePlace(remote, environment: environment) }
-        guard case .object(let bucket, _) = address else { return FolderPlace() }
-        return buckets.withLock { buckets in
-            let place = buckets[bucket] ?? open(bucket)
-            buckets[bucket] = place
-            return place
+        func once(_ make: () -> any Place) -> any Place {
+            opened.withLock { opened in
+                let place = opened[address.naming("")] ?? make()
+                opened[address.naming("")] = place
+                return place
+            }
+        }
+        switch address {
+        case .file: return FolderPlace()
+        case .object(let bucket, _): return once { open(bucket) }
+        case .remote(let remote, _):
+            return once { RclonePlace(Rclone(remote, environment: environment) { [warnings] in warnings.say($0) }) }
         }
     }
+
+    /// Shows a warning, once.
+    package func warn(_ message: String) { warnings.say(message) }
+
+    /// Says that backups may be left out, once.
+    package func noteGap(_ message: String) { gaps.say(message) }
+
+    /// Whether a file could not be written because its place had no space left.
+    package var wasFull: Bool { full.load(ordering: .relaxed) }
 
     /// The path with which this host opens a file; nil if it must be fetched.
     package func path(of address: BackupAddress) -> String? { of(address).path(of: address.name) }
@@ -61,20 +94,30 @@ package final class Places: Sendable {
 
     /// Writes a file, which exists only if `fill` and this function succeed.
     ///
-    /// - Parameter notes: what a snapshot says about itself where its content cannot be read.
+    /// - Parameters:
+    ///   - notes: what a snapshot says about itself where its content cannot be read.
+    ///   - spools: whether bytes wait on this host while a store is slow, so that `fill` need not.
     /// - Returns: the result of `fill`, and the size of the file.
     @discardableResult
     package func write<Value, Failure: BackupFailure>(
         _ address: BackupAddress, replacing: Bool, as encoding: BackupEncoding = BackupEncoding(),
-        notes: BackupNotes? = nil, _ fill: (BackupWriter) async throws(Failure) -> Value
+        notes: BackupNotes? = nil, spools: Bool = false, _ fill: (BackupWriter) async throws(Failure) -> Value
     ) async throws(Failure) -> (value: Value, bytes: Int64) {
         let writer = try await Failure.wrapping { () async throws(BackupProblem) in
-            try await BackupWriter(address, in: of(address), replacing: replacing, encoding, notes)
+            do throws(BackupProblem) {
+                return try await BackupWriter(
+                    address, in: of(address), replacing: replacing, encoding, notes,
+                    spools: spools && path(of: address) == nil)
+            } catch {
+                if error.isFull { full.store(true, ordering: .relaxed) }
+                throw error
+            }
         }
         do throws(Failure) {
             let value = try await fill(writer)
             return (value, try await Failure.wrapping { () async throws(BackupProblem) in try await writer.commit() })
         } catch {
+            if await writer.failure?.isFull == true { full.store(true, ordering: .relaxed) }
             await writer.discard()
             throw error
         }
@@ -88,4 +131,14 @@ package final class Places: Sendable {
             try await writer.write(bytes)
         }
     }
+}
+
+/// Passes each message on the first time.
+private final class SaidOnce: Sendable {
+    private let said = Mutex<Set<String>>([])
+    private let show: @Sendable (String) -> Void
+
+    init(_ show: @escaping @Sendable (String) -> Void) { self.show = show }
+
+    func say(_ message: String) { if said.withLock({ $0.insert(message).inserted }) { show(message) } }
 }

@@ -49,6 +49,15 @@ package struct StoreChoices: Sendable {
             name: name, endpoint: endpoint, region: region, keyCache: keyCache,
             authorities: authorities ?? found.authorities, usesPathStyle: options.usesPathStyle)
         settings.newObjectFields = options.newObjectFields
+        if endpoint == nil { found.warningsAboutHosts(in: region).forEach(warnOnce) }
+        // Earlier releases used only the keys of the profile, and the role may have no rights for the bucket.
+        if keys == nil, !usesInstanceRole, let own = found.keys, keyCache.login != .keys(own) {
+            settings.spareKeys = SpareKeys(own) { [self] in
+                warnOnce(
+                    "\(name) denies a request to the role or program of the profile; the access key \(own.id) of the profile is used instead"
+                )
+            }
+        }
         return settings
     }
 

@@ -19,6 +19,7 @@ extension Follower {
             }
         let skipsLast = board.value.skipsLast
         board.change { ($0.skipsLast, $0.status.clusterRevision) = (false, look.revision) }
+        board.change { [now = settings.now()] in $0.delay.connected = now }
         return ChangeRecorder(state, cluster: look.cluster, repeatsLast: !skipsLast, now: settings.now())
     }
 
@@ -49,6 +50,19 @@ extension Follower {
         }
         guard stores else { return }
         if recorder.isWorthStoring(at: settings.now()) { await store(&recorder) } else { announce(recorder) }
+        if look != nil { reportDelay() }
+    }
+
+    private func reportDelay() {
+        switch board.change({ $0.delay.news(at: settings.now(), interval: settings.interval) }) {
+        case .behind(let delay):
+            report(
+                "\(place) is behind: changes of the last \(delay.components.seconds) seconds are not there yet, and "
+                    + "would be lost with this host and the cluster; check the line to it, or use a nearer destination",
+                true)
+        case .caughtUp: report("\(place) has caught up", false)
+        case nil: break
+        }
     }
 
     /// Stores what has arrived before a watch ended, and draws the conclusion.

@@ -7,17 +7,15 @@ extension Follower {
     /// Moves the files that wait to the place.
     package func uploadAll() async throws(BackupProblem) {
         let (complete, base) = (board.value.complete, folder.state?.base)
-        let waiting = try await folder.waiting()
-        board.change { $0.status.waiting = waiting.reduce(0) { $0 + $1.segment.bytes } }
-        for (name, segment) in waiting {
-            try await folder.upload(segment, to: place.appending(name))
+        try await folder.upload(to: place) { arrived, waiting in
             board.change { board in
-                board.status.revision = segment.last
-                board.status.segments += 1
-                board.status.bytes += segment.bytes
-                board.status.waiting -= segment.bytes
+                board.status.revision = arrived.last?.last ?? board.status.revision
+                board.status.segments += arrived.count
+                board.status.bytes += arrived.reduce(0) { $0 + $1.bytes }
+                board.status.waiting = waiting
             }
         }
+        if let complete { board.change { $0.delay.uploaded = complete } }
         guard let complete, let base, let state = folder.state, base == state.base else { return }
         // Changes from before the first snapshot cannot be restored.
         guard complete.milliseconds >= state.snapshot ?? 0 else { return }
@@ -47,29 +45,28 @@ extension Follower {
         if needsProof || state.needs(offer, now: settings.now()) { try await takeSnapshot(offer, for: state) }
     }
 
-    /// Deletes what retention no longer keeps: after a snapshot, and each hour.
-    package func deleteSurplus() async throws(StepFailure) {
-        let now = settings.now()
-        guard let retention = settings.retention, let state = folder.state, state.base != nil, board.value.isChecked,
-            Self.isHourOver(since: board.value.thinned, now)
-        else { return }
+    /// Deletes what retention no longer keeps: after a snapshot, and each hour. It needs no new snapshot, which a full
+    /// place may not take before.
+    ///
+    /// - Returns: whether it has deleted anything.
+    @discardableResult
+    package func deleteSurplus() async throws(StepFailure) -> Bool {
+        let (now, known) = (settings.now(), board.value)
+        guard let retention = settings.retention, let state = folder.state,
+            state.base == nil ? known.isConfirmed : known.isChecked, Self.isHourOver(since: known.thinned, now)
+        else { return false }
         board.change { $0.thinned = now }
-        var locked = 0
-        do throws(BackupProblem) {
+        let (surplus, locked) = try await StepFailure.wrapping { () async throws(BackupProblem) in
             // Changes without their snapshot are of no use, and a snapshot without changes is.
-            for address in try await FollowedPlace(place, places)?.surplus(
-                keeping: retention, of: state.histories, now: now) ?? []
-            {
-                if try await places.facts(of: address)?.isLocked == true {
-                    locked += 1
-                } else {
-                    try await places.delete(address)
-                }
-            }
-        } catch { throw StepFailure(error) }
+            let surplus =
+                try await FollowedPlace(place, places)?.surplus(
+                    keeping: retention, of: state.histories, now: now, trustsNewest: state.base != nil) ?? []
+            return (surplus.count, try await places.delete(all: surplus))
+        }
         if locked > 0 {
             report("the store still locks \(HumanValue.count(locked, "older file")), so they remain", false)
         }
+        return surplus > locked
     }
 
     /// Stores the rest, and says until when a restore is possible.
@@ -89,13 +86,13 @@ extension Follower {
     }
 
     /// Looks for the last snapshot, and each hour for all changes since.
-    private func checkPlace() async throws(BackupProblem) {
+    func checkPlace() async throws(BackupProblem) {
         guard let state = folder.state, let base = state.base else { return }
         let now = settings.now()
         var problem: String?
         if base.recipients != recipients {
             problem = "the keys to encrypt for are other ones than before"
-        } else if try await places.facts(of: place.appending(base.name))?.bytes != base.bytes {
+        } else if try await places.of(place).size(of: place.appending(base.name).name)?.bytes != base.bytes {
             problem = "\(place) no longer has the snapshot \(base.name)"
         } else if Self.isHourOver(since: board.value.listed, now) {
             let waiting = try await folder.waiting().first { $0.name.hasPrefix(state.history + "/") }

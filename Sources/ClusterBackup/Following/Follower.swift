@@ -68,6 +68,7 @@ package struct Follower: Sendable {
     /// - Throws: why it cannot begin. Later, it waits for the cluster and the place as long as it takes.
     package func run() async throws(StepFailure) {
         try await expectWritablePlace()
+        if let warning = place.warningIfLocal { report(warning, true) }
         if let known = folder.state {
             report("history \(known.history) continues after revision \(known.revision)", false)
             board.change {
@@ -157,42 +158,51 @@ package struct Follower: Sendable {
     }
 
     private func keepTending() async {
-        var troubles = (snapshot: Trouble(), retention: Trouble())
         var (last, deletesFrom) = (settings.now(), ContinuousClock.now)
         while !Task.isCancelled {
             // A clock that jumps ahead would make everything seem old.
             if settings.now().since(last) > .seconds(3600) { deletesFrom = .now + .seconds(3600) }
-            let isTended = await reporting(
-                &troubles.snapshot, "a snapshot is due, or the destination must be checked, and that failed"
-            ) {
-                () async throws(StepFailure) in try await keepBase()
-            }
-            if isTended, ContinuousClock.now >= deletesFrom {
-                _ = await reporting(&troubles.retention, "old files cannot be deleted") {
-                    () async throws(StepFailure) in try await deleteSurplus()
-                }
-            }
+            let (isTended, hasFreed) = await tend(deletes: ContinuousClock.now >= deletesFrom)
             last = settings.now()
+            // The snapshot may fit now.
+            if !isTended, hasFreed { continue }
             if !isTended { try? await Task.sleep(for: .seconds(10)) }
             // For a minute, or until there is something to do.
-            for _ in 0..<240 where !Task.isCancelled {
+            for step in 1...240 where !Task.isCancelled {
                 try? await Task.sleep(for: .milliseconds(250))
+                // The next round reports what fails here.
+                if isTended, [80, 160].contains(step), !board.value.mayNotRead { try? await checkPlace() }
                 if case let now = board.value, now.isConfirmed, !now.isChecked || folder.state?.base == nil { break }
             }
         }
     }
 
+    /// Takes a snapshot if one is due, and deletes what is no longer kept, also if the snapshot has failed.
+    @discardableResult
+    package func tend(deletes: Bool = true) async -> (isTended: Bool, hasFreed: Bool) {
+        let isTended = await reporting(
+            \.snapshotTrouble, "a snapshot is due, or the destination must be checked, and that failed"
+        ) { () async throws(StepFailure) in try await keepBase() }
+        guard deletes else { return (isTended, false) }
+        var hasFreed = false
+        _ = await reporting(\.retentionTrouble, "old files cannot be deleted") { () async throws(StepFailure) in
+            hasFreed = try await deleteSurplus()
+        }
+        return (isTended, hasFreed)
+    }
+
     /// Reports a failure of `work` once; returns whether it succeeded.
-    private func reporting(_ trouble: inout Trouble, _ what: String, _ work: () async throws(StepFailure) -> Void) async
-        -> Bool
-    {
+    private func reporting(
+        _ trouble: WritableKeyPath<FollowerBoard.Value, Trouble>, _ what: String,
+        _ work: () async throws(StepFailure) -> Void
+    ) async -> Bool {
         do throws(StepFailure) { try await work() } catch {
-            if !Task.isCancelled, trouble.isNew(error.message) {
+            if !Task.isCancelled, board.change({ $0[keyPath: trouble].isNew(error.message) }) {
                 report("\(what): \(error.message)\(error.help.map { "; \($0)" } ?? "")", true)
             }
             return false
         }
-        if trouble.end() { report("\(place) is kept up again", false) }
+        if board.change({ $0[keyPath: trouble].end() }) { report("\(place) is kept up again", false) }
         return true
     }
 }
@@ -214,6 +224,9 @@ final class FollowerBoard: Sendable {
         /// When the place was last listed to check it, and to delete.
         var listed: Timestamp?
         var thinned: Timestamp?
+        var delay = UploadDelay()
+        var snapshotTrouble = Trouble()
+        var retentionTrouble = Trouble()
     }
 
     private let state = Mutex(Value())
@@ -223,7 +236,7 @@ final class FollowerBoard: Sendable {
 
     var value: Value { state.withLock { $0 } }
 
-    func change(_ change: (inout Value) -> Void) { state.withLock { change(&$0) } }
+    func change<Answer: Sendable>(_ change: (inout Value) -> Answer) -> Answer { state.withLock { change(&$0) } }
 
     /// Says that there may be something to upload.
     func ring() { bell.1.yield() }

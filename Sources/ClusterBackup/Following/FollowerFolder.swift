@@ -15,6 +15,16 @@ package final class FollowerFolder: Sendable {
     private let places: Places
     private let lock: Int32?
     private let current: Mutex<FollowerState?>
+    /// The newest file that waits. Its content is kept, because the file can be encrypted.
+    private let newest = Mutex<Newest?>(nil)
+    private let turns = Turns()
+
+    private struct Newest {
+        var history: String
+        var content: ChangeSegment
+        /// Whether an upload has it, or has had it.
+        var isTaken = false
+    }
 
     /// The folder for a place, which is created if it does not exist, and locked.
     ///
@@ -82,9 +92,28 @@ package final class FollowerFolder: Sendable {
     // MARK: Files that wait
 
     /// Stores changes until they are uploaded, in the form that the place gets.
+    ///
+    /// If the file before them still waits, one with both replaces it. A kill in between leaves two files that begin with
+    /// the same revision, which readers accept.
     func store(_ segment: ChangeSegment, in history: String, as encoding: BackupEncoding) async throws(BackupProblem) {
-        try await places.write(
-            segment.encoded(), to: address.appending(FollowedPlace.name(history, segment)), as: encoding)
+        try await turns.take { () async throws(BackupProblem) in
+            let before = newest.withLock { $0 }.flatMap { $0.history == history && !$0.isTaken ? $0.content : nil }
+            let merged = before.flatMap { Self.areSmall($0, segment) ? $0.merged(with: segment) : nil }
+            let name = FollowedPlace.name(history, merged ?? segment)
+            try await places.write((merged ?? segment).encoded(), to: address.appending(name), as: encoding)
+            newest.withLock { $0 = Newest(history: history, content: merged ?? segment) }
+            guard merged != nil, let replaced = before.map({ FollowedPlace.name(history, $0) }), replaced != name else {
+                return
+            }
+            // If it stays, it is only stored twice.
+            try? await places.delete(address.appending(replaced))
+        }
+    }
+
+    /// A merged file is written again with each interval, and its name has only its last time.
+    private static func areSmall(_ first: ChangeSegment, _ second: ChangeSegment) -> Bool {
+        first.size + second.size <= 1 << 20
+            && (second.marks.last?.time ?? 0) - (first.marks.first?.time ?? 0) <= 300_000
     }
 
     /// The files that wait, the oldest first, with their names below the place.
@@ -94,9 +123,30 @@ package final class FollowerFolder: Sendable {
         }
     }
 
-    /// Moves a file to the place.
-    func upload(_ segment: FollowedPlace.Segment, to target: BackupAddress) async throws(BackupProblem) {
-        try await places.write(try await places.bytes(of: segment.address), to: target)
-        try await places.delete(segment.address)
+    /// Moves the files that wait to the place.
+    ///
+    /// - Parameter progress: is told what has arrived, and how many bytes still wait; the first time, before anything has.
+    func upload(
+        to place: BackupAddress, progress: (_ arrived: [FollowedPlace.Segment], _ waiting: Int64) -> Void
+    ) async throws(BackupProblem) {
+        let files = try await turns.take { () async throws(BackupProblem) in
+            let files = try await waiting()
+            newest.withLock { $0?.isTaken = true }
+            return files
+        }
+        let segments = Dictionary(files.map { ($0.name, $0.segment) }) { first, _ in first }
+        var bytes = files.reduce(0) { $0 + $1.segment.bytes }
+        progress([], bytes)
+        do throws(BackupProblem) {
+            try await places.copy(files.map(\.name), from: address, to: place) { names async throws(BackupProblem) in
+                let arrived = names.compactMap { segments[$0] }
+                for segment in arrived { try await places.delete(segment.address) }
+                bytes -= arrived.reduce(0) { $0 + $1.bytes }
+                progress(arrived, bytes)
+            }
+        } catch {
+            newest.withLock { $0?.isTaken = false }
+            throw error
+        }
     }
 }

@@ -6,10 +6,11 @@ extension MomentsRecord {
     /// Lists the backups at an address.
     package init(_ source: BackupSource) async throws(BackupProblem) {
         let (folder, places) = (try await source.folder(), source.reader.places)
+        if let note = folder?.noteOnAside { places.warn(note) }
         var backups: [Snapshot] = []
         let files = folder?.backups ?? [source.address.withoutSlash]
         for (file, identity) in zip(files, try await places.identities(of: files)) {
-            var facts = try await places.facts(of: file)
+            var facts = try await places.of(file).size(of: file.name)
             if facts == nil, places.path(of: file) != nil {
                 facts = try await places.facts(of: file.appending("member/snap/db"))
             }

@@ -21,9 +21,11 @@ package struct BackupSource: Sendable {
     package func folder() async throws(BackupProblem) -> BackupFolder? {
         let folder = try await reader.places.folder(at: address)
         guard moment == nil || folder?.followed != nil else {
+            throw try await withoutMoments(folder?.backups ?? [])
+        }
+        if let folder, folder.isEmpty, let file = folder.aside.max(by: { $0.address.name < $1.address.name }) {
             throw BackupProblem(
-                .configuration, "\(name) is not a continuous backup, so it has only one moment",
-                advice: "name the destination of etcd-playbook follow, or omit the time and the revision")
+                .missing, "\(name) has no snapshot that is read as it is", advice: "\(file.address) \(file.reason)")
         }
         guard folder?.isEmpty != true else {
             throw BackupProblem(
@@ -33,6 +35,30 @@ package struct BackupSource: Sendable {
             )
         }
         return folder
+    }
+
+    /// Says that a moment needs a continuous backup, and which of these snapshots comes closest.
+    private func withoutMoments(_ backups: [BackupAddress]) async throws(BackupProblem) -> BackupProblem {
+        guard backups.count > 1 else {
+            return BackupProblem(
+                .configuration, "\(name) is not a continuous backup, so it has only one moment",
+                advice: "name the destination of etcd-playbook follow, or omit the time and the revision")
+        }
+        let before = try await reader.places.identities(of: backups).filter { backup in
+            switch moment {
+            case .time(let time): backup.taken <= time.milliseconds
+            case .revision(let revision): !backup.members.isEmpty && backup.revision <= revision
+            default: true
+            }
+        }.max { $0.taken < $1.taken }
+        let closest = before.map {
+            "the last one before that moment is \($0.path), of \(Timestamp(milliseconds: $0.taken)); "
+        }
+        return BackupProblem(
+            .configuration, "\(name) is not a continuous backup, so it has only the moments of its snapshots",
+            advice:
+                "name one of them instead of a time or revision: \(closest ?? "")etcd-playbook snapshot list \(name) shows all"
+        )
     }
 }
 

@@ -19,11 +19,12 @@ extension OpenedBackup {
         guard let folder else {
             return try await open(file: source.address.withoutSlash, named: source.name, source.reader, display)
         }
-        guard let followed = folder.followed, source.moment != nil || folder.backups.isEmpty else {
+        guard let followed = folder.followed, let moment = source.moment else {
             return try await newest(in: folder, source, skipsDamaged, display)
         }
-        let ways = try await MomentSearch(followed, source.reader).find(source.moment ?? .newest)
-        return try await open(ways, source, display)
+        let (file, choice) = try await restore(
+            try await MomentSearch(followed, source.reader).find(moment), source, gaps: folder.gaps, display)
+        return OpenedBackup(file, name: source.name, choice: choice, display)
     }
 
     /// Opens a single file.
@@ -38,9 +39,9 @@ extension OpenedBackup {
         return OpenedBackup(local, name: name, choice: choice, display)
     }
 
-    private static func open(
-        _ ways: [StoredMoment], _ source: BackupSource, after doubts: [Doubt] = [], _ display: any WorkDisplay
-    ) async throws(BackupProblem) -> OpenedBackup {
+    private static func restore(
+        _ ways: [StoredMoment], _ source: BackupSource, gaps: [String], _ display: any WorkDisplay
+    ) async throws(BackupProblem) -> (LocalBackup, Choice) {
         let progress = SnapshotProgress()
         let (file, moment) = try await display.showing("Fetching \(source.name)", progress) {
             () async throws(BackupProblem) in try await source.reader.restore(ways, progress)
@@ -48,45 +49,56 @@ extension OpenedBackup {
         for note in moment.notes { display.warn(note) }
         let choice = Choice(
             path: "\(moment.history.address)", time: moment.time, revision: moment.revision,
-            doubts: doubts + moment.doubts,
-            moment: moment)
-        return OpenedBackup(file, name: source.name, choice: choice, display)
+            doubts: moment.doubts, moment: moment, earlier: moment.previous.map { ["\($0)"] } ?? [], gaps: gaps)
+        return (file, choice)
     }
 
     private static func newest(
         in folder: BackupFolder, _ source: BackupSource, _ skipsDamaged: Bool, _ display: any WorkDisplay
     ) async throws(BackupProblem) -> OpenedBackup {
-        let all = try await source.reader.places.identities(of: folder.backups)
-        // Folders further down in a bucket can be those of other clusters.
-        let depth = "\(source.address.appending(""))".count
-        let direct = Set(all.filter { !$0.path.dropFirst(depth).contains("/") })
-        let own = direct.union(BackupIdentity.series(all).filter { !direct.isDisjoint(with: $0) }.joined())
-        let found = NewestBackups(direct.isEmpty && folder.followed == nil ? all : all.filter(own.contains))
+        var candidates = try await BackupCandidates(folder, source, display)
         var ways: [StoredMoment] = []
-        if let followed = folder.followed, followed.histories.contains(where: { !$0.snapshots.isEmpty }) {
+        if let followed = folder.followed,
+            folder.backups.isEmpty || followed.histories.contains(where: { !$0.snapshots.isEmpty })
+        {
             ways = try await MomentSearch(followed, source.reader).find(.newest)
         }
-        var damaged: [BackupProblem] = []
-        var skipped: [Doubt] { damaged.map { Doubt("a newer backup is left out: \($0.message)", isLoss: true) } }
-        for (index, identity) in found.backups.enumerated() where identity.taken > ways.first?.time.milliseconds ?? .min
-        {
-            let choice = Choice(
-                path: identity.path, time: Timestamp(milliseconds: identity.taken),
-                revision: identity.members.isEmpty ? nil : identity.revision,
-                doubts: skipped + found.doubts(about: index),
-                earlier: found.backups[(index + 1)...].filter { !$0.members.isEmpty })
+        var (damaged, left): ([BackupProblem], Set<String>) = ([], [])
+        func completed(_ choice: Choice) -> Choice {
+            var choice = choice
+            choice.doubts.insert(
+                contentsOf: damaged.map { Doubt("a newer backup is left out: \($0.message)", isLoss: true) }, at: 0)
+            choice.gaps =
+                folder.gaps + candidates.gaps + [candidates.passedOver(for: choice, without: left)].compactMap(\.self)
+            return choice
+        }
+        while let next = await candidates.next(after: ways.first?.time.milliseconds ?? .min, without: left) {
             do throws(BackupProblem) {
-                let backup = try await open(file: BackupAddress(identity.path), choice: choice, source.reader, display)
+                let choice = completed(next)
+                let backup = OpenedBackup(
+                    try await candidates.fetch(choice.path), name: choice.path, choice: choice, display)
                 // With the only one, the caller decides what damage means.
-                guard skipsDamaged, found.backups.count + ways.count > 1 else { return backup }
-                _ = try await backup.read("Checking") { database throws(SnapshotError) in try database.summarize() }
+                if skipsDamaged, candidates.count + ways.count > 1 {
+                    _ = try await backup.read("Checking") { database throws(SnapshotError) in try database.summarize() }
+                }
+                choice.gaps.forEach(source.reader.places.noteGap)
                 return backup
             } catch {
-                guard skipsDamaged, [.damaged, .database(.damaged)].contains(error.kind) else { throw error }
-                damaged.append(error)
+                guard skipsDamaged, [.damaged, .database(.damaged)].contains(error.kind) || error.archive != nil else {
+                    throw error
+                }
+                var problem = error
+                if error.archive != nil, candidates.count + ways.count > 1 { problem.message += "; \(error.advice)" }
+                damaged.append(problem)
+                left.insert(next.path)
             }
         }
-        guard ways.isEmpty else { return try await open(ways, source, after: skipped, display) }
+        if !ways.isEmpty {
+            let (file, restored) = try await restore(ways, source, gaps: [], display)
+            let choice = completed(restored)
+            choice.gaps.forEach(source.reader.places.noteGap)
+            return OpenedBackup(file, name: source.name, choice: choice, display)
+        }
         throw damaged.first ?? BackupProblem(.missing, "\(source.name) has no backup")
     }
 }

@@ -37,8 +37,12 @@ package final class OpenedBackup: Sendable {
         package var doubts: [Doubt] = []
         /// Nil unless it is a moment of a followed cluster, whose clients have seen later revisions.
         package var moment: StoredMoment?
-        /// The earlier backups of the same cluster, the newest first.
-        package var earlier: [BackupIdentity] = []
+        /// The earlier backups of the same cluster that it can be compared with, the newest first.
+        package var earlier: [String] = []
+        /// When earlier backups were taken, in milliseconds since 1970.
+        package var earlierTimes: [Int64] = []
+        /// What was passed over or could not be checked. Unlike a doubt, that stops nothing, and it was said already.
+        package var gaps: [String] = []
     }
 
     /// What to do if the digest of a snapshot does not match.
@@ -67,7 +71,18 @@ package final class OpenedBackup: Sendable {
     }
 
     /// Whether the file is a database, and not, for example, a file of keys.
-    package var isDatabase: Bool { EtcdDatabase.isSnapshot(file.path) || EtcdDatabase.isDataFolder(file.path) }
+    package var isDatabase: Bool {
+        // Reading an archive says how to unpack it.
+        EtcdDatabase.isSnapshot(file.path) || EtcdDatabase.isDataFolder(file.path)
+            || Archive(path: file.path)?.mayHaveKeys == false
+    }
+
+    /// What its content says about it.
+    func identity() async throws(BackupProblem) -> BackupIdentity {
+        try await working("Reading") { () async throws(SnapshotError) in
+            try await BlockingThread.run { () throws(SnapshotError) in try BackupIdentity(path: self.file.path) }
+        }
+    }
 
     /// Calls `work` with the database on a thread of its own, and compares the digest meanwhile.
     ///
@@ -141,7 +156,7 @@ package final class OpenedBackup: Sendable {
             var problem = BackupProblem(error)
             guard !name.hasPrefix(file.path) else { throw problem }
             problem.message = problem.message.replacing(file.path, with: name)
-            problem.advice = problem.advice.replacing(file.path, with: name)
+            problem.advice = problem.archive?.advice(for: name) ?? problem.advice.replacing(file.path, with: name)
             throw problem
         }
     }
@@ -152,7 +167,7 @@ extension OpenedBackup.Choice {
     package var record: ChoiceRecord {
         ChoiceRecord(
             path: path, cluster: moment?.cluster.map { String($0, radix: 16) }, time: time, revision: revision,
-            doubts: doubts.map(\.text))
+            doubts: doubts.map(\.text) + gaps)
     }
 }
 

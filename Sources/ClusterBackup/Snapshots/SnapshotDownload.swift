@@ -9,6 +9,9 @@ package import SystemTools
 ///
 /// The stream is the database followed by its SHA-256 digest (etcd's `Maintenance.Snapshot`). The file contains both,
 /// like those of `etcdctl snapshot save`. Only a few chunks are in memory at any time.
+///
+/// An open snapshot holds up a defragmentation of its member. So what a store cannot take yet waits on this host, and if
+/// there is no room for that, the snapshot gives way: see ``SnapshotPace``.
 package struct SnapshotDownload: Sendable {
     package var address: BackupAddress
     package var replaces: Bool
@@ -31,17 +34,49 @@ package struct SnapshotDownload: Sendable {
     package func run(
         _ client: EtcdClient, _ endpoint: EtcdEndpoint, source: String, _ progress: (RunEvent.Progress) -> Void
     ) async throws(StepFailure) -> SavedSnapshot {
-        let (digest, bytes) = try await store { file async throws(StepFailure) in
-            do {
-                return try await client.snapshot(from: endpoint) { try await receive($0, from: source, file, progress) }
-            } catch let error as EtcdError {
-                // Reading changes nothing, so a broken stream is a failure and not an unknown outcome.
-                throw StepFailure(reading: error)
-            } catch let problem as BackupProblem { throw StepFailure(problem) } catch {
-                throw StepFailure(changing: error)
-            }
+        for _ in 0..<Self.timesToGiveWay {
+            if let saved = try await attempt(client, endpoint, source, givesWay: true, progress) { return saved }
+            places.warn(
+                "\(source) stopped answering, as in a defragmentation, while its snapshot waited for \(address); the "
+                    + "snapshot was ended, and is taken again")
+            _ = await SnapshotPace.isSilent(client, endpoint, for: .seconds(600))
         }
-        return SavedSnapshot(bytes: bytes, digest: digest)
+        // No member is defragmented so often. This one stalls for another reason, and still needs its backup.
+        guard let saved = try await attempt(client, endpoint, source, givesWay: false, progress) else {
+            throw StepFailure(.failed, "the snapshot of \(source) was ended", help: "run the step again")
+        }
+        return saved
+    }
+
+    private static let timesToGiveWay = 3
+
+    /// Nil if it has given way.
+    private func attempt(
+        _ client: EtcdClient, _ endpoint: EtcdEndpoint, _ source: String, givesWay: Bool,
+        _ progress: (RunEvent.Progress) -> Void
+    ) async throws(StepFailure) -> SavedSnapshot? {
+        let pace = SnapshotPace()
+        let watch: @Sendable () async throws -> Void = { if givesWay { try await pace.watch(client, endpoint) } }
+        var isBlocked = false
+        do throws(StepFailure) {
+            let (digest, bytes) = try await store { file async throws(StepFailure) in
+                do {
+                    return try await client.snapshot(from: endpoint) {
+                        try await receive($0, from: source, file, pace, watch, progress)
+                    }
+                } catch let error as EtcdError {
+                    // Reading changes nothing, so a broken stream is a failure and not an unknown outcome.
+                    throw StepFailure(reading: error)
+                } catch let problem as BackupProblem { throw StepFailure(problem) } catch {
+                    isBlocked = error is SnapshotPace.Blocked
+                    throw StepFailure(changing: error)
+                }
+            }
+            return SavedSnapshot(bytes: bytes, digest: digest)
+        } catch {
+            guard isBlocked else { throw error }
+            return nil
+        }
     }
 
     /// Creates the file with the bytes that `fill` writes.
@@ -49,7 +84,7 @@ package struct SnapshotDownload: Sendable {
         _ fill: (BackupWriter) async throws(StepFailure) -> Value
     ) async throws(StepFailure) -> (value: Value, bytes: Int64) {
         await BackupSeries(address)?.sweep(places)
-        return try await places.write(address, replacing: replaces, as: encoding, notes: notes) {
+        return try await places.write(address, replacing: replaces, as: encoding, notes: notes, spools: true) {
             file async throws(StepFailure) in
             let value = try await fill(file)
             try await confirm()
@@ -59,9 +94,17 @@ package struct SnapshotDownload: Sendable {
 
     // While one chunk is written, the next one is received and hashed.
     private func receive(
-        _ stream: SnapshotStream, from source: String, _ file: BackupWriter, _ progress: (RunEvent.Progress) -> Void
+        _ stream: SnapshotStream, from source: String, _ file: BackupWriter, _ pace: SnapshotPace,
+        _ watch: @escaping @Sendable () async throws -> Void, _ progress: (RunEvent.Progress) -> Void
     ) async throws -> String {
-        try await withThrowingTaskGroup(of: Void.self) { writing in
+        // A task says whether it was a write.
+        try await withThrowingTaskGroup(of: Bool.self) { tasks in
+            tasks.addTask {
+                try await watch()
+                return false
+            }
+            defer { tasks.cancelAll() }
+            var isWriting = false
             var check = TrailingDigest()
             var received: Int64 = 0
             var total: Int64?
@@ -72,14 +115,18 @@ package struct SnapshotDownload: Sendable {
                 piece += chunk.bytes
                 guard piece.count >= Self.pieceSize else { continue }
                 check.update(piece)
-                try await writing.next()
-                writing.addTask { [piece] in try await file.write(piece) }
+                try await pace.waiting { while isWriting { isWriting = try await tasks.next() == false } }
+                tasks.addTask { [piece] in
+                    try await file.write(piece)
+                    return true
+                }
+                isWriting = true
                 piece = []
                 piece.reserveCapacity(Self.pieceSize + (32 << 10))
                 progress(.init(what: "snapshot of \(source)", done: received, total: total, isBytes: true))
             }
             check.update(piece)
-            try await writing.next()
+            while isWriting { isWriting = try await tasks.next() == false }
             try await file.write(piece)
             return try verified(&check, received, source)
         }

@@ -22,13 +22,14 @@ struct Snapshot: Action {
         With keep:, the step deletes older snapshots after the new one is verified, and keeps the newest ones. It \
         considers only files whose name differs in run.stamp alone and that hold a snapshot of this cluster. A snapshot \
         with a low time in its name, but a high revision, is kept in addition: the clock was wrong then. So are the last \
-        snapshots from before the cluster lost its data. The step says what it keeps in addition, and why.
+        snapshots from before the cluster lost its data. The step says what it keeps in addition, and why. \
+        If the destination is full, it deletes the snapshots that it would not keep even without the new one.
 
         keep-daily: 7 also keeps the last snapshot of each of 7 days, in UTC. keep-weekly, keep-monthly and \
         keep-yearly work in the same way.
 
-        In a bucket, the snapshot appears when it is complete, and nothing else is stored on this host. Older snapshots \
-        are deleted only if this action wrote them for this cluster.
+        In a bucket, the snapshot appears when it is complete. What the store cannot take yet waits in TMPDIR, \
+        encrypted, if there is room. Older snapshots are deleted only if this action wrote them for this cluster.
 
         If the member that sends the snapshot fails, another healthy one is asked, unless from: names the member.
 
@@ -105,6 +106,9 @@ struct Snapshot: Action {
         /// What the new backup says about itself.
         var notes: BackupNotes
         var places: Places
+
+        /// The backups that may be deleted before the new one exists, if there is no room for it.
+        var spare: [BackupSeries.Surplus] { outdated.filter { $0.isSpare && !$0.isLocked } }
     }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
@@ -155,10 +159,7 @@ struct Snapshot: Action {
         let effect = Effect(
             Self.effectID, .file(path: "\(address)", source: source.reference),
             after: "about \(size)\(format.compress ? " before compression" : ""), from \(source.reference)")
-        let deletions = seen.outdated.filter { !$0.isLocked }.map { file in
-            let path = "\(file.address)"
-            return Effect("delete:\(path)", .file(path: path, source: nil), before: "\(ByteSize(file.bytes))")
-        }
+        let deletions = seen.outdated.filter { !$0.isLocked }.map(Self.deletion)
         if let saved = seen.saved { outputs.note(saved) }
         let locked = seen.outdated.count(where: \.isLocked)
         let notes =
@@ -166,8 +167,13 @@ struct Snapshot: Action {
         var prediction = Prediction(effects: deletions, outputs: outputs, notes: notes + seen.remaining)
         prediction.notes += format.notes(about: address)
         if seen.saved == nil {
-            prediction.effects.insert(effect, at: 0)
-            if let shortage = Self.shortage(of: seen.room, for: size, at: to) {
+            let spare = Self.shortage(of: seen.room, for: size, at: to) == nil ? [] : seen.spare
+            let first = spare.map(Self.deletion)
+            prediction.effects = first + [effect] + deletions.filter { later in !first.contains { $0.id == later.id } }
+            let room = seen.room.map { spare.reduce($0) { $0 + $1.bytes } }
+            if Self.shortage(of: room, for: size, at: to) != nil,
+                let shortage = Self.shortage(of: seen.room, for: size, at: to)
+            {
                 let help = "free space there, or write to another disk"
                 throw StepFailure(.refused, shortage, help: help, restsOn: [.file(to)])
             }
@@ -175,7 +181,12 @@ struct Snapshot: Action {
         return prediction
     }
 
-    /// Why the file does not fit. Old files are deleted only after the new one is complete.
+    private static func deletion(of file: BackupSeries.Surplus) -> Effect {
+        let path = "\(file.address)"
+        return Effect("delete:\(path)", .file(path: path, source: nil), before: "\(ByteSize(file.bytes))")
+    }
+
+    /// Why the file does not fit.
     static func shortage(of room: Int64?, for size: ByteSize, at path: String) -> String? {
         guard let room, room < size.bytes else { return nil }
         return "the disk has \(ByteSize(room)) free, and \(path) needs about \(size)"
@@ -187,10 +198,12 @@ struct Snapshot: Action {
         var outputs = prediction.outputs
         for effect in prediction.effects {
             guard effect.id == Self.effectID else {
-                // The new file is complete, even if an old one cannot be deleted.
+                // The new file counts, even if an old one cannot be deleted.
                 do throws(StepFailure) { try await delete(effect, performer, seen.places) } catch {
                     guard error.kind == .file else { throw error }
-                    performer.note("the snapshot is saved, but an old one could not be deleted: \(error.message)")
+                    let isSaved = outputs.bytes != nil
+                    let what = isSaved ? "the snapshot is saved, but an old one" : "an old snapshot"
+                    performer.note("\(what) could not be deleted: \(error.message)")
                 }
                 continue
             }
@@ -210,11 +223,29 @@ struct Snapshot: Action {
                 outputs.note(saved)
                 outputs.revisionAtLeast = source.status?.revision ?? 0
             } catch {
+                if seen.places.wasFull {
+                    let later = prediction.effects.drop { $0.id != Self.effectID }
+                    throw await makeRoom(after: error, by: later, seen, performer)
+                }
                 let isServing = seen.sources.contains(where: \.isServing)
                 throw error.code == .deadlineExceeded && !isServing ? .passwordNeedsQuorum(error) : error
             }
         }
         return outputs
+    }
+
+    /// A store does not say beforehand that it is full. Without this, it would stay so although `keep` was lowered.
+    private func makeRoom(
+        after failure: StepFailure, by effects: ArraySlice<Effect>, _ seen: Observation, _ performer: Performer
+    ) async -> StepFailure {
+        let spare = Set(seen.spare.map { Self.deletion(of: $0).id })
+        var (failure, count) = (failure, 0)
+        for effect in effects where spare.contains(effect.id) {
+            do throws(StepFailure) { try await delete(effect, performer, seen.places) } catch { break }
+            count += 1
+            failure.help = "retention has now deleted \(HumanValue.count(count, "old snapshot")); run the step again"
+        }
+        return failure
     }
 
     private static let effectID = "snapshot"

@@ -105,11 +105,12 @@ private struct CopyMaking {
         record.age = max(0, (Timestamp.now().milliseconds - taken.milliseconds) / 1000)
         if let choice = backup.choice {
             if choice.moment == nil {
-                longestAge = BackupSchedule.longestAge(after: [taken.milliseconds] + choice.earlier.map(\.taken))
+                longestAge = BackupSchedule.longestAge(after: [taken.milliseconds] + choice.earlierTimes)
             }
             if place.moment == nil, !live.setting.playbook.mentionsBackupAge {
-                try expectRecent(hasSchedule: choice.moment != nil || !choice.earlier.isEmpty)
+                try expectRecent(hasSchedule: choice.moment != nil || !choice.earlierTimes.isEmpty)
             }
+            warnings += choice.gaps
             for doubt in choice.doubts {
                 if doubt.isLoss {
                     try object(
@@ -152,7 +153,7 @@ private struct CopyMaking {
         record.members = cluster.members.count
         record.recoverySeconds = (ContinuousClock.now - begun) / .seconds(1)
         do throws(SessionFailure) {
-            try await expectKeys(found.summary.keys, asIn: backup.choice?.earlier.map(\.path) ?? [])
+            try await expectKeys(found.summary.keys, asIn: backup.choice)
             begin("comparing the copy with \(record.snapshot)")
             let hash = try await read(backup) { database throws(SnapshotError) in try database.hashKV() }
             // Etcd 3.4 has no hash of a compacted revision. Nothing was written to the copy, so it is also the newest.
@@ -300,23 +301,25 @@ extension CopyMaking {
     }
 
     /// Compares the number of keys with that of the previous backup that can be read.
-    private mutating func expectKeys(_ keys: Int, asIn earlier: [String]) async throws(SessionFailure) {
-        for path in earlier {
+    private mutating func expectKeys(_ keys: Int, asIn choice: OpenedBackup.Choice?) async throws(SessionFailure) {
+        guard let choice, let backup = source.backup, backup.moment == nil else { return }
+        for path in choice.earlier {
             begin("counting the keys of \(path)")
-            guard let reader = source.backup?.reader,
-                let backup = try? await OpenedBackup.open(file: BackupAddress(path), reader, display),
-                let before = try? await read(
-                    backup, { database throws(SnapshotError) in try database.summarize().keys })
-            else {
-                output.warn("\(path), an earlier backup, is damaged")
+            let before: Int
+            do throws(BackupProblem) {
+                before = try await OpenedBackup.open(file: BackupAddress(path), backup.reader, display)
+                    .read(damage: .checkedByWork) { database throws(SnapshotError) in try database.summarize().keys }
+            } catch {
+                output.warn("the keys are not compared with those of an earlier backup: \(error.message)")
                 continue
             }
             record.previousKeys = before
             guard keys < before / 2 else { return }
+            let way = choice.moment.map { "add --revision \($0.revision)" } ?? "name the file"
             throw SessionFailure(
                 .failed,
                 "\(record.snapshot) has \(HumanValue.count(keys, "key")), and the previous backup, \(path), has \(before)",
-                help: "find out what deleted the keys. If that was intended, name the file to rehearse it now")
+                help: "find out what deleted the keys. If that was intended, \(way) to rehearse it now")
         }
     }
 

@@ -12,6 +12,7 @@ extension SnapshotChecks {
                 try await SessionFailure.wrapping { () async throws(BackupProblem) in try await source.folder() }
             }
             if let folder, source.moment == nil {
+                if let note = folder.noteOnAside { output.warn(note) }
                 single += folder.backups.map { BackupSource("\($0)", source.reader) }
                 guard folder.followed != nil else { continue }
                 source.moment = .newest

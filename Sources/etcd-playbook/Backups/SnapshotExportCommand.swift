@@ -55,7 +55,7 @@ struct SnapshotExportCommand: ReportingCommand {
 
     func record(_ output: CommandOutput) async throws(SessionFailure) -> KeyExportRecord {
         let source = try backups.source(file, output)
-        let (address, places, help) = (BackupAddress(to), source.reader.places, "name another file with --to")
+        let (address, places, help) = (BackupAddress(new: to), source.reader.places, "name another file with --to")
         let backup = try await output.open(source)
         do throws(BackupProblem) { try await places.check(address, replacing: false) } catch {
             throw SessionFailure(writing: StepFailure(error), help: help)

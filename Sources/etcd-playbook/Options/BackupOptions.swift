@@ -76,7 +76,7 @@ extension Places {
     convenience init(_ output: CommandOutput) {
         var choices = StoreChoices()
         choices.warn = { output.warn($0) }
-        self.init(choices, environment: ProcessEnvironment.current)
+        self.init(choices, environment: ProcessEnvironment.current) { output.warnEvenIfQuiet($0) }
     }
 }
 

@@ -89,6 +89,17 @@ final class SimulatedCluster: FollowedCluster {
         .map { past[$0].keys }
     }
 
+    /// What a restored snapshot has.
+    static func keys(in file: LocalBackup) throws -> Keys {
+        var keys: Keys = [:]
+        try withExtendedLifetime(file) { try EtcdDatabase(path: file.path) }.forEachKey { pair in
+            keys[pair.key] = KeyValue(
+                key: pair.key, value: pair.value, createRevision: pair.createRevision, modRevision: pair.modRevision,
+                version: pair.version)
+        }
+        return keys
+    }
+
     func look(countingKeys: Bool) -> ClusterLook {
         let life = value.life
         return ClusterLook(cluster: life.id, revision: life.revision, keys: countingKeys ? Int64(life.keys.count) : nil)

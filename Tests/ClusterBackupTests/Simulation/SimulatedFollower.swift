@@ -1,6 +1,7 @@
 import BackupPlaces
 import ClusterBackup
 import PlaybookRecord
+import Synchronization
 import TestSupport
 import Testing
 
@@ -22,6 +23,11 @@ final class SimulatedFollower {
     /// The times until which the follower has said that a restore is possible.
     private(set) var promises: Set<Timestamp> = []
 
+    private final class Log: Sendable { let lines = Mutex<[(text: String, isProblem: Bool)]>([]) }
+    private let log = Log()
+    var reports: [(text: String, isProblem: Bool)] { log.lines.withLock { $0 } }
+    var problems: [String] { reports.filter(\.isProblem).map(\.text) }
+
     static let place = BackupAddress("s3://place/prod")
 
     init(_ name: String, days: Int?, _ cluster: SimulatedCluster, _ places: Places) {
@@ -38,7 +44,9 @@ final class SimulatedFollower {
             MomentRetention(moments: .seconds($0 * 86_400), snapshots: Retention(newest: 1, daily: 3))
         }
         let folder = await FollowerFolder(BackupAddress("s3://hosts/\(name)"), places)
-        follower = Follower(cluster, to: Self.place, places, folder, settings) { _, _ in }
+        follower = Follower(cluster, to: Self.place, places, folder, settings) { [log] text, isProblem in
+            log.lines.withLock { $0.append((text, isProblem)) }
+        }
     }
 
     /// Ends the process at once.

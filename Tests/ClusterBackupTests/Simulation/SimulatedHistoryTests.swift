@@ -50,7 +50,7 @@ struct SimulatedHistoryTests {
         #expect(place.names.count { !$0.hasSuffix(".seg") } == 1, "\(place.names)")
     }
 
-    private static func emptyDatabase() async throws -> EtcdDatabase {
+    static func emptyDatabase() async throws -> EtcdDatabase {
         let bytes: [UInt8] = try await withEtcdCluster(ClusterOptions(members: 1, etcd: EtcdRelease.v35.binary)) {
             cluster in
             try await withEtcdClient(cluster.clientConfiguration) { client in
@@ -148,12 +148,7 @@ private final class SimulatedWorld {
             refusal = error.message
             return nil
         }
-        var keys: SimulatedCluster.Keys = [:]
-        try withExtendedLifetime(found.file) { try EtcdDatabase(path: found.file.path) }.forEachKey { pair in
-            keys[pair.key] = KeyValue(
-                key: pair.key, value: pair.value, createRevision: pair.createRevision, modRevision: pair.modRevision,
-                version: pair.version)
-        }
+        let keys = try SimulatedCluster.keys(in: found.file)
         let revision = Int(found.moment.revision)
         let isReal = cluster.value.lives.contains {
             revision < $0.revisions.count && $0.revisions[revision].keys == keys

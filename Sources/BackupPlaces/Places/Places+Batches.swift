@@ -1,0 +1,57 @@
+import SystemTools
+
+/// Work on many files. A place whose requests are expensive gets them together, and every other one file by file.
+extension Places {
+    /// Copies small files, in their order, and replaces those that exist. None is ever visible in part.
+    ///
+    /// - Parameters:
+    ///   - names: below both folders.
+    ///   - done: is called with files that have arrived.
+    package func copy(
+        _ names: [String], from source: BackupAddress, to target: BackupAddress,
+        done: ([String]) async throws(BackupProblem) -> Void
+    ) async throws(BackupProblem) {
+        guard let place = of(target) as? any BatchPlace, let local = path(of: source.appending("")) else {
+            for name in names {
+                try await write(try await bytes(of: source.appending(name)), to: target.appending(name))
+                try await done([name])
+            }
+            return
+        }
+        for (folder, files) in Self.batches(names, of: 64) {
+            // A file that is gone would be left out without a word.
+            for file in files { _ = try await of(source).start(of: local + folder + file, count: 1) }
+            try await place.send(files, from: local + folder, to: target.appending(folder).name)
+            try await done(files.map { folder + $0 })
+        }
+    }
+
+    /// Deletes files of one place, in their order.
+    ///
+    /// - Returns: how many remain, because the store still locks them.
+    package func delete(all files: [BackupAddress]) async throws(BackupProblem) -> Int {
+        if let place = files.first.map(of) as? any BatchPlace {
+            for (folder, names) in Self.batches(files.map(\.name), of: 2000) {
+                try await place.delete(names, in: folder)
+            }
+            return 0
+        }
+        var locked = 0
+        for file in files {
+            if try await facts(of: file)?.isLocked == true { locked += 1 } else { try await delete(file) }
+        }
+        return locked
+    }
+
+    /// Groups names that follow each other and have the same folder.
+    private static func batches(_ paths: [String], of most: Int) -> [(folder: String, names: [String])] {
+        var batches: [(folder: String, names: [String])] = []
+        for (folder, name) in paths.map(RclonePlace.parts) {
+            if batches.last.map({ $0.folder != folder || $0.names.count == most }) ?? true {
+                batches.append((folder, []))
+            }
+            batches[batches.count - 1].names.append(String(name))
+        }
+        return batches
+    }
+}

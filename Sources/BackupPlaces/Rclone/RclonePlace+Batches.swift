@@ -1,0 +1,35 @@
+import SystemTools
+
+extension RclonePlace: BatchPlace {
+    func send(_ names: [String], from local: String, to folder: String) async throws(BackupProblem) {
+        // The caller deletes its files after a success.
+        guard ["", "0", "f", "false"].contains(rclone.environment["RCLONE_DRY_RUN"]?.lowercased() ?? "") else {
+            throw BackupProblem(.configuration, "rclone stores nothing with RCLONE_DRY_RUN", advice: "unset it")
+        }
+        let habits = try await habits(of: folder)
+        // One after the other, so that a reader never finds a file without the one before it.
+        let flags = ["--ignore-times", "--check-first", "--order-by", "name", "--transfers", "1", "--checkers", "1"]
+        let isDirect = !habits.renames || habits.hidesCopies == true
+        let first = isDirect ? folder : Self.hidden(String(folder.dropLast()), "unfinished")
+        var isStored = try await rclone.run(
+            ["copy", "--error-on-no-transfer"] + flags, only: names, .file(local), rclone.address(first))
+        if isStored, !isDirect {
+            isStored = try await rclone.run(
+                ["move"] + flags, only: names, rclone.address(first), rclone.address(folder))
+        }
+        guard isStored else { throw unwritten(folder) }
+    }
+
+    func fetch(_ names: [String], from folder: String, to local: String) async throws(BackupProblem) {
+        // OpenSSH begins to refuse logins if more than ten are under way.
+        let width = ["transfers", "checkers"].filter { rclone.environment["RCLONE_\($0.uppercased())"] == nil }
+        // Each file has a digest of its own.
+        let flags = ["copy", "--ignore-checksum", "--retries", "1"] + width.map { "--\($0)=8" }
+        _ = try await rclone.run(flags, only: names, rclone.address(folder), .file(local))
+    }
+
+    func delete(_ names: [String], in folder: String) async throws(BackupProblem) {
+        let notes = names.filter { !$0.hasSuffix(".seg") }.map { Self.hidden($0, "notes") }
+        _ = try await rclone.run(["delete"], only: names + notes, rclone.address(folder))
+    }
+}

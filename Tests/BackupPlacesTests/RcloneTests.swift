@@ -1,0 +1,128 @@
+import BackupPlaces
+import EtcdSandbox
+import Foundation
+import Synchronization
+import SystemTools
+import TestSupport
+import Testing
+
+/// A script stands for rclone, and notes each start. `RealStoreTests` has the program itself.
+@Suite("How rclone is called")
+struct RcloneTests {
+    private final class Warnings: Sendable { let all = Mutex<[String]>([]) }
+
+    private let folder: TemporaryFolder
+    private let warnings = Warnings()
+
+    init() throws { folder = try TemporaryFolder() }
+
+    private func places(_ script: String, _ variables: [String: String] = [:]) throws -> Places {
+        let text = "#!/bin/sh\necho \"$*\" >>\"$HOME/calls\"\n\(script)\n"
+        // A child that is started meanwhile would keep the script open for writing.
+        try ChildProcess.spawning.withLock { _ in try writeFile(folder.file("rclone"), Array(text.utf8)) }
+        chmod(folder.file("rclone"), 0o700)
+        var choices = StoreChoices()
+        choices.warn = { [warnings] text in warnings.all.withLock { $0.append(text) } }
+        return Places(
+            choices,
+            environment: variables.merging(["PATH": "\(folder.path):/usr/bin:/bin", "HOME": folder.path]) { $1 })
+    }
+
+    /// The commands, such as `copy`.
+    private var calls: [String] {
+        (readFile(folder.file("calls"), limit: 1 << 20) ?? "").split(separator: "\n").map {
+            String($0.prefix { $0 != " " })
+        }
+    }
+
+    @Test(
+        "A failure is told by its last words",
+        arguments: [
+            ("ssh: handshake failed: ssh: unable to authenticate, attempted methods [none]", .denied),
+            ("read metadata failed: 401 Unauthorized", .denied),
+            ("ssh: handshake failed: knownhosts: key mismatch", .configuration),
+            ("write a: no space left on device", .database(.unwritable)),
+            ("forbidden/a.db: dial tcp: connect: connection refused", .unreachable),
+        ] as [(String, BackupProblem.Kind)])
+    func failures(words: String, kind: BackupProblem.Kind) async throws {
+        defer { folder.remove() }
+        let places = try places("echo 'Failed to save config: permission denied' >&2; echo '\(words)' >&2; exit 1")
+        let problem = await #expect(throws: BackupProblem.self) {
+            try await places.facts(of: BackupAddress("rclone:nas:forbidden/a.db"))
+        }
+        #expect(problem?.kind == kind && problem?.isTemporary == (kind == .unreachable))
+        #expect(warnings.all.withLock { $0.count { $0.contains("RCLONE_CONFIG") } } == 1)
+    }
+
+    @Test("A full disk behind SFTP is known by its free space")
+    func full() async throws {
+        defer { folder.remove() }
+        let places = try places(
+            """
+            case $1 in
+            rcat) cat >/dev/null; echo 'sftp: "Failure" (SSH_FX_FAILURE)' >&2; exit 1 ;;
+            about) echo '{"free": 1}' ;;
+            esac
+            """)
+        await #expect(throws: BackupProblem.self) { try await places.write([1, 2], to: BackupAddress("rclone:nas:a")) }
+        #expect(places.wasFull)
+    }
+
+    @Test("A closed folder is named, and the others are listed")
+    func closed() async throws {
+        defer { folder.remove() }
+        let places = try places(
+            """
+            [ -z "$RCLONE_PROGRESS$RCLONE_MAX_AGE" ] || exit 2
+            case $* in
+            lsjson*) exit 3 ;;
+            *"depth 1 "*) printf '5;a.db\\n-1;closed/\\n-1;open/\\n' ;;
+            *nas:top/open/) echo '5;b.db' ;;
+            *) echo 'Failed to lsf: permission denied' >&2; exit 1 ;;
+            esac
+            """, ["RCLONE_PROGRESS": "true", "RCLONE_MAX_AGE": "1d"])
+        let found = try #require(try await places.folder(at: BackupAddress("rclone:nas:top")))
+        #expect(found.backups.map(\.name) == ["top/a.db", "top/open/b.db"])
+        #expect(found.gaps.count == 1 && found.gaps[0].contains("rclone:nas:top/closed/ cannot be listed"))
+        #expect(warnings.all.withLock { $0 } == found.gaps)
+    }
+
+    @Test(
+        "Many files take one start, or two where a copy could be seen in part",
+        arguments: [
+            (#""Move": true, "PartialUploads": true"#, ["copy"]), (#""Move": false"#, ["copy"]),
+            (#""Move": true"#, ["copy", "move"]),
+        ])
+    func batches(features: String, expected: [String]) async throws {
+        defer { folder.remove() }
+        let places = try places("[ $1 != backend ] || echo '{\"Features\": {\(features)}}'")
+        let (local, remote) = (BackupAddress(folder.path), BackupAddress("rclone:nas:top"))
+        let names = (10..<30).map { "history/log/\($0).seg" }
+        for name in names { try await places.write([1], to: local.appending(name)) }
+        var arrived: [String] = []
+        try await places.copy(names, from: local, to: remote) { arrived += $0 }
+        _ = try await places.delete(all: names.map(remote.appending))
+        #expect(arrived == names && calls == ["backend"] + expected + ["delete"])
+        // rclone would leave it out, and succeed.
+        await #expect(throws: BackupProblem.self) {
+            try await places.copy(["history/log/gone.seg"], from: local, to: remote) { arrived += $0 }
+        }
+        #expect(arrived == names)
+    }
+
+    @Test("A new object needs no right to delete")
+    func object() async throws {
+        defer { folder.remove() }
+        let places = try places(
+            """
+            case $1 in
+            backend) echo '{"Features": {"Move": false}}' ;;
+            rcat) cat >"$HOME/object" ;;
+            lsjson) [ -e "$HOME/object" ] || exit 3; echo '{"Size": 2, "IsDir": false}' ;;
+            *) echo AccessDenied >&2; exit 1 ;;
+            esac
+            """)
+        try await places.write([1, 2], to: BackupAddress("rclone:nas:a"))
+        #expect(calls == ["backend", "lsjson", "rcat", "lsjson"])
+    }
+}
