@@ -17,7 +17,7 @@ import time
 from growth import bench_growth, bench_sizes
 from harness import (
     Server, Table, certificate, measure, milliseconds, playbook, put_steps, rounds, with_processor)
-from incidents import bench_changes, bench_incident
+from incidents import bench_changes, bench_incident, bench_remote
 from operators import bench_backup, bench_contexts, bench_defragmentation, bench_forwarded, bench_writes
 
 
@@ -182,7 +182,7 @@ def bench_files(table, options, folder):
 
 
 PARTS = {
-    "backup": bench_backup, "incident": bench_incident, "changes": bench_changes,
+    "backup": bench_backup, "incident": bench_incident, "changes": bench_changes, "remote": bench_remote,
     "defragmentation": bench_defragmentation, "contexts": bench_contexts, "writes": bench_writes,
     "forwarded": bench_forwarded,
     "client": bench_client, "streams": bench_streams, "playbook": bench_playbook, "members": bench_members,
@@ -205,6 +205,7 @@ def main():
     parser.add_argument("--go", help="the built clientv3 benchmark; without it those figures stand alone")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--pause-rounds", type=int, default=3, help="the rounds for the pauses of other clients")
+    parser.add_argument("--follow-seconds", type=int, default=600, help="how long a distant remote is followed to")
     parser.add_argument("--only", choices=PARTS, nargs="+", default=PARTS)
     options = parser.parse_args()
     options.command = os.path.abspath(options.command)

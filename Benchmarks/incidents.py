@@ -40,6 +40,50 @@ def bench_changes(table, options, folder):
         table.add("reading 1,000 stored files, 20 ms away", "s", left, right, theirs="`rclone copy --transfers 32`")
 
 
+def bench_remote(table, options, folder):
+    """Follows a cluster to SFTP, 150 ms away, and reads the newest state from there."""
+    if not stores.is_installed():
+        return print("Left out: the distant remote, because rclone is missing", file=sys.stderr)
+    server = Server(folder)
+    with stores.distant_sftp(folder, 0.15) as variables:
+        env = dict(server.env, **variables)
+        follower = subprocess.Popen([options.command, "follow", "--to", "rclone:far:prod"], env=env, stderr=subprocess.DEVNULL)
+        try:
+            delay = longest_delay(env, f"{folder}/remote/prod", options.follow_seconds)
+        finally:
+            follower.terminate()
+            follower.wait()
+        server.stop()
+        table.note(f"To SFTP, 150 ms away, `follow` was at most {delay:.0f} s behind in {options.follow_seconds} s.")
+
+        def read(place):
+            return expecting("revision", [options.command, "snapshot", "status", place], env)
+
+        def copy():
+            shutil.rmtree(f"{folder}/copy", ignore_errors=True)
+            seconds, memory, _ = measure([f"{stores.PROGRAMS}/rclone", "copy", "far:prod", f"{folder}/copy"], env)
+            return seconds + read(f"{folder}/copy")[0], memory
+
+        left, right = rounds(options.rounds, lambda: read("rclone:far:prod"), copy)
+        count = len(glob.glob(f"{folder}/remote/prod/*/log/*.seg"))
+        table.add(f"reading {count} stored files over SFTP, 150 ms away", "s", left, right, theirs="`rclone copy`, and a local read")
+
+
+def longest_delay(env, place, seconds):
+    """Writes a key twice a second; the greatest age of a write that could not be restored from `place` yet."""
+    written, longest, end = [], 0, time.monotonic() + seconds
+    while time.monotonic() < end:
+        measure(["etcdctl", "put", "clock", str(len(written))], env)
+        written.append(time.monotonic())
+        # The first write has revision 2. A name has the last revision of its file.
+        bases = [int(os.path.basename(path).split("-")[0]) for path in glob.glob(f"{place}/*/snapshots/*.db")]
+        lasts = [int(os.path.basename(path).split("-")[1]) for path in glob.glob(f"{place}/*/log/*.seg")]
+        missing = written[max(bases + lasts) - 1 if bases else 0:]
+        longest = max(longest, time.monotonic() - missing[0] if missing else 0)
+        time.sleep(0.5)
+    return longest
+
+
 def until(command, env, is_done):
     """Runs a command that does not end by itself."""
     process = subprocess.Popen(command, env=env, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)

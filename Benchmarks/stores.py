@@ -1,4 +1,4 @@
-"""Object stores for the benchmarks: MinIO, and a distant one that serves a week of a follower's files from memory."""
+"""Stores for the benchmarks: MinIO, a distant one that serves a week of a follower's files from memory, and SFTP."""
 import asyncio
 import bisect
 import contextlib
@@ -7,6 +7,7 @@ import os
 import struct
 import subprocess
 import sys
+import threading
 import time
 import urllib.parse
 
@@ -53,6 +54,57 @@ def distant(folder):
     """It has `week/`, and `thousand/` with the last 1,000 files. The key `lost` was deleted 50 minutes ago."""
     port = free_port()
     return running([sys.executable, __file__, str(port)], port, folder)
+
+
+@contextlib.contextmanager
+def distant_sftp(folder, round_trip):
+    """Serves `folder`/remote behind a relay that delays, and gives the variables that make it the remote `far`."""
+    port, near = free_port(), free_port()
+    os.mkdir(f"{folder}/remote")
+    rclone = f"{PROGRAMS}/rclone"
+    password = subprocess.run([rclone, "obscure", "secret"], capture_output=True, text=True, check=True).stdout
+    with open(f"{folder}/rclone.conf", "w") as file:
+        file.write(f"[far]\ntype = sftp\nhost = 127.0.0.1\nport = {near}\nuser = test\npass = {password}")
+    env = {"RCLONE_CONFIG": f"{folder}/rclone.conf", "PATH": f"{os.environ['PATH']}:{PROGRAMS}"}
+    server = subprocess.Popen(
+        [rclone, "serve", "sftp", f"{folder}/remote", "--addr", f"127.0.0.1:{port}", "--user", "test", "--pass", "secret",
+         "--cache-dir", f"{folder}/cache"], env=dict(os.environ, **env), stderr=subprocess.DEVNULL)
+    threading.Thread(target=lambda: asyncio.run(relay(near, port, round_trip)), daemon=True).start()
+    try:
+        while subprocess.run([rclone, "-q", "lsf", "far:"], env=dict(os.environ, **env), capture_output=True).returncode:
+            if server.poll() is not None:
+                sys.exit("rclone serve sftp did not start")
+        yield env
+    finally:
+        server.kill()
+        server.wait()
+
+
+async def relay(near, far, round_trip):
+    """Forwards a port. Each direction takes half of the round trip, and a new connection a whole one."""
+    async def forward(reader, writer):
+        queue = asyncio.Queue()
+
+        async def deliver():
+            while (piece := await queue.get())[1]:
+                await asyncio.sleep(piece[0] - time.monotonic())
+                writer.write(piece[1])
+            writer.close()
+
+        delivery = asyncio.create_task(deliver())
+        with contextlib.suppress(ConnectionError):
+            while data := await reader.read(1 << 16):
+                queue.put_nowait((time.monotonic() + round_trip / 2, data))
+        queue.put_nowait((0, b""))
+        await delivery
+
+    async def connect(reader, writer):
+        await asyncio.sleep(round_trip)
+        with contextlib.suppress(ConnectionError), contextlib.closing(writer):
+            far_reader, far_writer = await asyncio.open_connection("127.0.0.1", far)
+            await asyncio.gather(forward(reader, far_writer), forward(far_reader, writer))
+
+    await (await asyncio.start_server(connect, "127.0.0.1", near)).serve_forever()
 
 
 def segment(number, end):
