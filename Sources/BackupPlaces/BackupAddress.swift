@@ -37,11 +37,11 @@ package enum BackupAddress: Sendable, Hashable, CustomStringConvertible {
 
     /// A warning if this is a path that rclone or scp would take for another host; a time such as 02:30 is none.
     package var warningIfLocal: String? {
-        guard case .file(let path) = self, let colon = path.firstIndex(of: ":"), colon > path.startIndex,
-            !path[..<colon].contains("/"),
-            !(path[..<colon].last?.isNumber == true && path[colon...].dropFirst().first?.isNumber == true)
+        guard case .file(let path) = self, case let first = path.prefix(while: { $0 != "/" }),
+            let match = first.firstMatch(of: /^[^:]*([^:]):(.?)/)?.output,
+            !(match.1 + match.2).allSatisfy(\.isNumber) || match.2.isEmpty
         else { return nil }
-        return "\(path) is on this host, at \(absolutePath("."))/\(path); for another host, write rclone:REMOTE:PATH, "
+        return "\(first) is on this host, at \(absolutePath("."))/\(first); for another host, write rclone:REMOTE:PATH, "
             + "and for this one begin the path with ./"
     }
 

@@ -94,8 +94,7 @@ extension Places {
             switch kind {
             case .value(.snapshot): folder.backups.append(file)
             case .value(.archive(let archive)):
-                folder.aside.append(
-                    .init(address: file, reason: "is \(archive.kind); \(archive.advice(for: "\(file)"))"))
+                folder.aside.append(.init(address: file, reason: archive.words(about: "\(file)")))
             case .absent: break
             case .unreadable(let reason):
                 folder.gaps.append("\(reason); it may be a backup, and is left out: check its permissions and its disk")

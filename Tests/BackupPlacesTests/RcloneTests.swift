@@ -1,5 +1,6 @@
 import BackupPlaces
 import EtcdSandbox
+import EtcdSnapshot
 import Foundation
 import Synchronization
 import SystemTools

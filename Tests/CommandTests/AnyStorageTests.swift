@@ -2,6 +2,7 @@ import EtcdClient
 import EtcdSandbox
 import Foundation
 import Synchronization
+import SystemTools
 import TestSupport
 import Testing
 
@@ -63,10 +64,10 @@ extension Command {
             #expect(
                 try await folder.run("snapshot", "status", "old", "--format", "json").output.contains("passed over"))
             for command in ["list", "verify"] { (try await folder.run("snapshot", command, "old")).expect(0, words) }
-            (try await folder.shell("cd old; tar -czf etcd-20200103T000000Z.tar.gz new; ln -s new/*.db link.db"))
-                .expect(0)
+            try folder.write("BZh91AY&SY", to: "old/etcd-20200103T000000Z.db.bz2")
+            (try await folder.shell("cd old; ln -s new/*.db link.db")).expect(0)
             (try await folder.run("snapshot", "status", "old"))
-                .expect(0, "tar -xzf old/etcd-20200103T000000Z.tar.gz", "old/link.db is a link")
+                .expect(0, "bzip2 -dk old/etcd-20200103T000000Z.db.bz2", "old/link.db is a link")
             try await save("old/etcd-20200105T000000Z.db")
             #expect(try await !folder.run("snapshot", "status", "old").errors.contains("passed over"))
             (try await folder.run("snapshot", "status", "old", "--at", "2020-01-04T00:00:00Z"))
@@ -81,7 +82,7 @@ extension Command {
                 import bz2, lzma, tarfile, zipfile
                 data, frame = open("packed.db", "rb").read(), open("frame", "rb").read()
                 for name, mode in ("a.tar", "w"), ("a.tgz", "w:gz"), ("a.tar.xz", "w:xz"):
-                    with tarfile.open(name, mode) as file: file.add("packed.db")
+                    with tarfile.open(name, mode, format=tarfile.GNU_FORMAT) as file: file.add("packed.db")
                 open("a.xz", "wb").write(lzma.compress(data))
                 open("a.bz2", "wb").write(bz2.compress(data))
                 with zipfile.ZipFile("second.zip", "w", zipfile.ZIP_DEFLATED) as file:
@@ -102,6 +103,7 @@ extension Command {
                 run.expect(66, command)
                 #expect(!"\(run)".contains("damaged"))
             }
+            (try await folder.run("snapshot", "verify", "a.xz")).expect(66, "xz -dk a.xz")
             (try await folder.run("diff", "a.tgz", "packed.db")).expect(66, "tar -xzf a.tgz")
         }
 

@@ -109,7 +109,7 @@ struct BackupCandidates {
         } catch {
             if !isFirst {
                 let advice = error.advice.isEmpty ? "" : "; \(error.advice)"
-                gaps.append("the newest backup is not compared with an earlier one: \(error.message)\(advice)")
+                gaps.append("an earlier backup cannot be compared with the newest: \(error.message)\(advice)")
             } else if fetched?.path != backup.path {
                 fetched = (backup.path, .failure(error))
             }

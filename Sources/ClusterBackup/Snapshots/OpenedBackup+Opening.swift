@@ -87,9 +87,7 @@ extension OpenedBackup {
                 guard skipsDamaged, [.damaged, .database(.damaged)].contains(error.kind) || error.archive != nil else {
                     throw error
                 }
-                var problem = error
-                if error.archive != nil, candidates.count + ways.count > 1 { problem.message += "; \(error.advice)" }
-                damaged.append(problem)
+                damaged.append(error)
                 left.insert(next.path)
             }
         }

@@ -156,7 +156,8 @@ package final class OpenedBackup: Sendable {
             var problem = BackupProblem(error)
             guard !name.hasPrefix(file.path) else { throw problem }
             problem.message = problem.message.replacing(file.path, with: name)
-            problem.advice = problem.archive?.advice(for: name) ?? problem.advice.replacing(file.path, with: name)
+            problem.advice = problem.advice.replacing(file.path, with: name)
+            if let archive = problem.archive { problem.message = "\(name) \(archive.words(about: name))" }
             throw problem
         }
     }

@@ -3,7 +3,7 @@ import Glibc
 /// A packed file that may have a good snapshot, and that only another program can unpack.
 package struct Archive: Sendable, Hashable {
     /// What it is: "a tar archive".
-    package let kind: String
+    private let kind: String
     /// The command that unpacks it, without the name of the file.
     private let command: String
 
@@ -23,8 +23,9 @@ package struct Archive: Sendable, Hashable {
             return
         }
         let content = compressed.start(1 << 14)
-        guard !BoltMeta.isRecognised(in: content) else { return nil }
         let inner = Self.known(content)
+        // The first page of a snapshot in a tar archive is where the second one of a database can be.
+        guard inner != nil || !BoltMeta.isRecognised(in: content) else { return nil }
         switch compressed.format {
         case .zip where inner != nil || compressed.isZipForUnzip(content): self.init("a zip archive", "unzip")
         case .zstd where Self.hasLongWindow(start): self.init("compressed with zstd --long", "zstd -d --long=31")
@@ -41,18 +42,20 @@ package struct Archive: Sendable, Hashable {
     /// Whether a file of keys can have this form, too: the first file of a zip archive is read.
     package var mayHaveKeys: Bool { command == "unzip" }
 
-    /// How to get at the snapshot.
-    package func advice(for name: String) -> String {
-        let isLocal = !name.contains("://") && !name.hasPrefix("rclone:")
-        let command = name.contains(/\.(tar\.[a-z0-9]+|txz|tbz2?)$/) && !command.hasPrefix("tar") ? "tar -xf" : command
-        return
-            "\(isLocal ? "" : "copy it to this host, ")unpack it with \(command) \(isLocal ? name : "FILE"), and name the snapshot"
+    /// What it is, and how to get at the snapshot: a sentence without its subject.
+    package func words(about name: String) -> String {
+        let isTar = name.contains(/\.(tar\.[a-z0-9]+|txz|tbz2?)$/) && !command.hasPrefix("tar")
+        let command = isTar ? "tar -xf" : command
+        guard name.contains("://") || name.hasPrefix("rclone:") else {
+            return "is \(kind); unpack it with \(command) \(name)"
+        }
+        return "is \(kind); copy it to this host, and unpack it with \(command) FILE"
     }
 
     /// Why it is not read.
     func refusal(_ path: String) -> SnapshotError {
         var error = SnapshotError(
-            .unreadable, "\(path) is \(kind), which this tool does not unpack", advice: advice(for: path))
+            .unreadable, "\(path) \(words(about: path))", advice: "then name the snapshot that was in it")
         error.archive = self
         return error
     }

@@ -74,7 +74,7 @@ final class SimulatedFollower {
         if tends {
             try? await follower.keepBase()
             try? await follower.uploadAll()
-            try? await follower.deleteSurplus()
+            _ = try? await follower.deleteSurplus()
         }
         #expect(follower.status.gaps == 0 || hasMissed, "a gap that is none")
         notePromise()
