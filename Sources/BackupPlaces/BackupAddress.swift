@@ -41,7 +41,8 @@ package enum BackupAddress: Sendable, Hashable, CustomStringConvertible {
             let match = first.firstMatch(of: /^[^:]*([^:]):(.?)/)?.output,
             !(match.1 + match.2).allSatisfy(\.isNumber) || match.2.isEmpty
         else { return nil }
-        return "\(first) is on this host, at \(absolutePath("."))/\(first); for another host, write rclone:REMOTE:PATH, "
+        return
+            "\(first) is on this host, at \(absolutePath("."))/\(first); for another host, write rclone:REMOTE:PATH, "
             + "and for this one begin the path with ./"
     }
 

@@ -61,8 +61,8 @@ extension Command {
             try await save("old/new/etcd-20200102T000000Z.db")
             let words = "old/new/etcd-20200102T000000Z.db"
             (try await folder.run("snapshot", "status", "old", "--quiet")).expect(0, "is passed over", words)
-            #expect(
-                try await folder.run("snapshot", "status", "old", "--format", "json").output.contains("passed over"))
+            (try await folder.run("snapshot", "status", "old", "--format", "json"))
+                .expect(0, "is passed over", #""doubts": []"#)
             for command in ["list", "verify"] { (try await folder.run("snapshot", command, "old")).expect(0, words) }
             try folder.write("BZh91AY&SY", to: "old/etcd-20200103T000000Z.db.bz2")
             (try await folder.shell("cd old; ln -s new/*.db link.db")).expect(0)

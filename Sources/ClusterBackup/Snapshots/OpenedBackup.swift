@@ -168,7 +168,7 @@ extension OpenedBackup.Choice {
     package var record: ChoiceRecord {
         ChoiceRecord(
             path: path, cluster: moment?.cluster.map { String($0, radix: 16) }, time: time, revision: revision,
-            doubts: doubts.map(\.text) + gaps)
+            doubts: doubts.map(\.text))
     }
 }
 
