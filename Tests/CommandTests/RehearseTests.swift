@@ -95,7 +95,7 @@ extension Command {
             (try await folder.run(shipped + ["--set", "max_age=4d"])).expect(0, "3 days old", "Rehearsal: done")
             // A backup of the week before shows that this is the schedule.
             _ = try await save(hoursAgo: 75 + 7 * 24, keys: 40)
-            (try await folder.run(shipped)).expect(0, "Rehearsal: done")
+            (try await folder.run(shipped)).expect(0, "two backups do not show", "Rehearsal: done")
 
             let new = try await save(hoursAgo: 1, keys: 4)
             (try await folder.run(command)).expect(1, "\(new) has", "and the previous backup, \(old), has")

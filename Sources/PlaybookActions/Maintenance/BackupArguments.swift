@@ -52,7 +52,7 @@ struct NewBackupArguments: ArgumentSet {
         let looksCompressed = [".zst", ".zst.age", ".gz", ".gz.age"].contains(where: address.name.hasSuffix)
         return [
             address.warning(encryptedFor: encoding.recipients).map { "\($0); set encrypt-for" },
-            address.warningIfLocal.map { "warning: \($0)" },
+            address.warningIfLocal.map { StepNote.warning + $0 },
             looksCompressed && !compress
                 ? "\(address) is not compressed, despite its name; for zstd, set compress" : nil,
         ].compactMap { $0 }

@@ -106,6 +106,7 @@ private struct CopyMaking {
         if let choice = backup.choice {
             if choice.moment == nil {
                 longestAge = BackupSchedule.longestAge(after: [taken.milliseconds] + choice.earlierTimes)
+                if choice.earlierTimes.count == 1 { doubtSchedule() }
             }
             if place.moment == nil, !live.setting.playbook.mentionsBackupAge {
                 try expectRecent(hasSchedule: choice.moment != nil || !choice.earlierTimes.isEmpty)
@@ -298,6 +299,16 @@ extension CopyMaking {
             throw SessionFailure(.failed, problem, help: help)
         }
         try object(problem, help: help, under: .singleOverdueBackup)
+    }
+
+    /// The time between two backups may be an outage of the job, and not its schedule, until it repeats.
+    private mutating func doubtSchedule() {
+        guard let age = record.age, age > BackupSchedule.longestAge(after: []), age <= longestAge else { return }
+        let warning =
+            "the newest backup is \(HumanValue.age(age)), and two backups do not show whether that is overdue; check the "
+            + "job that takes them, or keep at least three"
+        warnings.append(warning)
+        if age > BackupSchedule.longestWeeklyAge, !output.shows(resultWith: 0) { output.warnEvenIfQuiet(warning) }
     }
 
     /// Compares the number of keys with that of the previous backup that can be read.

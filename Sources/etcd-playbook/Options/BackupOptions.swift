@@ -18,7 +18,9 @@ struct BackupOptions: ParsableArguments {
             valueName: "time"), transform: timeOption)
     var at: Timestamp?
 
-    @Option(help: ArgumentHelp("Use the state after this revision; needs a continuous backup.", valueName: "number"))
+    @Option(
+        help: ArgumentHelp(
+            "Use the state after this revision; a backup must be a continuous one for that.", valueName: "number"))
     var revision: Int64?
 
     func validate() throws {
