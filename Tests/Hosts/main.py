@@ -259,8 +259,8 @@ def whole_cluster():
     each("systemctl stop etcd; mv /var/lib/etcd/default /var/lib/etcd/before-restore")
     on("op", block("recovery.md", "--all-members"))
     for host in MEMBERS:
-        on("op", f"tar -C restored/{host}.etcd -c . | ssh {host} 'cd /var/lib/etcd && sudo mkdir -m 700 default && "
-           "sudo tar -C default -x && sudo chown -R etcd: default && sudo systemctl start --no-block etcd'")
+        on("op", f"tar -C restored/{host}.etcd -c . | ssh {host} 'D=/var/lib/etcd/default; sudo mkdir -m 700 $D && "
+           "sudo tar -C $D -x && sudo chown -R etcd: $D && sudo systemctl start --no-block etcd'")
     serves()
     for number in 1, 2, 3:
         get = f"ETCDCTL_ENDPOINTS=https://10.0.0.{number}:2379 etcdctl get --print-value-only"
