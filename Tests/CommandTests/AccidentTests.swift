@@ -257,5 +257,31 @@ extension Command {
                 #expect(try await app.keys().isEmpty)
             }
         }
+
+        @Test("An accident before the last compaction and the last snapshot is still offered")
+        func compactedAccident() async throws {
+            // A compaction would disturb the other tests.
+            try await withEtcdCluster(.one) { cluster in
+                try await withEtcdClient(cluster.clientConfiguration) { client in
+                    let app = Scene(client: client, prefix: "/app/", folder: try PlaybookFolder())
+                    func run(_ arguments: String...) async throws -> Ended {
+                        try await app.folder.run(arguments + ["--endpoints", cluster.endpoints[0]])
+                    }
+                    try await app.put("settings/a")
+                    (try await run("snapshot", "save", "nightly/etcd-20260101T000000Z.db")).expect(0)
+                    try await app.delete("")
+                    (try await run("snapshot", "save", "nightly/etcd-20260102T000000Z.db")).expect(0)
+                    _ = try await client.put("other", "1")
+                    let revision = try await client.put("other", "2").header.revision
+                    _ = try await client.compact(CompactRequest(revision: revision))
+                    try await app.put("jobs/1")
+                    try await app.delete("jobs/1")
+                    (try await run("undelete", "--prefix", "/app/", "--from", "nightly"))
+                        .expect(0, "/app/settings/a", "Candidate: --from nightly/etcd-20260101T000000Z.db")
+                    (try await run("undelete", "--prefix", "/app/", "--since", "2"))
+                        .expect(0, "--since 2 reaches only back to revision")
+                }
+            }
+        }
     }
 }

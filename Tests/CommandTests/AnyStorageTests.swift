@@ -55,6 +55,20 @@ extension Command {
                 .expect(1, "the previous backup, s3://backups/\(earlier), has")
         }
 
+        @Test("An old backup does not become new when rclone copies it to a bucket")
+        func dateOfCopy() async throws {
+            let server = try BucketServer()
+            try await save("backup.db")
+            let written = Date().timeIntervalSince1970 - 27 * 86_400 - 3600
+            server.put(
+                "prod/backup.db", try bytes(of: "backup.db"),
+                metadata: [(name: "x-amz-meta-mtime", value: "\(written)")])
+            try folder.playbook("look", Steps.status)
+            (try await folder.run(
+                ["rehearse", "look.yaml", "--snapshot", "s3://backups/prod/"], environment: server.environment))
+                .expect(1, "is 27 days old")
+        }
+
         @Test("A newer file that is not used is named, also in a quiet run")
         func passedOver() async throws {
             try await save("old/etcd-20200101T000000Z.db")

@@ -81,8 +81,8 @@ package final class BucketServer: Sendable {
         Bucket(try BucketSettings(name: Self.bucket, endpoint: url, region: Self.region, keys: Self.keys))
     }
 
-    package func put(_ name: String, _ bytes: [UInt8]) {
-        store.state.withLock { $0.objects[name] = Object(bytes: bytes, metadata: []) }
+    package func put(_ name: String, _ bytes: [UInt8], metadata: [HTTPPair] = []) {
+        store.state.withLock { $0.objects[name] = Object(bytes: bytes, metadata: metadata) }
     }
 
     // MARK: Requests

@@ -32,7 +32,10 @@ final class BucketPlace: Place {
         try await using { bucket async throws(StoreError) in
             do throws(StoreError) {
                 let found = try await bucket.facts(of: name)
-                var facts = StoredFacts(bytes: found.bytes, modified: found.modified)
+                // The date of an object is that of its upload. rclone keeps the date of the file that it has copied.
+                let copied = found.metadata["mtime"].flatMap { Int($0.prefix { $0 != "." }) }
+                var facts = StoredFacts(
+                    bytes: found.bytes, modified: [found.modified, copied].compactMap(\.self).min())
                 (facts.metadata, facts.isLocked) = (found.metadata, found.isLocked)
                 return facts
             } catch {

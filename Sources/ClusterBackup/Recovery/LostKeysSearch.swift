@@ -45,6 +45,13 @@ package struct LostKeysSearch: Sendable {
         var own: ClosedRange<Int64>?
         var candidates: [LostKeys.Candidate] = []
         var doubts: [String] = []
+
+        /// Whether the next snapshot is read only to show what the proposal leaves out. The newest ones may already
+        /// lack what an accident before the last compaction has deleted.
+        var listsAnotherSnapshot: Bool {
+            let read = candidates.map(\.state).filter { $0.source == .snapshot }
+            return backup == nil || (1..<3).contains(read.count) && read.allSatisfy { $0.keys == 0 }
+        }
     }
 
     package func run() async throws(StepFailure) -> LostKeys {
@@ -54,14 +61,20 @@ package struct LostKeysSearch: Sendable {
             switch source {
             case .changes(let stretch): try await add(stretch, to: &found)
             case .state(let state):
-                // Beside the cluster's own history, the backup before it still shows what is left out.
-                let isListed = found.backup == nil && found.own != nil && state.origin.revision == nil && !namesKeys
+                // Beside the cluster's own history, the backups before it still show what is left out.
+                let isListed =
+                    found.listsAnotherSnapshot && found.own != nil && state.origin.revision == nil && !namesKeys
                 let isKnown =
                     !namesKeys && state.origin.revision == nil && index < sources.count - 1
                     && state.revision.map { found.own?.contains($0) == true } == true
                 guard !found.isComplete || isListed, !isKnown else { continue }
                 try await add(state, isOnly: sources.count == 1, to: &found)
             }
+        }
+        if case .revision(let revision)? = since, from == nil, let first = found.first, revision < first, first > 2 {
+            found.doubts.append(
+                "--since \(revision) reaches only back to revision \(first), because the earlier ones are compacted or "
+                    + "too far back. For those, name a backup with --from")
         }
         var seen: Set<[UInt8]> = []
         let usable = Set(found.entries.filter(\.isAvailable).map(\.loss.key))

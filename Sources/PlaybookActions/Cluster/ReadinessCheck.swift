@@ -44,7 +44,7 @@ struct ReadinessCheck {
         let start = ContinuousClock.now
         var head: UInt64?
         while true {
-            let view = try await reader.view()
+            let view = try await reader.view(quotas: before.isOutOfReach(member))
             if let refusal = Self.corruption(in: view, member) { throw refusal }
             leadership.see(view, at: .now)
             head = head ?? view.leader?.status?.raftIndex
@@ -62,14 +62,17 @@ struct ReadinessCheck {
     private func missing(
         _ view: ClusterView, _ member: MemberView, _ head: UInt64, _ stable: Duration, _ down: Set<UInt64>
     ) -> String? {
-        let unhealthy = view.voters.filter { !$0.isHealthy && !down.contains($0.id) }.map { "\($0.reference)" }
+        // A member that was down, and that this host has no way to, shows nothing but its messages to the others.
+        let isHeard = view.member(member.id).map(view.worksOutOfReach) == true && !member.isReachable
+        let excused = down.union(isHeard ? [member.id] : [])
+        let unhealthy = view.voters.filter { !$0.isHealthy && !excused.contains($0.id) }.map { "\($0.reference)" }
         guard unhealthy.isEmpty else { return "\(unhealthy.joined(separator: ", ")) to be healthy" }
         guard let leader = view.leader else { return "a leader" }
         guard stable >= leaderStable else {
             return "\(leader.reference) to have led for \(PlaybookDuration(leaderStable))"
         }
         guard let applied = view.member(member.id)?.status?.raftAppliedIndex else {
-            return "\(member.reference) to respond"
+            return isHeard ? nil : "\(member.reference) to respond"
         }
         let (target, _) = head.subtractingReportingOverflow(min(head, maxLag))
         return applied >= target ? nil : "\(member.reference) to catch up: it is at \(applied) of \(target)"

@@ -18,7 +18,7 @@ struct RestartProof {
 
     /// Without a start time, the member was down or `until` was false.
     func holds(for member: MemberView, in view: ClusterView, _ cluster: ClusterReader) -> Bool {
-        guard let since else { return member.isHealthy && isMet(for: member, in: view, cluster) }
+        guard let since else { return view.serves(member) && isMet(for: member, in: view, cluster) }
         return Self.differ(since, member.runningSince)
     }
 
@@ -133,7 +133,7 @@ struct RestartWatch: Sendable {
             return false
         }
         let isNew = RestartProof(member.runningSince, until).holds(for: now, in: view, cluster)
-        comeback.see(!now.isHealthy ? .away : isNew ? .new(started: now.runningSince) : .old, at: .now)
+        comeback.see(!view.serves(now) ? .away : isNew ? .new(started: now.runningSince) : .old, at: .now)
         return now.isHealthy && !isNew
     }
 
@@ -222,8 +222,9 @@ struct RestartWatch: Sendable {
         var comeback = Comeback(stayUp: stayUp, limit: limit, at: .now)
         let end = ContinuousClock.now + limit
         while true {
-            let now = try await cluster.viewIfReachable(quotas: true, peers: false)?.member(member.id)
-            comeback.see(now?.isHealthy == true ? .new(started: now?.runningSince) : .away, at: .now)
+            let view = try await cluster.viewIfReachable(quotas: true, peers: false)
+            let now = view?.member(member.id).flatMap { view?.serves($0) == true ? $0 : nil }
+            comeback.see(now.map { .new(started: $0.runningSince) } ?? .away, at: .now)
             if comeback.isBack(at: .now) { return }
             guard ContinuousClock.now < end || comeback.mayStay(beyond: end) else {
                 throw StepFailure(
@@ -325,6 +326,11 @@ struct RestartWatch: Sendable {
             .unknown, "\(member.reference) was not restarted \(time)\(rest); \(words)",
             help: first + Self.helpIfOpen, next: .assume)
     }
+}
+
+extension ClusterView {
+    /// Whether a member is healthy. Of one that was down and that this host has no way to, only its peers can tell.
+    fileprivate func serves(_ member: MemberView) -> Bool { member.isHealthy || worksOutOfReach(member) }
 }
 
 extension StepFailure {

@@ -79,9 +79,10 @@ extension Guard {
     private static func votersHealthy(_ view: ClusterView) -> (GuardVerdict.Ruling, String) {
         let unhealthy = view.voters.filter { !$0.isWorking }
         guard !unhealthy.isEmpty else { return (.holds, "all \(view.voters.count) voters are healthy") }
-        return (
-            .refuses, unhealthy.map { "\($0.reference) is not healthy: \($0.healthProblem)" }.joined(separator: "; ")
-        )
+        let reasons = unhealthy.map {
+            "\($0.reference) is not healthy: \($0.healthProblem)" + (view.isOutOfReach($0) ? $0.peersWord : "")
+        }
+        return (.refuses, reasons.joined(separator: "; "))
     }
 
     /// A voter that is down does not prevent work on a member if the operator accepts downtime, or if that work is the

@@ -66,7 +66,7 @@ extension MemberRecord {
 
 extension MemberView {
     /// What the other members know of one that does not respond to this host.
-    fileprivate var peersWord: String {
+    var peersWord: String {
         switch peerReport {
         case .heard: "; other members are connected to it"
         case .silent: "; the other members receive nothing from it"

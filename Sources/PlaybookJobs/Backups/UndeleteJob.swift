@@ -141,6 +141,11 @@ package struct UndeleteJob: Sendable {
 
     private func nothing(in found: LostKeys) -> SessionFailure {
         if !found.entries.isEmpty, found.entries.allSatisfy({ $0.leftOut == .exists }) {
+            guard namesKeys else {
+                return SessionFailure(
+                    .refused, "no key below \(name.isEmpty ? "any prefix" : name) is missing: each lost key exists",
+                    help: "if they have wrong values, add --overwrite")
+            }
             return SessionFailure(
                 .refused, "\(name) exists", help: "to replace it by its earlier value, add --overwrite")
         }

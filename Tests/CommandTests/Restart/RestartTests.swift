@@ -196,6 +196,27 @@ struct RestartTests {
         }
     }
 
+    @Test("Through one forwarded port, a dead member is back when the others hear from it")
+    func deadMemberOutOfReach() async throws {
+        try await withEtcdCluster(.three) { cluster in
+            // Nothing listens there.
+            @Sendable func hidden(_ name: String) -> [String] {
+                ["--advertise-client-urls=http://127.0.0.1:\(name.suffix(1))"]
+            }
+            for member in cluster.members { try await member.restart(extraArguments: hidden(member.name)) }
+            let (leader, dead) = (try await cluster.leader(), try await cluster.followers()[0])
+            await dead.kill()
+            let hosts = try MemberHosts(cluster)
+            try await hosts.serving { name in
+                try await hosts.member(name).restart(extraArguments: hidden(name))
+            } _: {
+                let run = try await hosts.tool(
+                    ["do", "restart", "members=\(dead.name)", "--endpoints", leader.clientURL, "--"] + hosts.command)
+                #expect(run.code == 0 && hosts.calls == [dead.name], "\(run.text)")
+            }
+        }
+    }
+
     @Test("If ssh has never connected, the restart has failed, and the lock is free")
     func refusedConnection() async throws {
         try await withEtcdCluster(.three) { cluster in

@@ -25,7 +25,11 @@ extension OnRealClusters {
                 "user-add\n  with: {user: moved, no-password: true}",
                 "defragment\n  with: {allow-downtime: true, allow-risky-release: true}",
                 "snapshot\n  with: {to: FOLDER/moved.db}",
-                "status", "check-health", "check-hash", "alarm-disarm",
+                // With a retry, a check reads the cluster again in the run.
+                "status\n  retry: {attempts: 2, on: [failed]}",
+                "check-health\n  retry: {attempts: 2, on: [failed]}",
+                "check-hash\n  retry: {attempts: 2, on: [failed]}",
+                "alarm-disarm",
                 "wait-for\n  with: {until: cluster.healthy}",
                 "export\n  with: {prefix: moved/, to: FOLDER/moved.json}",
             ])
@@ -61,6 +65,26 @@ extension OnRealClusters {
             #expect(words.contains { record.error?.message.contains($0) == true }, "\(record.problems)")
             let after = try await withEtcdClient(second.clientConfiguration) { try await State($0) }
             #expect(after == before)
+        }
+
+        @Test("F29: The checks that begin a run without changes report the cluster of the plan")
+        func leadingChecks() async throws {
+            let (first, second) = (try TestCluster.of(.v34), try TestCluster.of(.v35))
+            let proxy = try FaultProxy(to: first.endpoints[0])
+            defer { proxy.stop() }
+            var configuration = first.clientConfiguration
+            configuration.endpoints = [proxy.url]
+            let (id, record) = try await withEtcdClient(configuration) { client in
+                let id = String(try await client.memberList().header.memberID, radix: 16)
+                var planned = try await PlaybookSession(client: client)
+                    .plan("- action: status\n- action: check-health\n- action: check-hash")
+                planned.setting.log = RunLog { event in
+                    if case .stepStarted = event { proxy.lead(to: second) }
+                }
+                return (id, await planned.run())
+            }
+            #expect(record.verdict == .done && record.steps.count == 3, "\(record.problems)")
+            for step in record.steps { #expect("\(step.outputs)".contains(id), "\(step.outputs)") }
         }
 
         @Test("F29: A write that a copy of the cluster has taken is told, and resuming makes it where it was meant")
