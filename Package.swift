@@ -51,7 +51,7 @@ let package = Package(
                 "ClusterObservation",
                 "PlaybookRecord",
                 "PlaybookLanguage", "YAMLSyntax", "BackupPlaces", "EtcdSandbox", "EtcdSnapshot", "SystemTools",
-                "EtcdClient",
+                "EtcdClient", "EtcdLogs",
             ]),
         .target(
             name: "PlaybookHost",
@@ -86,6 +86,8 @@ let package = Package(
                 "ClusterObservation", "PlaybookRecord", "PlaybookLanguage", "YAMLSyntax", "SystemTools", "EtcdClient",
                 "Digests",
             ]),
+        // Reads the logs of members, and finds what has happened.
+        .target(name: "EtcdLogs", dependencies: ["PlaybookRecord", "EtcdSnapshot", "SystemTools"]),
         // Reads the state of a cluster and its members. It needs a client, and knows nothing of playbooks or runs.
         .target(
             name: "ClusterObservation",
@@ -236,6 +238,10 @@ let package = Package(
         .testTarget(
             name: "EtcdSnapshotTests",
             dependencies: ["EtcdSnapshot", "Digests", "EtcdSandbox", "SystemTools", "EtcdClient", "TestSupport"]),
+        .testTarget(
+            name: "EtcdLogsTests",
+            dependencies: ["EtcdLogs", "EtcdSandbox", "PlaybookRecord", "SystemTools", "TestSupport"],
+            exclude: ["Logs"]),
         .testTarget(name: "YAMLSyntaxTests", dependencies: ["YAMLSyntax", "TestSupport"]),
         .testTarget(
             name: "PlaybookLanguageTests", dependencies: ["PlaybookLanguage", "YAMLSyntax", "TestSupport"],

@@ -25,11 +25,11 @@ package struct ClusterProbe: Sendable {
     package func period(of view: ClusterView) async throws(ObservationFailure) -> ObservedPeriod {
         let start = ContinuousClock.now
         let end = start + ObservedPeriod.length
-        let ((ownPauses, _), results) = await both(
+        var period = ObservedPeriod(view)
+        let ((ownPauses, writes), results) = await both(
             { await both({ await Self.ownPauses(start, end) }, { await addEntries(view, start, end) }) },
             { await concurrently(view.members) { await observe($0, start, end) } })
-        var period = ObservedPeriod(view)
-        (period.members, period.ownPauses) = (results.map(\.member), ownPauses)
+        (period.members, period.ownPauses, period.writes) = (results.map(\.member), ownPauses, writes)
         guard !Task.isCancelled else { throw .stopped }
         try await addLinks(to: &period, results.map(\.pages), results.map(\.traffic))
         return period
@@ -110,10 +110,11 @@ package struct ClusterProbe: Sendable {
         return probes
     }
 
-    private func addEntries(_ view: ClusterView, _ start: ContinuousClock.Instant, _ end: ContinuousClock.Instant) async
-    {
+    private func addEntries(
+        _ view: ClusterView, _ start: ContinuousClock.Instant, _ end: ContinuousClock.Instant
+    ) async -> [ObservedPeriod.Probe] {
         let asked = view.leader?.endpoint.map { client.pinned(to: $0) } ?? client
-        _ = await Self.probes(every: 600, start, end) { options throws(EtcdError) in
+        return await Self.probes(every: 600, start, end) { options throws(EtcdError) in
             _ = try await asked.alarms(options: options)
         }
     }

@@ -15,6 +15,7 @@ package struct MemberCounters: Sendable, Equatable {
     package enum Metric: Sendable, CaseIterable {
         case sentBytes, watchers, slowWatchers, events, puts, deletes, putBytes, grants, elections, failedProposals
         case isDefragmenting, defragmentations, compactedKeys, snapshotChunks, dbSize, quota
+        case lateHeartbeats, slowApplies
 
         /// Its names, in the newest release first.
         fileprivate var names: [String] {
@@ -34,6 +35,8 @@ package struct MemberCounters: Sendable, Equatable {
             case .compactedKeys: ["etcd_debugging_mvcc_db_compaction_keys_total"]
             case .dbSize: ["etcd_mvcc_db_total_size_in_bytes"]
             case .quota: ["etcd_server_quota_backend_bytes"]
+            case .lateHeartbeats: ["etcd_server_heartbeat_send_failures_total"]
+            case .slowApplies: ["etcd_server_slow_apply_total"]
             case .snapshotChunks: []
             }
         }

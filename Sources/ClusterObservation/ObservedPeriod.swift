@@ -1,3 +1,5 @@
+package import PlaybookRecord
+
 /// What was measured on a cluster during ten seconds. The rules of `diagnose` need nothing else.
 package struct ObservedPeriod: Sendable {
     /// One call to a member. Times are in seconds.
@@ -35,6 +37,9 @@ package struct ObservedPeriod: Sendable {
     package var view: ClusterView
     package var members: [Member]
     package var seconds = ObservedPeriod.length / .seconds(1)
+    package var began = Timestamp.now()
+    /// Calls that pass the raft log, and so take as long as a write.
+    package var writes: [Probe] = []
     /// The times at which this host itself did not run in time.
     package var ownPauses: [Probe] = []
     /// The prefix with the most writes, and its share; nil unless there were many writes and the user may watch them.

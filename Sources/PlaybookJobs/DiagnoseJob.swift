@@ -1,5 +1,6 @@
 import ClusterObservation
 package import EtcdClient
+import EtcdLogs
 import EtcdSnapshot
 import PlaybookActions
 import PlaybookEngine
@@ -7,7 +8,7 @@ package import PlaybookHost
 package import PlaybookRecord
 import SystemTools
 
-/// Looks at the member of this host if it has one, and observes the cluster.
+/// Reads logs, looks at the member of this host if it has one, and observes the cluster.
 package struct DiagnoseJob: Sendable {
     private let output: CommandOutput
     package var length = Duration.seconds(10)
@@ -17,24 +18,34 @@ package struct DiagnoseJob: Sendable {
     /// Whether the cluster is the one that was found on this host.
     package var isOfThisHost = false
 
+    /// The paths of logs, or `-`; empty to look for the log of this host's member.
+    package var logs: [String] = []
+
     package init(_ output: CommandOutput) { self.output = output }
+
+    /// Reads the logs, and contacts no cluster.
+    package func readLogs() async throws(SessionFailure) -> DiagnosisRecord {
+        try await SessionFailure.ofStep { () async throws(StepFailure) in try await namedLogs() }
+    }
 
     package func run(_ client: EtcdClient) async throws(SessionFailure) -> DiagnosisRecord {
         try await SessionFailure.ofStep { () async throws(StepFailure) in
             var unchecked: [String] = []
-            let local = try await localMember(&unchecked)
+            var past: DiagnosisRecord?
+            let local = try await localMember(&past, &unchecked)
             let (view, failure) = try await look(client, local)
             let isOwn = settingsFile != nil || isOfThisHost || view.map { local?.isListed(in: $0) == true } == true
-            guard let local, isOwn, let finding = local.finding(in: view) else {
+            if !isOwn, logs.isEmpty { past = nil }
+            guard let local, isOwn, case let findings = local.findings(in: view), !findings.isEmpty else {
                 guard let view else { throw failure ?? StepFailure(.unreachable, "no member responds") }
                 var record = try await observe(client, view)
                 // If its settings cannot be read, nothing shows whether the member is of this cluster.
                 record.unchecked += unchecked
-                return record
+                return past.map { adding($0, to: record) } ?? record
             }
             // The answer is known, so there is no need to wait.
             var record = DiagnosisRecord()
-            record.findings = [finding]
+            record.findings = findings
             record.cluster = view.map { String($0.id, radix: 16) }
             record.members = (view?.members ?? []).sorted { $0.name < $1.name }.compactMap { member in
                 view.map {
@@ -43,20 +54,81 @@ package struct DiagnoseJob: Sendable {
                 }
             }
             record.unchecked =
-                local.unchecked + [
+                local.unchecked + unchecked + [
                     failure.map { "the member list: \($0.message)" }
                         ?? "the speed of the other members; diagnose again after the repair"
                 ]
+            (record.logs, record.timeline) = (past?.logs, past?.timeline)
             return record
         }
     }
 
-    private func localMember(_ unchecked: inout [String]) async throws(StepFailure) -> LocalMember? {
-        if let settingsFile { return try await LocalMember.read(MemberSettings(path: settingsFile)) }
-        let found = output.environment.member
+    private func namedLogs(of name: String? = nil) async throws(StepFailure) -> DiagnosisRecord {
+        try await output.showing("Reading the logs") { () throws(StepFailure) in
+            try await LogSources.diagnosis(of: logs, name: name).record
+        }
+    }
+
+    /// An observation, with what the logs say about the time before it.
+    ///
+    /// A log that nobody asked for does not change the verdict on a cluster that is well now.
+    private func adding(_ past: DiagnosisRecord, to observed: DiagnosisRecord) -> DiagnosisRecord {
+        var (record, logged) = (observed, past.findings)
+        for index in logged.indices where logs.isEmpty {
+            let goesOn = !observed.problems.isEmpty && logged[index].evidence?.isOver == false
+            if !goesOn { logged[index].severity = .note }
+        }
+        // What was measured says more than a line that fits several causes.
+        let vague: Set<Cause> = [.notFound, .diskOrPause, .memberDown, .noLink, .noQuorum, .paused, .quota, .corrupt]
+        logged.removeAll { finding in
+            finding.evidence?.isOver == false
+                && observed.problems.contains { live in
+                    live.cause == finding.cause && live.members == finding.members
+                        || vague.contains(finding.cause) && live.cause != .notFound
+                }
+        }
+        // A reason in the log replaces the guess that a member or a link is at fault.
+        let reasons = logged.filter { $0.severity == .problem && $0.evidence?.isOver == false && $0.cause != .notFound }
+        var live: [Finding] = []
+        for finding in observed.findings {
+            let isGuess = [.notFound, .noLink, .memberDown].contains(finding.cause)
+            let index = logged.firstIndex { other in
+                isGuess && reasons.contains(other)
+                    && (finding.cause == .notFound || !Set(other.members).isDisjoint(with: finding.members))
+                    || finding.severity == .note && other.cause == finding.cause && other.members == finding.members
+            }
+            guard let index else {
+                live.append(finding)
+                continue
+            }
+            if isGuess { logged[index].symptoms += finding.cause == .notFound ? finding.symptoms : [finding.problem] }
+        }
+        let all = live + logged
+        record.findings = all.filter { $0.severity == .problem } + all.filter { $0.severity == .note }
+        let found = Set(logged.flatMap { $0.cause == .diskOrPause ? [.slowDisk, .diskStalls, .paused] : [$0.cause] })
+        record.excluded.removeAll(where: found.contains)
+        (record.logs, record.timeline) = (past.logs, past.timeline)
+        return record
+    }
+
+    /// - Parameter past: gets the logs that were named, or else the member's own.
+    private func localMember(
+        _ past: inout DiagnosisRecord?, _ unchecked: inout [String]
+    ) async throws(StepFailure) -> LocalMember? {
+        let found: Readout<MemberSettings> =
+            if let settingsFile { .value(try MemberSettings(path: settingsFile)) } else { output.environment.member }
         if let gap = found.gap { unchecked.append("the member of this host: \(gap)") }
+        if !logs.isEmpty { past = try await namedLogs(of: found.found?.name) }
         guard let settings = found.found else { return nil }
-        do throws(StepFailure) { return try await LocalMember.read(settings) } catch {
+        if past == nil, let root = output.environment.nodeRoot {
+            let own = await LogSources.diagnosis(of: settings, root: root)
+            if let gap = own.gap {
+                unchecked.append("the log of \(settings.name): \(gap). Run this with sudo, or use --log")
+            }
+            past = own.found?.record
+        }
+        do throws(StepFailure) { return try await LocalMember.read(settings, logged: past?.findings) } catch {
+            guard settingsFile == nil else { throw error }
             unchecked.append("the member of this host: \(error.message)")
             return nil
         }

@@ -46,12 +46,22 @@ package enum HumanValue {
         return seconds < 1 ? "less than 1s old" : duration(Double(seconds)) + " old"
     }
 
+    /// `3m05s`, `51 days`.
+    package static func period(_ seconds: Double) -> String {
+        (172_800..<1e12).contains(seconds) ? "\(Int(seconds / 86_400)) days" : duration(seconds)
+    }
+
     /// `1.5MiB`.
     package static func size(_ bytes: Int64) -> String { "\(ByteSize(bytes))" }
 
     /// "1 write", "2 writes"; "no write" for none.
     package static func count(_ number: Int, _ one: String, _ several: String? = nil) -> String {
         "\(number) " + (number == 1 ? one : several ?? one + "s")
+    }
+
+    /// "m1, m2 and m3"
+    package static func list(_ names: [String]) -> String {
+        names.count < 2 ? names.joined() : names.dropLast().joined(separator: ", ") + " and " + names[names.count - 1]
     }
 
     private static func clock(_ units: Double, _ base: Int, _ large: String, _ small: String) -> String {

@@ -28,7 +28,7 @@ enum Rooms {
                 "ClusterObservation",
                 "PlaybookRecord",
                 "PlaybookLanguage", "YAMLSyntax", "BackupPlaces", "EtcdSandbox", "EtcdSnapshot", "SystemTools",
-                "EtcdClient",
+                "EtcdClient", "EtcdLogs",
             ]),
         Room(
             "PlaybookHost",
@@ -61,6 +61,7 @@ enum Rooms {
                 "Digests",
             ]),
         Room("ClusterObservation", ["PlaybookRecord", "PlaybookLanguage", "SystemTools", "EtcdClient", "Digests"]),
+        Room("EtcdLogs", ["PlaybookRecord", "EtcdSnapshot", "SystemTools"]),
         Room("BackupPlaces", ["PlaybookRecord", "ObjectStorage", "EtcdSnapshot", "SystemTools", "Digests"]),
         Room("PlaybookRecord", ["PlaybookLanguage", "YAMLSyntax"]),
         Room("PlaybookLanguage", ["YAMLSyntax"]),

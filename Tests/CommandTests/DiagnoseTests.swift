@@ -71,6 +71,58 @@ struct DiagnoseTests {
         }
     }
 
+    private static let repository = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../..")
+        .standardized
+
+    @Test("A log is read without a cluster, in every format, and the manual has its real output")
+    func logs() async throws {
+        let folder = try TemporaryFolder(prefix: "diagnose")
+        let log = Self.repository.appending(path: "Tests/EtcdLogsTests/Logs/crowded-host.log.gz").path
+        try writeFile(folder.file("night.log.gz"), try readBytes(log))
+        let command = ["diagnose", "--log", "night.log.gz"]
+        let text = try await BuiltCommand.run(command, folder: folder.path)
+        let manual = try String(contentsOf: Self.repository.appending(path: "docs/diagnose.md"), encoding: .utf8)
+        #expect(
+            text.status == .exited(1) && manual.contains(text.outputText.drop(while: \.isNewline)), "\(text.outputText)"
+        )
+        let json = try await BuiltCommand.run(command + ["--format", "json"], folder: folder.path)
+        #expect(try await JSONSchemaCheck.problems(in: [json.outputText], against: "report.schema.json") == [])
+        let page = try await BuiltCommand.run(command + ["--format", "html"], folder: folder.path).outputText
+        #expect(page.contains("<div class=\"bar lost\"") && page.contains(/axis dates.*>20\d\d-\d\d-\d\d\s/))
+
+        let fatal = "2026-12-24 02:15:00.000000 C | etcdmain: the moon is in the wrong phase\n"
+        let piped = try await BuiltCommand.run(["diagnose", "--log", "-"], input: fatal)
+        #expect(piped.status == .exited(1) && piped.outputText.contains("line: the moon is in the wrong phase"))
+        for (path, input) in [("-", "no log\n"), ("-", ""), (folder.path, ""), (folder.file("missing"), "")] {
+            let wrong = try await BuiltCommand.run(["diagnose", "--log", path], input: input)
+            #expect(wrong.status == .exited(78) && wrong.errorText.contains("help: "), "\(wrong.errorText)")
+        }
+    }
+
+    @Test("On a node of Kubernetes, the log of the pod is found")
+    func podLog() async throws {
+        let root = try TemporaryFolder(prefix: "node")
+        let pod =
+            "spec: {containers: [{name: etcd, command: [etcd, --name=m3, --data-dir=/var/lib/etcd, --listen-peer-urls=unix://p:1, --listen-client-urls=unix://c:1]}]}"
+        let line = "2026-12-24T02:15:00.1Z stderr F flag provided but not defined: -quota-backend-byte\n"
+        for (path, text) in [
+            ("etc/kubernetes/manifests/etcd.yaml", pod), ("var/log/pods/kube-system_etcd-m3_7a/etcd/4.log", line),
+        ] {
+            try FileManager.default.createDirectory(
+                atPath: parentFolder(of: root.file(path)), withIntermediateDirectories: true)
+            try writeFile(root.file(path), Array(text.utf8))
+        }
+        let run = try await BuiltCommand.run(
+            [
+                "diagnose", "--endpoints", "unix://" + root.file("none"), "--etcd-config",
+                root.file("etc/kubernetes/manifests/etcd.yaml"),
+            ],
+            environment: ["ETCD_PLAYBOOK_TEST_ROOT": root.path])
+        #expect(
+            run.outputText.contains("problem[unknown-flag]: m3") && run.outputText.contains("-quota-backend-byte"),
+            "\(run.outputText)\(run.errorText)")
+    }
+
     @Test("explain knows each cause, and the page has its table")
     func manual() async throws {
         let table = try await BuiltCommand.run(["explain", "causes", "--format", "markdown"]).outputText

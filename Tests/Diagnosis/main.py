@@ -21,7 +21,8 @@ def try_cause(name: str, seed: int) -> bool:
     trial, dice = TRIALS[name], random.Random(f"{seed} {name}")
     with Cluster(dice.choice([3, 3, 5]), trial.has_relays, trial.flags) as cluster:
         expected = trial.plant(cluster, dice)
-        result = cluster.diagnose()
+        # The growth of a small database counts only if it lasts.
+        result = cluster.diagnose(*(["--for", "30s"] if name == "growth" else []))
     findings = result.get("findings", [])
     is_right = {(finding["cause"], member) for finding in findings for member in finding["members"] or [""]} == expected
     if name == "heavy writes":

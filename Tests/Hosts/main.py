@@ -218,6 +218,18 @@ def forwarded_port():
 
 
 @trial
+def night():
+    """m3 cannot start, because root owns its data directory. Its host finds the journal, and op is given all logs."""
+    on("m3", "systemctl stop etcd; chown root /var/lib/etcd/default; systemctl start etcd", 1)
+    try:
+        expect(on("m3", "etcd-playbook diagnose", 1), "problem[permission-denied]: m3", "Read: journalctl -u etcd.service")
+        expect(on("op", block("diagnose.md", "night.log.gz\netcd-playbook"), 1), "problem[permission-denied]: m3", "Timeline")
+    finally:
+        on("m3", "chown etcd /var/lib/etcd/default; systemctl reset-failed etcd; systemctl restart etcd")
+    eventually("op", "etcdctl endpoint health")
+
+
+@trial
 def replace_member():
     """m3 is stopped and diagnosed. Then it loses its data, and is replaced."""
     diagnose = block("diagnose.md", "--etcd-config").replace("sudo ", "sudo -E ")

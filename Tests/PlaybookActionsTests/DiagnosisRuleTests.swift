@@ -158,7 +158,17 @@ struct DiagnosisRuleTests {
             period.members[2].last?[.puts] = 9000
             period.members[2].last?.calls["Txn"] = 9000
         },
-        Case("growth", ["quota m1"]) { $0.members[0].last?[.dbSize] = 4e6 },
+        Case("growth", ["quota m1"]) { period in
+            period.members[0].first?[.dbSize] = 1e9
+            period.members[0].last?[.dbSize] = 1.004e9
+        },
+        Case("a burst on an empty database", []) { $0.members[0].last?[.dbSize] = 4e6 },
+        Case("many logins", ["many-logins m2"]) { $0.members[1].last?.calls["Authenticate"] = 200 },
+        Case("slow writes that nothing explains", ["cause-not-found"]) { $0.writes = probes(0.7) },
+        Case("a note explains no failure", ["cause-not-found", "slow-link m3"]) { period in
+            period.members[2].reads = probes(0.05)
+            period.writes = probes(0.002) + [.init(start: 5, seconds: 5, isAnswered: false)]
+        },
         Case("NOSPACE", ["quota m2"]) { $0.view.alarms = [AlarmView(.noSpace, member: 2)] },
         Case("CORRUPT", ["corrupt m2"]) { $0.view.alarms = [AlarmView(.corrupt, member: 2)] },
     ]
@@ -188,6 +198,50 @@ struct DiagnosisRuleTests {
         diagnosis.add(period)
         #expect(diagnosis.result.excluded == [.paused, .slowLink, .timingFlags] && diagnosis.result.exitCode == 0)
         #expect(diagnosis.result.unchecked.count == 1 && diagnosis.result.members[0].reads.count == 40)
+    }
+
+    @Test("Growth of a small database is a problem if it lasts for three periods")
+    func lastingGrowth() {
+        var (diagnosis, period) = (Diagnosis(), Self.calm)
+        period.members[0].last?[.dbSize] = 4e6
+        for expected in [[], [], [Cause.quota]] {
+            diagnosis.add(period)
+            #expect(diagnosis.result.problems.map(\.cause) == expected && !diagnosis.result.excluded.contains(.quota))
+        }
+    }
+
+    @Test("A stall before the observation is a note, and is not excluded")
+    func pastStall() {
+        var (diagnosis, period) = (Diagnosis(), Self.calm)
+        var before = Self.syncs(99, taking: 2)
+        before.count += 1
+        var after = Self.syncs(115, taking: 2)
+        after.count += 1
+        period.members[1].first?.logSyncs = before
+        period.members[1].last?.logSyncs = after
+        let started = Double(period.began.milliseconds) / 1000 - 7200
+        period.members[1].first?.started = started
+        period.members[1].last?.started = started
+        diagnosis.add(period)
+        let result = diagnosis.result
+        #expect(
+            result.findings.map(\.cause) == [.diskStalls] && result.findings.first?.members == ["m2"]
+                && result.exitCode == 0)
+        #expect(!result.excluded.contains(.diskStalls) && !result.excluded.contains(.slowDisk))
+        #expect(result.members[1].sinceStart?.stalledSyncs == 1 && result.members[1].sinceStart?.uptime == 7200)
+    }
+
+    @Test("Nothing is excluded for a member that was not measured, or beside trouble without a cause")
+    func unmeasured() {
+        var (down, slow) = (Self.calm, Self.calm)
+        down.members[2] = .init(MemberView(id: 3, name: "m3"))
+        slow.writes = Self.probes(0.7)
+        for period in [down, slow] {
+            var diagnosis = Diagnosis()
+            diagnosis.add(period)
+            #expect(
+                Set(diagnosis.result.excluded).isDisjoint(with: [.slowDisk, .diskStalls, .paused, .noLink, .slowLink]))
+        }
     }
 
     @Test("The symptoms stand under their cause, and the remedy names a good leader")

@@ -76,7 +76,7 @@ struct LocalMemberTests {
 
     /// - Parameter listed: the name of the member with m3's URL; nil if there is none.
     private static func finding(
-        log: LogOwner?, listed: String? = "m3", flags: String = "", hasQuorum: Bool = true,
+        log: LogOwner?, listed: String? = "m3", flags: String = "", hasQuorum: Bool = true, isHealthy: Bool = false,
         _ change: (inout LocalMember) -> Void = { _ in }
     ) throws -> Finding? {
         let own = "--name m3 --initial-advertise-peer-urls http://m3:2380 --initial-cluster \(all)"
@@ -93,10 +93,11 @@ struct LocalMemberTests {
                 [
                     MemberView(
                         id: 3, name: name, peerURLs: ["http://m3:2380"],
-                        clientURLs: name == "m3" ? ["http://m3:2379"] : [])
+                        clientURLs: name == "m3" ? ["http://m3:2379"] : [],
+                        status: isHealthy ? MemberStatus(leader: 1) : nil)
                 ]
             } ?? []
-        return member.finding(in: ClusterView(id: 9, members: others + third))
+        return member.findings(in: ClusterView(id: 9, members: others + third)).first
     }
 
     @Test("Each cause gives its finding")
@@ -138,6 +139,37 @@ struct LocalMemberTests {
     func otherCluster(listed: String?, known: Int, isMoved: Bool) throws {
         let finding = try Self.finding(log: LogOwner(member: 3, cluster: 8), listed: listed) { $0.knownMembers = known }
         #expect(finding?.cause == .ownCluster && finding?.now.contains("aside") == isMoved)
+    }
+
+    @Test("A healthy member gets no finding about its start")
+    func healthy() throws {
+        let moved = "--initial-advertise-peer-urls http://10.0.0.3:2380"
+        #expect(try Self.finding(log: LogOwner(member: 3, cluster: 9), flags: moved, isHealthy: true) == nil)
+    }
+
+    @Test("A change of the member list is advised only with a quorum", arguments: [true, false])
+    func withoutQuorum(hasQuorum: Bool) throws {
+        let findings = [
+            try Self.finding(
+                log: LogOwner(member: 3, cluster: 9), flags: "--initial-advertise-peer-urls http://new:2380",
+                hasQuorum: hasQuorum),
+            try Self.finding(log: nil, listed: nil, hasQuorum: hasQuorum),
+            try Self.finding(log: nil, flags: "--data-dir /var/lib/etcd", hasQuorum: hasQuorum),
+        ]
+        for finding in findings { #expect(finding?.now.contains(/do member-|run replace-member/) == hasQuorum) }
+    }
+
+    @Test("A fatal line gives up data only with a quorum, and only if the database is unchanged since then")
+    func loggedDamage() throws {
+        var damaged = Finding(.damaged, ["m3"], "", figures: "", now: "", later: "")
+        let time = Timestamp.now()
+        damaged.evidence = LogEvidence(first: time, last: time, count: 1, line: "panic", isOver: false)
+        for (hasQuorum, age, isMoved) in [(true, -1, true), (false, -1, false), (true, 60, false)] {
+            let finding = try Self.finding(log: LogOwner(member: 3, cluster: 9), hasQuorum: hasQuorum) {
+                ($0.logged, $0.written) = ([damaged], time.adding(.seconds(age)))
+            }
+            #expect(finding?.cause == .damaged && finding?.now.contains("aside") == isMoved)
+        }
     }
 
     @Test("A playbook has no settings of a member")

@@ -229,7 +229,7 @@ struct CompressedFile {
 }
 
 /// What decompresses one stream.
-private final class DecompressedStream {
+package final class DecompressedStream {
     private let stream: UnsafeMutableRawPointer
     private let isZstd: Bool
 
@@ -240,10 +240,19 @@ private final class DecompressedStream {
         self.stream = stream
     }
 
+    /// Whether bytes that begin like this are compressed with gzip or zstd.
+    package static func isNeeded(for start: [UInt8]) -> Bool { [.gzip, .zstd].contains(CompressedFile.Format(start)) }
+
+    /// For bytes that begin like this; nil if they are not compressed, or if the library is missing.
+    package convenience init?(start: [UInt8]) {
+        guard let format = CompressedFile.Format(start) else { return nil }
+        self.init(format)
+    }
+
     deinit { if isZstd { zstd_shim_free(stream) } else { z_shim_free(stream) } }
 
     /// Returns nil if the stream is damaged.
-    func decompress(
+    package func decompress(
         _ input: ArraySlice<UInt8>, to output: inout [UInt8]
     ) -> (read: Int, written: Int, isComplete: Bool)? {
         var (read, written) = (input.count, output.count)

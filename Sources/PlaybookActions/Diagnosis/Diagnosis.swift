@@ -10,6 +10,10 @@ package struct Diagnosis: Sendable {
     /// In how many periods each finding was made.
     private var counts: [Int] = []
     private var unsure: Set<Cause> = []
+    /// In how many periods in a row a small database grew fast.
+    private var growing = 0
+    /// What the members had counted before the first period.
+    private var earlier: [Finding] = []
 
     package init() {}
 
@@ -50,7 +54,10 @@ package struct Diagnosis: Sendable {
         periods += 1
         (record.cluster, record.seconds) = (String(period.view.id, radix: 16), record.seconds + period.seconds)
         let problems = record.problems.count
-        for finding in rules.findings {
+        if periods == 1 { (record.began, earlier) = (period.began, rules.earlierStalls) }
+        growing = rules.trend == nil ? 0 : growing + 1
+        if rules.trend != nil { unsure.insert(.quota) }
+        for finding in rules.findings + [rules.trend].compactMap({ growing >= 3 ? $0 : nil }) {
             if let index = record.findings.firstIndex(where: {
                 $0.cause == finding.cause && $0.members == finding.members
             }) {
@@ -66,6 +73,8 @@ package struct Diagnosis: Sendable {
         record.members = rules.records.map { new in
             let old = record.members.first { $0.id == new.id }
             var member = keepsFigures ? old ?? new : new
+            member.sinceStart =
+                old?.sinceStart ?? rules.members.first { $0.view.hexID == new.id }?.countsSinceStart(at: period.began)
             let (before, now) = (old?.reads ?? [], new.responds ? new.reads : Array(repeating: -1, count: 20))
             member.reads = before + Array(repeating: 0, count: 20 * (periods - 1) - before.count) + now
             return member
@@ -82,11 +91,17 @@ package struct Diagnosis: Sendable {
             result.findings[index].figures += " That was so in \(counts[index]) of \(periods) periods of 10s."
         }
         result.findings = result.problems + result.findings.filter { $0.severity == .note }
+        result.findings += earlier.filter { stall in
+            !record.findings.contains { [.slowDisk, .diskStalls].contains($0.cause) && $0.members == stall.members }
+        }
         let found = Set(result.findings.map(\.cause))
         let disk: Set<Cause> = found.isDisjoint(with: [.slowDisk, .diskStalls]) ? [] : [.slowDisk, .diskStalls]
         // Without a leader, a cluster does nothing that could be measured.
         let isIdle = found.contains(.noQuorum) || !result.members.contains(where: \.responds)
-        result.excluded = isIdle ? [] : PeriodRules.causes.filter { !found.union(unsure).union(disk).contains($0) }
+        // If the cluster suffers and no rule says why, the limits of some rule are too wide.
+        result.excluded =
+            isIdle || found.contains(.notFound)
+            ? [] : PeriodRules.causes.filter { !found.union(unsure).union(disk).contains($0) }
         return result
     }
 }

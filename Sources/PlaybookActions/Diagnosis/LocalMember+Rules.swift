@@ -12,9 +12,9 @@ extension LocalMember {
         listed(in: view) != nil || view.members.contains { $0.name == name }
     }
 
-    private var name: String { settings.name }
+    var name: String { settings.name }
 
-    private func listed(in view: ClusterView) -> MemberView? {
+    func listed(in view: ClusterView) -> MemberView? {
         log.flatMap { view.member($0.member) }
             ?? view.members.first { !Set($0.peerURLs).isDisjoint(with: settings.peerURLs) }
     }
@@ -22,24 +22,31 @@ extension LocalMember {
     /// - Parameter view: the cluster as the other members know it; nil if none responds.
     /// - Returns: nil if the member runs, and nothing on this host is wrong.
     package func finding(in view: ClusterView?) -> Finding? {
+        // A member that serves has started, whatever its settings say.
+        if view.flatMap(listed)?.isHealthy == true { return ofRoom }
         if let early = ofHost { return early }
         if let view, let identity = ofIdentity(view) { return identity }
         if let data = ofData(view) { return data }
         if let view, log?.isEmpty != false, let join = ofJoining(view) { return join }
-        if let room, room < 64 << 20 {
-            return finding(
-                .diskFull, "the disk of \(name) is full",
-                "\(settings.dataFolder) has \(HumanValue.size(room)) free; etcd needs 64MiB for a new log file.",
-                now: "free space there, but delete nothing in member/wal", later: "give etcd a file system of its own")
-        }
+        if let ofRoom { return ofRoom }
         if let process { return silence(of: process, view) }
         return finding(
-            .notRunning, "etcd does not run on this host, and nothing that was checked prevents it",
-            view == nil
+            .notRunning, "etcd does not run on this host",
+            (view == nil
                 ? "No other member responds, so nothing was compared with the member list."
-                : "The member list fits its settings.",
-            now: "start it; if it ends again, read the last lines of its log", later: "let a service manager restart it"
-        )
+                : "The member list fits its settings.")
+                + (hasLog
+                    ? " Its log shows no failed start." : " No log was read, so a failed start would not be seen."),
+            now: "start it; if it ends again, diagnose again" + (hasLog ? "" : ", with --log and its log"),
+            later: "let a service manager restart it")
+    }
+
+    private var ofRoom: Finding? {
+        guard let room, room < 64 << 20 else { return nil }
+        return finding(
+            .diskFull, "the disk of \(name) is full",
+            "\(settings.dataFolder) has \(HumanValue.size(room)) free; etcd needs 64MiB for a new log file.",
+            now: "free space there, but delete nothing in member/wal", later: "give etcd a file system of its own")
     }
 
     /// Why a member that runs does not respond; nil if it does.
@@ -51,11 +58,19 @@ extension LocalMember {
                 later: "find out who has stopped it")
         }
         guard let view else {
+            guard !isAlone else {
+                return finding(
+                    .notFound, "etcd runs on this host, but does not respond to this command",
+                    "It is \(process), and its settings name no other member.",
+                    now:
+                        "check the endpoints and certificates of this command. A large database takes some time to load",
+                    later: "check its disk and its memory")
+            }
             return finding(
                 .notFound, "etcd runs on this host, but no member responds to this command",
                 "It is \(process). A member that starts without a quorum responds to no client.",
                 now: "start the other members. If they run, check the endpoints and certificates of this command",
-                later: "if the others are gone for good: etcd-playbook init recover-quorum")
+                later: Finding.ifQuorumIsLost)
         }
         guard let own = listed(in: view), !own.isReachable, !own.isWorking else { return nil }
         return finding(
@@ -137,7 +152,10 @@ extension LocalMember {
         return finding(
             .addressChanged, "the other members look for \(name) at another address",
             "The member list has \(own.peerURLs.joined(separator: ",")), and \(settings.path) has \(urls).",
-            now: "etcd-playbook do member-update member=id:\(own.hexID) peer-urls=\(CommandWords.quoted(urls))",
+            now: view.hasQuorum
+                ? "etcd-playbook do member-update member=id:\(own.hexID) peer-urls=\(CommandWords.quoted(urls))"
+                : "the member list cannot be changed without a quorum. Give the members their listed addresses again, at "
+                    + "least until they have a quorum; \(Finding.ifQuorumIsLost)",
             later: "update the member list whenever an address changes; the flag counts only at the first start")
     }
 
@@ -159,7 +177,8 @@ extension LocalMember {
         guard let own = listed(in: view) else {
             return finding(
                 .notAdded, "\(name) is not a member of the cluster",
-                "The member list does not have \(settings.peerURLs.joined(separator: ",")).", now: join(view, nil),
+                "The member list does not have \(settings.peerURLs.joined(separator: ",")).",
+                now: withQuorum(view, join(view, nil)),
                 later: "add a member before you start it")
         }
         guard !own.isHealthy else { return nil }
@@ -172,7 +191,7 @@ extension LocalMember {
             return finding(
                 .dataLost, "\(name) is a member of the cluster, but its data folder is new",
                 "etcd cannot take the old identity again, whatever --initial-cluster-state says.",
-                now: log == nil ? check + replacement : moveAside(view, then: replacement),
+                now: log == nil ? withQuorum(view, check + replacement) : moveAside(view, then: replacement),
                 later: "keep \(settings.dataFolder) on a disk that outlives the host or the pod")
         }
         let later = "start a new member with the variables that member-add prints"
@@ -191,16 +210,27 @@ extension LocalMember {
     // MARK: Cures
 
     /// Data is given up only while the others have a quorum.
-    private func moveAside(_ view: ClusterView?, then next: String) -> String {
-        guard view?.hasQuorum == true else {
-            return
-                "keep \(settings.dataFolder) as it is, because the other members have no quorum that this host can see. "
-                + "Start them; if they are gone for good: etcd-playbook init recover-quorum"
-        }
-        return "stop etcd, and move \(settings.dataFolder) aside. Then \(next)"
+    func moveAside(_ view: ClusterView?, then next: String) -> String {
+        withQuorum(view, "stop etcd, and move \(settings.dataFolder) aside. Then \(next)")
     }
 
-    private var replacement: String {
+    private func withQuorum(_ view: ClusterView?, _ cure: String) -> String {
+        guard view?.hasQuorum != true else { return cure }
+        guard view != nil || !isAlone else {
+            return
+                "keep a copy of \(settings.dataFolder), because its settings name no other member that has the data. "
+                + "Then restore the newest backup: etcd-playbook snapshot restore --help"
+        }
+        return "keep \(settings.dataFolder) as it is, because the other members have no quorum that this host can see. "
+            + "Start them; \(Finding.ifQuorumIsLost)"
+    }
+
+    /// Whether neither its database nor its settings know another member.
+    private var isAlone: Bool {
+        knownMembers == 1 || knownMembers == 0 && settings.initialCluster.count <= 1 && !settings.joinsExisting
+    }
+
+    var replacement: String {
         let (name, url) = (CommandWords.quoted(name), CommandWords.quoted(settings.peerURLs.first ?? ""))
         return
             "replace the member, and start it with the printed ETCD_ variables and its usual data folder:\netcd-playbook init replace-member\netcd-playbook run replace-member.yaml "

@@ -3,6 +3,7 @@ package import EtcdClient
 import EtcdSnapshot
 import Glibc
 package import PlaybookEngine
+package import PlaybookRecord
 import SystemTools
 
 /// What this host shows of its member: flags, ports, and the data folder. Nothing is changed.
@@ -31,6 +32,13 @@ package struct LocalMember: Sendable {
     var damage: String?
     /// The bytes that are free for the data folder.
     var room: Int64?
+    /// The problems in its log that are not over.
+    var logged: [Finding] = []
+    var hasLog = false
+    /// Its peer certificate, if that has expired.
+    var expired: (path: String, at: Timestamp)?
+    /// When its database was last written.
+    var written: Timestamp?
     /// Where the other members may serve clients.
     package private(set) var others: [String] = []
     /// What could not be checked, and why.
@@ -44,8 +52,11 @@ package struct LocalMember: Sendable {
 
     /// Looks at the host.
     ///
+    /// - Parameter logged: the findings in its log; nil if there is no log.
     /// - Throws: `configuration` if the settings or the data folder are closed to this user.
-    package static func read(_ settings: MemberSettings) async throws(StepFailure) -> LocalMember {
+    package static func read(_ settings: MemberSettings, logged: [Finding]? = nil) async throws(StepFailure)
+        -> LocalMember
+    {
         guard !settings.hasOpenValues else {
             throw StepFailure(
                 .configuration, "\(settings.path) has values that are set only when etcd starts",
@@ -61,7 +72,12 @@ package struct LocalMember: Sendable {
             member.readFolder()
             return member
         }
-        if member.process == nil { await member.readFlags() }
+        member.logged = (logged ?? []).filter { $0.severity == .problem && $0.evidence?.isOver == false }
+        member.hasLog = logged != nil
+        // A failed start is read. Only without one is there anything to predict.
+        if member.process == nil, !member.logged.contains(where: { $0.members == [settings.name] }) {
+            await member.readFlags()
+        }
         return member
     }
 
@@ -91,11 +107,17 @@ package struct LocalMember: Sendable {
         foreignListener = settings.listeners.first { (try? EtcdEndpoint($0).host).map(isForeignAddress) == true }
         takenPorts = listeners.filter { $0.by != process }
         locker = HostProcess.locking(settings.database).flatMap { $0 == process ? nil : $0 }
+        if let path = settings.files.first(where: { $0.flag == "peer-cert-file" })?.path,
+            let end = readFile(path, limit: 1 << 20).flatMap(Certificate.init(pem:))?.expires, end < .now()
+        {
+            expired = (path, end)
+        }
         missingFiles = settings.files.filter { access($0.path, F_OK) != 0 && errno == ENOENT }
     }
 
     private mutating func readFolder() {
         hasFolder = isFolder(settings.dataFolder)
+        written = FileFacts(settings.database).map { Timestamp(milliseconds: Int64($0.modified) * 1000) }
         room = AtomicFile.room(for: settings.dataFolder + "/member")
         let port = settings.clientURLs.first.flatMap { try? EtcdEndpoint($0) }
         others = settings.initialCluster.filter { $0.name != settings.name }.compactMap { entry in

@@ -40,6 +40,7 @@ struct MemberFigures {
     var pausedShare: Double { min(delays.filter { $0 > 0.1 }.reduce(0, +) / seconds, 1) }
     var longestPause: Double { delays.max() ?? 0 }
     var medianRead: Double? { Self.quantile(0.5, of: observed.reads) }
+    var fastestRead: Double? { Self.quantile(0.1, of: observed.reads) }
     /// Whether reads take over 100 ms beyond the way from this host.
     var readsSlowly: Bool { (medianRead ?? 0) - (Self.quantile(0.1, of: observed.pings) ?? 0) > 0.1 }
 
@@ -59,6 +60,25 @@ struct MemberFigures {
     private static func quantile(_ share: Double, of probes: [ObservedPeriod.Probe]) -> Double? {
         let times = probes.filter(\.isAnswered).map(\.seconds).sorted()
         return times.isEmpty ? nil : times[Int(Double(times.count - 1) * share + 0.5)]
+    }
+
+    /// What it had counted when the period began.
+    func countsSinceStart(at time: Timestamp) -> CountsSinceStart? {
+        guard let counters = observed.first else { return nil }
+        func whole(_ number: Double?) -> Int64? { number.map { Int64($0) } }
+        var counts = CountsSinceStart()
+        counts.uptime = counters.started.map { max(Double(time.milliseconds) / 1000 - $0, 0).rounded() }
+        (counts.syncs, counts.stalledSyncs) = (whole(counters.logSyncs?.count), whole(stalls(over: 1024)))
+        (counts.leaderChanges, counts.lateHeartbeats) = (whole(counters[.elections]), whole(counters[.lateHeartbeats]))
+        (counts.slowApplies, counts.unfinishedProposals) = (
+            whole(counters[.slowApplies]), whole(counters[.failedProposals])
+        )
+        return counts
+    }
+
+    /// How many syncs before the period took longer than one of the histogram's bounds.
+    func stalls(over milliseconds: Int) -> Double? {
+        observed.first?.logSyncs.flatMap { $0.within[milliseconds] == nil ? nil : $0.over(milliseconds: milliseconds) }
     }
 
     /// The figures for the report.
@@ -86,9 +106,5 @@ enum Amount {
     static func whole(_ number: Double) -> String { "\(Int64(number.rounded()))" }
     static func percent(_ share: Double) -> String { "\(whole(share * 100))%" }
     static func size(_ bytes: Double) -> String { HumanValue.size(Int64(max(bytes, 0))) }
-
-    /// "m1, m2 and m3"
-    static func list(_ names: [String]) -> String {
-        names.count < 2 ? names.joined() : names.dropLast().joined(separator: ", ") + " and " + names[names.count - 1]
-    }
+    static func list(_ names: [String]) -> String { HumanValue.list(names) }
 }

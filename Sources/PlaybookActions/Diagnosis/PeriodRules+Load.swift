@@ -40,8 +40,20 @@ extension PeriodRules {
             figures:
                 "It sends \(Amount.size(bytes / period.seconds)) a second, about \(Amount.size(bytes / max(ranges, 1))) "
                 + "for each read.",
-            now: "its log names the keys, in the lines with \"took too long\"; stop the client that reads them",
+            now: "its log names the keys: give it to --log. Stop the client that reads them",
             later: "let that client read in pages, or read once and then watch")
+    }
+
+    func manyLogins(_ member: MemberFigures) -> Finding? {
+        let rate = member.calls("Authenticate") / period.seconds
+        guard rate >= 3 else { return nil }
+        var finding = Finding(
+            .manyLogins, [member.name], "clients log in to \(member.name) very often",
+            figures: "There are \(Amount.whole(rate)) logins a second. Each one costs a password hash.",
+            now: "find the client that logs in for each request, and stop it",
+            later: "let clients keep their connection and token, or use client certificates")
+        if slowReaders.isEmpty, member.pausedShare <= 0.2 { finding.severity = .note }
+        return finding
     }
 
     /// Leases and writes reach all members. The finding names those whose clients make them.
@@ -83,7 +95,9 @@ extension PeriodRules {
     }
 
     /// The file of a cluster that is compacted regularly does not grow, so its growth counts, not that of the data.
-    var quota: Finding? {
+    ///
+    /// - Parameter share: how much of its quota a database must use for its growth to count.
+    func quota(from share: Double) -> Finding? {
         let now = "etcd-playbook init space-recovery, and run that playbook"
         let later =
             "find the largest prefixes with etcd-playbook usage; compact regularly, or raise --quota-backend-bytes"
@@ -100,7 +114,8 @@ extension PeriodRules {
             // A page or two are no trend.
             let rate = member.counted?[.dbSize] ?? 0 > 262_144 ? member.rate(.dbSize) ?? 0 : 0
             let left = rate > 0 ? max(quota - size, 0) / rate : .infinity
-            return left < 4 * 3600 || size >= 0.95 * quota ? (member.name, size / quota, left, rate) : nil
+            let isFilling = left < 4 * 3600 && size >= share * quota || size >= 0.95 * quota
+            return isFilling ? (member.name, size / quota, left, rate) : nil
         }
         guard let first = filling.min(by: { ($0.left, $1.share) < ($1.left, $0.share) }) else { return nil }
         let growth =

@@ -98,13 +98,34 @@ extension PeriodRules {
         return nil
     }
 
+    /// Stalls that are over. The histogram has them, but not their times.
+    var earlierStalls: [Finding] {
+        members.compactMap { member in
+            guard let counts = member.countsSinceStart(at: period.began), let stalls = counts.stalledSyncs, stalls > 0
+            else { return nil }
+            let bound = [8192, 4096, 2048].first { member.stalls(over: $0) ?? 0 > 0 } ?? 1024
+            var finding = Finding(
+                .diskStalls, [member.name], "the disk of \(member.name) has stalled before this observation",
+                figures: "Since its start\(counts.uptime.map { " \(HumanValue.period($0)) ago" } ?? ""), \(stalls) of "
+                    + "\(counts.syncs ?? stalls) syncs took over 1s"
+                    + (bound > 1024 ? ", and the longest over \(bound / 1024)s" : "")
+                    + ". A pause of its process lengthens a sync, too.",
+                now: "its log has the times: give it to --log, or run diagnose on its host",
+                later: "give \(member.name) a faster disk, or one that it does not share")
+            finding.severity = .note
+            return finding
+        }
+    }
+
     private func asLeader(_ member: MemberFigures) -> String {
         member.name == leader?.name ? ", and it is the leader, so every request waits for it" : ""
     }
 
     /// The command that gives the leadership to a voter without trouble; nil if the member does not lead, or there is none.
     private func moveAway(_ member: MemberFigures) -> String? {
-        guard member.name == leader?.name else { return nil }
+        guard member.name == leader?.name, responding.count(where: { !$0.view.isLearner }) >= period.view.quorum else {
+            return nil
+        }
         let heirs = responding.filter { other in
             let syncs = other.counted?.logSyncs
             return other.name != member.name && !other.view.isLearner && other.view.missingLinks.isEmpty

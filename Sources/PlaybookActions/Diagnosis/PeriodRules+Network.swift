@@ -19,7 +19,7 @@ extension PeriodRules {
                     "the cluster has no leader, and serves nothing",
                     figures: "\(running) of \(voters) voters respond, and \(period.view.quorum) are needed.",
                     now: isTooFew ? "start the missing members" : "check that the members reach each other's peer URLs",
-                    later: "if they are gone for good: etcd-playbook init recover-quorum")
+                    later: Finding.ifQuorumIsLost)
             ]
         }
         return without.map { member in

@@ -10,6 +10,8 @@ package struct PeriodRules {
     let period: ObservedPeriod
     let members: [MemberFigures]
     package private(set) var findings: [Finding] = []
+    /// Growth that is a finding only if it lasts.
+    package private(set) var trend: Finding?
     /// The names of the members whose slowness has a cause.
     private var explained: Set<String> = []
 
@@ -18,7 +20,8 @@ package struct PeriodRules {
         members = period.members.map { MemberFigures($0, in: period) }.sorted { $0.name < $1.name }
         explain(absent)
         explain(maintenance)
-        let load = together(manyWatchers) + together(stuckWatchers) + together(largeReads) + [writes].compactMap(\.self)
+        let load =
+            [manyWatchers, stuckWatchers, largeReads, manyLogins].flatMap(together) + [writes].compactMap(\.self)
         add(load.filter { $0.severity == .problem })
         findings += load.filter { $0.severity == .note }
         explain(paused)
@@ -29,8 +32,14 @@ package struct PeriodRules {
         add(missingLinks)
         // An overloaded host looks like a slow link.
         if load.isEmpty { add(slowLinks) }
-        findings += [quota, corruption, timingFlags].compactMap(\.self)
+        findings += [quota(from: 0.5), corruption, timingFlags].compactMap(\.self)
+        if quota(from: 0.5) == nil { trend = quota(from: 0) }
         addSymptoms()
+        if findings.contains(where: { $0.cause == .noQuorum }) {
+            for index in findings.indices where [.quota, .corrupt, .timingFlags].contains(findings[index].cause) {
+                findings[index].now = "first bring the quorum back, and then diagnose again"
+            }
+        }
         findings = findings.filter { $0.severity == .problem } + findings.filter { $0.severity == .note }
     }
 
@@ -64,20 +73,41 @@ package struct PeriodRules {
 
     var slowReaders: [MemberFigures] { ownPausedShare > 0.2 ? [] : members.filter(\.readsSlowly) }
 
+    /// Writes that usually take over 300 ms beyond the way, or one that took 2 s; nil otherwise.
+    private var slowWrites: String? {
+        let times = period.writes.map(\.seconds).sorted()
+        guard let longest = times.last, ownPausedShare <= 0.2 else { return nil }
+        let (median, way) = (times[times.count / 2], 2 * (leader?.fastestRead ?? 0))
+        if median > 0.3 + way { return "writes take \(Amount.time(median))" }
+        return longest > 2 + way ? "a write waited for \(Amount.time(longest))" : nil
+    }
+
     private mutating func addSymptoms() {
         var symptoms: [String] = []
         let slow = slowReaders.map { "\(Amount.time($0.medianRead ?? 0)) through \($0.name)" }
         if !slow.isEmpty { symptoms.append("reads take \(Amount.list(slow))") }
+        let onlyReads = symptoms
         let failing = members.filter(\.failsReads).map(\.name)
         if !failing.isEmpty { symptoms.append("reads through \(Amount.list(failing)) fail") }
         if elections > 0 { symptoms.append("the leader changed \(HumanValue.count(Int(elections), "time"))") }
         let failed = members.compactMap { $0.counted?[.failedProposals] }.reduce(0, +)
         let restarted = members.filter(\.wasRestarted).map(\.name)
         if !restarted.isEmpty { symptoms.append("\(Amount.list(restarted)) restarted") }
+        // Between regions, every read takes as long as the fastest one.
+        let isDistance =
+            symptoms == onlyReads && slowReaders.allSatisfy { $0.medianRead ?? 0 < 1.5 * ($0.fastestRead ?? 0) }
+        if let slowWrites { symptoms.append(slowWrites) }
         guard !symptoms.isEmpty else { return }
         // Clients that give up count as failed proposals, so these alone show nothing.
         if failed > 0 { symptoms.append("\(HumanValue.count(Int(failed), "write")) failed") }
-        let causes = findings.indices.filter { ![.quota, .timingFlags, .stuckWatchers].contains(findings[$0].cause) }
+        // A note harms nothing, so it explains no trouble.
+        let causes = findings.indices.filter { index in
+            let finding = findings[index]
+            guard finding.severity == .problem else {
+                return finding.cause == .slowLink && isDistance && slowWrites == nil
+            }
+            return ![.quota, .timingFlags, .stuckWatchers].contains(finding.cause)
+        }
         if let index = causes.first(where: { findings[$0].members.contains(leader?.name ?? "") }) ?? causes.first {
             findings[index].symptoms += symptoms
             return
@@ -87,7 +117,7 @@ package struct PeriodRules {
             "the cluster is in trouble, and no rule explains it",
             figures: "\(HumanValue.count(responding.count, "member")) responded.",
             now: "observe for longer: etcd-playbook diagnose --for 5m",
-            later: "read the members' logs of this time, and the load of their hosts")
+            later: "give the members' logs of this time to --log, and check the load of their hosts")
         finding.symptoms = symptoms
         findings.append(finding)
     }
@@ -106,6 +136,12 @@ package struct PeriodRules {
             .diskStalls, .noLink, .quota,
         ]
         add(Self.causes, { "\($0), which this host cannot reach" }, where: isHidden)
+        add(
+            [.slowDisk, .diskStalls, .paused, .slowLink, .noLink],
+            { "the disk, the process and the links of \($0), without a response from there" }
+        ) {
+            !$0.responds && !isHidden($0)
+        }
         add(counted, { "the metrics of \($0), which cannot be read; name their URL with --metrics" }) {
             $0.responds && $0.observed.first == nil && $0.observed.last == nil
         }

@@ -18,6 +18,8 @@ package struct MemberSettings: Sendable {
     /// The folders of a pod, and where they are on the host.
     private var mounts: [(inside: String, host: String)] = []
     private var isPod = false
+    /// The systemd unit that the settings were read from.
+    private var ownUnit: String?
     /// The folder that stands for `/`.
     private let root: String
 
@@ -120,11 +122,12 @@ package struct MemberSettings: Sendable {
     /// settings: Debian's has the data directory.
     private mutating func readUnit(_ path: String) throws(StepFailure) {
         var unit = try SystemdUnit(path: path, root: root)
+        if !unit.command.isEmpty { ownUnit = path.split(separator: "/").last.map(String.init) }
         if unit.command.isEmpty, let service = SystemdUnit.path(of: "etcd.service", root: root),
             let whole = try? SystemdUnit(path: service, root: root),
             whole.environmentFiles.map(absolutePath).contains(absolutePath(path))
         {
-            unit = whole
+            (unit, ownUnit) = (whole, "etcd.service")
         }
         for (name, value) in unit.environment { set(name, value) }
         guard let first = unit.command.first else { return }
@@ -157,6 +160,21 @@ package struct MemberSettings: Sendable {
             flags[String(parts[0])] = parts.count == 2 ? String(parts[1]) : next ?? "true"
         }
         return flags
+    }
+
+    // MARK: Who runs it
+
+    /// Whether the kubelet of this host runs the member.
+    package var runsInPod: Bool { isPod || path.contains("/rancher/rke2/") }
+
+    /// The systemd unit that runs the member; nil if there is none, or if the settings do not show it.
+    package var unit: String? {
+        guard !runsInPod else { return nil }
+        let usual = Self.usualPaths.contains { root + $0 == path } ? "etcd.service" : nil
+        let name =
+            path.contains("/rancher/k3s/")
+            ? "k3s.service" : path.contains("/snap/k8s/") ? "snap.k8s.etcd.service" : ownUnit ?? usual
+        return name.flatMap { SystemdUnit.path(of: $0, root: root) == nil ? nil : $0 }
     }
 
     // MARK: With etcd's defaults

@@ -9,6 +9,7 @@ package enum Cause: String, Sendable, Hashable, Codable, CaseIterable {
     case stuckWatchers = "stuck-watchers"
     case leasePerWrite = "lease-per-write"
     case heavyWrites = "heavy-writes"
+    case manyLogins = "many-logins"
     case paused
     case slowDisk = "slow-disk"
     case diskStalls = "disk-stalls"
@@ -35,4 +36,16 @@ package enum Cause: String, Sendable, Hashable, Codable, CaseIterable {
     case wrongState = "wrong-state"
     case diskFull = "disk-full"
     case notRunning = "not-running"
+
+    // What only a log shows.
+    case permissionDenied = "permission-denied"
+    case peerCertificate = "peer-certificate"
+    case clientCertificate = "client-certificate"
+    case unknownHost = "unknown-host"
+    case clockDrift = "clock-drift"
+    case outOfMemory = "out-of-memory"
+    case killed
+    case restartLoop = "restart-loop"
+    case diskOrPause = "disk-or-pause"
+    case failedStart = "failed-start"
 }

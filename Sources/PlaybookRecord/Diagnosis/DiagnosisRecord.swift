@@ -17,10 +17,15 @@ package struct DiagnosisRecord: Sendable, Codable {
             exitCode = verdict.exitCode
         }
     }
-    /// The causes that were looked for on every member that responds, and not found.
+    /// The causes that were looked for on every member that responds, and not found while it was observed.
     package var excluded: [Cause] = []
+    /// When the observation began; nil if there was none.
+    package var began: Timestamp?
     /// What could not be checked, and why.
     package var unchecked: [String] = []
+    /// The logs that were read, and what has happened according to them; nil if none was read.
+    package var logs: [LogRecord]?
+    package var timeline: [TimelineEvent]?
 
     package init() {}
 
@@ -47,10 +52,30 @@ package struct DiagnosedMember: Sendable, Hashable, Codable {
     package var reads: [Double] = []
     /// The ids of the members that it does not reach.
     @Exact package var missingLinks: [String] = []
+    /// What it had counted when the observation began; nil without its metrics.
+    package var sinceStart: CountsSinceStart?
 
     package init(_ member: MemberReference, role: MemberRecord.Role, responds: Bool) {
         (id, name, self.role, self.responds) = (member.id, member.shortName, role, responds)
     }
+}
+
+/// What a member has counted since its process was started. A count that it does not publish is nil.
+package struct CountsSinceStart: Sendable, Hashable, Codable {
+    /// In seconds.
+    package var uptime: Double?
+    /// The syncs of its write-ahead log, and those of them that took over a second.
+    package var syncs: Int64?
+    package var stalledSyncs: Int64?
+    /// The first leader after its start counts too.
+    package var leaderChanges: Int64?
+    package var lateHeartbeats: Int64?
+    /// Requests that took over 100 ms to apply.
+    package var slowApplies: Int64?
+    /// Writes that timed out, or that their client gave up: `etcd_server_proposals_failed_total`.
+    package var unfinishedProposals: Int64?
+
+    package init() {}
 }
 
 /// One cause, with its evidence and its remedies.
@@ -75,6 +100,11 @@ package struct Finding: Sendable, Hashable, Codable {
     package var now: String
     /// What prevents it.
     package var later: String
+    /// The lines of a log that show it; nil if it was measured.
+    package var evidence: LogEvidence?
+
+    /// What remains if too many members will not come back.
+    package static let ifQuorumIsLost = "if they are gone for good: etcd-playbook init recover-quorum"
 
     package init(_ cause: Cause, _ members: [String], _ problem: String, figures: String, now: String, later: String) {
         (self.cause, self.members, self.problem) = (cause, members, problem)

@@ -22,46 +22,70 @@ package enum CauseManual {
 extension Cause {
     fileprivate var rule: String {
         switch self {
-        case .memberDown: "A member responds neither to this host nor to the others. Run `diagnose` on its host."
+        case .memberDown:
+            "A member responds neither to this host nor to the others. Run `diagnose` on its host. In logs: it was stopped or refused connections, and did not come back within five minutes or cost the quorum."
         case .noQuorum: "No member has a leader."
         case .maintenance:
             "A member is defragmented, compacts 10,000 values or more, or sends a snapshot. It is a note unless the member is slow."
-        case .largeReads: "A member sends over 5 MB a second to clients, and over 1 MB for each read."
+        case .largeReads:
+            "A member sends over 5 MB a second to clients, and over 1 MB for each read. In logs: three slow responses had over 1 MB."
         case .manyWatchers: "A member has 1,000 watchers or more, and sends over 100 events for each write."
         case .stuckWatchers: "A member has watchers that are behind, at the start and at the end."
-        case .leasePerWrite: "Five or more leases are granted each second, and at least one for every two writes."
+        case .leasePerWrite:
+            "Five or more leases are granted each second, and at least one for every two writes. In logs: twenty revocations were slow or failed."
         case .heavyWrites:
-            "There are 500 writes or 2 MB a second. It is a note unless reads are slow. The prefix is named if the user may watch all keys."
+            "There are 500 writes or 2 MB a second. It is a note unless reads are slow. The prefix is named if the user may watch all keys. In logs: ten slow writes had over 500 kB."
+        case .manyLogins:
+            "A member gets three logins a second, or has logged ten slow ones. Measured, it is a note unless the member is slow."
         case .paused:
-            "Calls that need only a member's process took over 100 ms for a fifth of the time, while this host ran."
+            "Calls that need only a member's process took over 100 ms for a fifth of the time, while this host ran. In logs: a heartbeat was 2 s late without a slow sync, or the others heard nothing from a member that logged nothing."
         case .slowDisk: "Half of a member's log syncs took over 16 ms, or half of its commits over 32 ms."
         case .diskStalls:
-            "One sync took over 512 ms, three took over 128 ms, or none ended, while the process responded."
+            "One sync took over 512 ms, three took over 128 ms, or none ended, while the process responded. In logs: a sync took over 1 s. Such a sync before the observation is a note."
         case .slowLink:
             "A round trip between the leader and a follower, or its majority, takes over 30 ms. Up to 150 ms it is a note."
-        case .noLink: "Two followers do not reach each other, or a member does not reach the leader."
+        case .noLink:
+            "Two followers do not reach each other, or a member does not reach the leader. In logs: connections to a member time out, or are refused while it runs."
         case .quota:
-            "NOSPACE is raised, a database has 95% of its quota, or its file grows so fast that it is full within four hours."
+            "NOSPACE is raised, a database has 95% of its quota, or its file grows so fast that it is full within four hours. Below half of the quota, that growth must last for 30 s."
         case .corrupt: "The alarm CORRUPT is raised."
         case .timingFlags: "`--heartbeat-interval` or `--election-timeout` differs between the members' command lines."
         case .notFound:
-            "Reads take over 100 ms or fail, the leader changes, or a member restarts, and no rule explains it."
+            "Reads take over 100 ms or fail, writes take over 300 ms, the leader changes, or a member restarts, and no rule explains it. In logs: requests fail or take over 1 s, or there are three elections in a row."
         case .unknownFlag: "etcd rejects a flag of this host's member, or its release has removed one."
         case .missingFile: "A certificate or a key of this host's member does not exist."
         case .portTaken: "Another program listens on a port of this host's member."
-        case .ownCluster: "The data folder has the ID of another cluster."
-        case .removed: "The member list has neither the ID in the data folder nor the peer URL."
-        case .oldData: "The member list has the peer URL, with another ID than the data folder."
+        case .ownCluster: "The data directory has the ID of another cluster."
+        case .removed: "The member list has neither the ID in the data directory nor the peer URL."
+        case .oldData: "The member list has the peer URL, with another ID than the data directory."
         case .addressChanged:
             "The member list has another peer URL than the settings, or the host lacks an address to listen at."
         case .locked: "Another process has locked the database."
-        case .damaged: "The database is missing, or it or the write-ahead log is damaged."
+        case .damaged:
+            "The database is missing or older than the raft snapshot, or it or the write-ahead log is corrupt."
         case .notAdded: "There is no data, and the member list does not have the peer URL."
-        case .dataLost: "There is no data, although the member has run before."
+        case .dataLost: "There is no data although the member has run before, or less than the cluster has sent to it."
         case .wrongList: "A new member's `--initial-cluster` differs from the member list."
         case .wrongState: "A new member's `--initial-cluster-state` is not `existing`."
-        case .diskFull: "Less than 64 MiB are free for the data folder."
-        case .notRunning: "etcd does not run on this host, and none of the above prevents it."
+        case .diskFull: "Less than 64 MiB are free for the data directory."
+        case .notRunning: "etcd does not run on this host, and neither the host nor a log shows why."
+        case .permissionDenied: "etcd has ended because it may not use a file, or because the file system is read-only."
+        case .peerCertificate:
+            "Members reject a peer certificate for its dates, names, CA or key usage, or only one side uses TLS."
+        case .clientCertificate:
+            "Five TLS handshakes with clients failed because of a certificate, or etcd cannot load its own."
+        case .unknownHost: "The host name of a member does not resolve."
+        case .clockDrift:
+            "Members have logged that their clocks differ by over 1 s, or one member alone finds all certificates out of date."
+        case .outOfMemory:
+            "systemd or the kernel has logged that the OOM killer ended etcd, or etcd could not get memory."
+        case .killed:
+            "A member started again without a shutdown or a fatal line. It is a note if that happened once and it came back."
+        case .restartLoop:
+            "A member got a signal to stop three times in a row, each time within ten minutes of its start."
+        case .diskOrPause:
+            "A member has logged six late heartbeats, one that was 1 s late, or ten writes that were slow to apply, and no slow sync. The log cannot tell a slow disk from a CPU limit."
+        case .failedStart: "etcd has ended with a fatal line that fits no other cause. The finding quotes the line."
         }
     }
 }

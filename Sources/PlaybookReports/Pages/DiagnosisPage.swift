@@ -1,7 +1,7 @@
 package import PlaybookRecord
 
 extension Page {
-    /// Each finding with its remedies, the figures of the members, and what was excluded.
+    /// Each finding with its remedies, the timeline, the figures of the members, and what was not seen or not checked.
     package init(_ record: DiagnosisRecord) {
         self.init("Diagnosis", title: record.cluster.map { "Cluster \($0)" })
         gap()
@@ -9,6 +9,15 @@ extension Page {
             let tone: ReportStyle.Tone = finding.severity == .problem ? .badHead : .doubtfulHead
             prose(finding.problem, label: "\(finding.severity.rawValue)[\(finding.cause.rawValue)]: ", tone: tone)
             prose(finding.figures, indent: 2)
+            if let evidence = finding.evidence {
+                let end = evidence.isOver ? "" : "; the logs do not show that it is over"
+                prose(
+                    "\(LogTimes.span(evidence.first, evidence.last)) UTC\(end)", label: "when: ", tone: .faint,
+                    indent: 2)
+                prose(
+                    evidence.line, label: evidence.count > 1 ? "1 of \(evidence.count) lines: " : "line: ",
+                    tone: .faint, indent: 2)
+            }
             for symptom in finding.symptoms { prose(symptom, label: "symptom: ", tone: .faint, indent: 2) }
             let now = finding.now.split(separator: "\n").map(String.init)
             prose(now.first ?? "", label: "now: ", tone: .quoted, indent: 2)
@@ -16,21 +25,79 @@ extension Page {
             prose(finding.later, label: "later: ", tone: .quoted, indent: 2)
             gap()
         }
+        if let timeline = record.timeline, !timeline.isEmpty { addTimeline(timeline) }
         if record.seconds > 0 {
             add(.picture(DiagnosisPicture(record).markup))
             add(.table(Self.figures(record), indent: 2))
             gap()
         }
+        if record.members.contains(where: { $0.sinceStart != nil }) {
+            add(.heading("Counted since each member's start"))
+            add(.table(Self.counts(record), indent: 2))
+            gap()
+        }
+        for log in record.logs ?? [] { prose(Self.words(log), label: "Read: ") }
         if !record.excluded.isEmpty {
-            prose(record.excluded.map(\.rawValue).joined(separator: ", ") + ".", label: "Not the cause: ")
+            let names = HumanValue.list(record.members.filter(\.responds).map(\.name))
+            prose(
+                record.excluded.map(\.rawValue).joined(separator: ", ") + ".",
+                label: "Not seen on \(names) during these \(HumanValue.duration(record.seconds.rounded())): ")
         }
         for words in record.unchecked { prose(words + ".", label: "Not checked: ") }
         let (problems, notes) = (record.problems.count, record.findings.count - record.problems.count)
         let time = record.seconds > 0 ? ["observed for \(HumanValue.duration(record.seconds.rounded()))"] : []
+        let read = record.logs.map { ["read \(HumanValue.count($0.reduce(0) { $0 + $1.lines }, "log line"))"] } ?? []
         result = Result(
             subject: "Diagnosis", word: problems == 0 ? "no problem found" : HumanValue.count(problems, "problem"),
-            details: (notes > 0 ? [HumanValue.count(notes, "note")] : []) + time, tone: problems == 0 ? .good : .badHead
+            details: (notes > 0 ? [HumanValue.count(notes, "note")] : []) + time + read,
+            tone: problems == 0 ? .good : .badHead
         )
+    }
+
+    /// People get the latest events; JSON has all of them.
+    private mutating func addTimeline(_ events: [TimelineEvent]) {
+        let shown = events.suffix(40)
+        add(.heading("Timeline (UTC)"))
+        add(.picture(TimelinePicture(Array(shown)).markup))
+        if shown.count < events.count {
+            prose("\(HumanValue.count(events.count - shown.count, "earlier event")): see --format json.", indent: 2)
+        }
+        for event in shown {
+            let seconds = event.last.since(event.first) / .seconds(1)
+            prose(
+                event.text + (seconds >= 1 ? " (\(HumanValue.duration(seconds)))" : ""),
+                label: LogTimes.text(event.first) + "  ", tone: event.kind == .cause ? .badHead : .faint, indent: 2)
+        }
+        gap()
+    }
+
+    private static func words(_ log: LogRecord) -> String {
+        var parts = ["\(log.source), \(HumanValue.count(log.lines, "line"))"]
+        if let first = log.first, let last = log.last {
+            parts[0] += " with \(HumanValue.list(log.members)), \(LogTimes.span(first, last)) UTC"
+        } else {
+            parts.append("no line is from etcd")
+        }
+        if log.ofOtherPrograms > 0 { parts.append("\(log.ofOtherPrograms) from other programs") }
+        if log.notUnderstood > 0 { parts.append("\(log.notUnderstood) not understood") }
+        if log.lacksTimeZone { parts.append("its times have no zone, and were read as UTC") }
+        if let problem = log.problem { parts.append("the rest could not be read: \(problem)") }
+        return parts.joined(separator: "; ") + "."
+    }
+
+    private static func counts(_ record: DiagnosisRecord) -> TextTable {
+        let rows = record.members.compactMap { member -> [TextTable.Cell]? in
+            guard let counts = member.sinceStart else { return nil }
+            let numbers = [
+                counts.stalledSyncs, counts.leaderChanges, counts.lateHeartbeats, counts.slowApplies,
+                counts.unfinishedProposals,
+            ]
+            return [.init(member.name), .init(counts.uptime.map(HumanValue.period) ?? "-", isNumber: true)]
+                + numbers.map { .init($0.map { "\($0)" } ?? "-", isNumber: true) }
+        }
+        return TextTable(
+            titles: ["member", "uptime", "syncs >1s", "leaders", "late heartbeats", "slow applies", "failed writes"],
+            rows: rows)
     }
 
     private static func figures(_ record: DiagnosisRecord) -> TextTable {

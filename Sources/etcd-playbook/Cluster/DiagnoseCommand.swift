@@ -11,16 +11,17 @@ struct DiagnoseCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "diagnose",
         _superCommandName: "etcd-playbook",
-        abstract: "Find out why a cluster is slow, or why a member does not start.",
+        abstract: "Find out why a cluster is or was slow, or why a member does not start.",
         discussion: """
             Examples:
               etcd-playbook diagnose
               etcd-playbook diagnose --for 5m --format html > diagnosis.html
               etcd-playbook diagnose --etcd-config /etc/default/etcd
+              etcd-playbook diagnose --log m1.log --log m2.log --log m3.log.gz
 
-            It observes the members for ten seconds, and changes no data. On the host of a member, it first compares \
-            that member's flags, ports and data folder with the member list. "etcd-playbook explain causes" lists what \
-            it can find.
+            It observes the members for ten seconds, and changes no data. On the host of a member, it first reads that \
+            member's log, and compares its flags, ports and data directory with the member list. With --log alone, it \
+            reads those logs and contacts no cluster. "etcd-playbook explain causes" lists what it can find.
 
             Exit codes: 0 no problem was found, 1 one was, 69 no member answers, 77 login refused, 78 wrong \
             configuration.
@@ -38,6 +39,14 @@ struct DiagnoseCommand: ReportingCommand {
             "The settings of this host's member: a static pod, a unit of systemd, ETCD_ variables, or etcd's YAML.",
             valueName: "file"), completion: .file(), transform: pathOption)
     var etcdConfig: String?
+
+    @Option(
+        name: .customLong("log"),
+        help: ArgumentHelp(
+            "The log of one or more members, or - for standard input. Repeat it for more files. Add --for or "
+                + "--etcd-config to look at the cluster too.", valueName: "file"),
+        completion: .file(), transform: pathOption)
+    var logs: [String] = []
 
     @Option(
         help: ArgumentHelp("Where the members serve their metrics, if not at their client URLs.", valueName: "urls"))
@@ -66,8 +75,8 @@ struct DiagnoseCommand: ReportingCommand {
     func validate() throws { _ = try metricsEndpoints }
 
     @concurrent func run() async throws {
-        // These two flags describe one cluster.
-        guard etcdConfig == nil, metrics == nil else { return try await report() }
+        // These flags describe one cluster.
+        guard etcdConfig == nil, metrics == nil, logs.isEmpty else { return try await report() }
         let output = try await several.endCommand(connection, CommandOutput(options)) {
             plan, output, cluster throws(SessionFailure) in
             let record = try await record(plan, output)
@@ -77,7 +86,14 @@ struct DiagnoseCommand: ReportingCommand {
     }
 
     func record(_ output: CommandOutput) async throws(SessionFailure) -> DiagnosisRecord {
-        try await record(try connection.plan(output, readsOnly: true), output)
+        guard !logs.isEmpty, length == nil, etcdConfig == nil, metrics == nil else {
+            return try await record(try connection.plan(output, readsOnly: true), output)
+        }
+        var job = DiagnoseJob(output)
+        job.logs = logs
+        var record = try await job.readLogs()
+        record.unchecked.append("the cluster as it is now; add --for 10s to observe it too")
+        return record
     }
 
     private func record(_ plan: ConnectionPlan, _ output: CommandOutput) async throws(SessionFailure) -> DiagnosisRecord
@@ -85,7 +101,7 @@ struct DiagnoseCommand: ReportingCommand {
         let client = try await connection.client(of: plan, output)
         defer { client.close() }
         var job = DiagnoseJob(output)
-        (job.settingsFile, job.isOfThisHost) = (etcdConfig, plan.announcement != nil)
+        (job.settingsFile, job.isOfThisHost, job.logs) = (etcdConfig, plan.announcement != nil, logs)
         (job.length, job.metrics) = (length?.duration ?? job.length, (try? metricsEndpoints) ?? [])
         return try await job.run(client)
     }

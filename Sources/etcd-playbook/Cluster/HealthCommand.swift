@@ -63,12 +63,15 @@ struct HealthCommand: AsyncParsableCommand {
             let configuration = try await plan.settings.configuration(secrets)
             let client = try Self.client(configuration)
             defer { client.close() }
+            let start = ContinuousClock.now
             var view = try await ClusterObserver(client).observe(quotas: true, peers: true, votes: true)
+            let slowness = await ClusterObserver(client).slownessWarning(
+                about: view, observedIn: start.duration(to: .now))
             await ClusterObserver(client).addCertificates(to: &view)
             if configuration.rejectOldCluster { try view.expectNoOldServer() }
             var record = HealthRecord(view)
             (record.context, record.checked) = (plan.contextName, .now())
-            record.warnings = plan.warnings + configuration.warnings + record.warnings
+            record.warnings = plan.warnings + configuration.warnings + [slowness].compactMap(\.self) + record.warnings
             record.warnings += await ClusterObserver(client).kubernetesWarnings(about: view)
             return record
         } catch { throw SessionFailure(error) }

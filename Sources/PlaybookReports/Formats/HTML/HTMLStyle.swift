@@ -100,6 +100,7 @@ enum HTMLStyle {
         .axis div { grid-column: 2; position: relative; height: 1.4rem; }
         .axis span { position: absolute; top: 0.15rem; transform: translateX(-50%); white-space: nowrap; }
         .axis span:first-child { transform: none; }
+        .dates { margin-bottom: 0.8rem; } .dates span:last-child { transform: translateX(-100%); }
         .mark { display: inline-block; width: 1.15em; font-weight: 700; color: var(--faint); }
         .good .mark { color: var(--good); } .bad .mark { color: var(--bad); } .doubtful .mark { color: var(--doubtful); }
         .legend { margin: -0.4rem 0 0.8rem; font-size: 0.84rem; }

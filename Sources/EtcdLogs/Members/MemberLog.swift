@@ -1,0 +1,54 @@
+/// What all logs say about one member.
+struct MemberLog: Sendable {
+    /// The prefix of its lines, or the name of its file.
+    var label: String
+    /// A member that was added again has several.
+    private(set) var ids: Set<UInt64> = []
+    private(set) var ownName: String?
+    private(set) var episodes = Episodes()
+    private(set) var elections: [Election] = []
+    private(set) var urls: [UInt64: String] = [:]
+    private(set) var namesOfURLs: [String: String] = [:]
+    private var unsortedRuns: [Run] = []
+
+    /// Of longer logs, only the latest ones are kept.
+    static let mostRuns = 1000
+    static let mostElections = 1000
+
+    init(label: String) { self.label = label }
+
+    /// etcd calls every member "default" that was given no name.
+    var name: String { ownName.flatMap { $0 == "default" ? nil : $0 } ?? label }
+    var isAnonymous: Bool { ids.isEmpty && ownName == nil }
+
+    func isMember(of stretch: Stretch, label: String) -> Bool {
+        if let id = stretch.id, ids.contains(id) { return true }
+        return stretch.name != nil && stretch.name == ownName && (ownName != "default" || label == self.label)
+    }
+
+    mutating func add(_ stretch: Stretch) {
+        if let id = stretch.id, ids.count < 100 { ids.insert(id) }
+        ownName = stretch.name ?? ownName
+        episodes.add(stretch.episodes)
+        elections += stretch.elections
+        if elections.count > 2 * Self.mostElections {
+            elections = elections.sorted { $0.time < $1.time }.suffix(Self.mostElections)
+        }
+        if urls.count < 100 { urls.merge(stretch.urls) { $1 } }
+        if namesOfURLs.count < 100 { namesOfURLs.merge(stretch.namesOfURLs) { $1 } }
+        if let run = stretch.run { unsortedRuns.append(run) }
+        if unsortedRuns.count > 2 * Self.mostRuns { unsortedRuns = runs.suffix(Self.mostRuns) }
+    }
+
+    /// Its processes in the order of time. A log that was rotated or cut continues the process before it.
+    var runs: [Run] {
+        unsortedRuns.sorted { $0.first < $1.first }.reduce(into: []) { runs, run in
+            guard var before = runs.last, !run.hasStart && before.end == nil || run == before else {
+                return runs.append(run)
+            }
+            (before.last, before.served) = (max(before.last, run.last), before.served ?? run.served)
+            if run.end != nil { (before.end, before.endTime, before.line) = (run.end, run.endTime, run.line) }
+            runs[runs.count - 1] = before
+        }
+    }
+}

@@ -1,0 +1,142 @@
+import PlaybookRecord
+
+/// Why the process of a member ended, or never began to serve.
+extension LogDiagnosis {
+    mutating func addEnds() {
+        for member in members {
+            let runs = member.runs
+            addFatalLines(of: member, runs)
+            addKills(of: member, runs)
+            addRestarts(of: member, runs)
+            addObstacles(of: member, runs)
+        }
+    }
+
+    /// From the end of a process until the member served again.
+    private func outage(after index: Int, of runs: [Run]) -> Episode {
+        let run = runs[index]
+        let time = run.end == nil ? runs[index + 1].first : run.endTime
+        let back = runs.dropFirst(index + 1).first.map { $0.served ?? $0.first } ?? time
+        // A member that vanished was missed from some time after its last line.
+        let first = run.end == nil ? max(run.last, time - Episode.gap) : time
+        return Episode(first: first, last: max(back, time), line: run.end == nil ? runs[index + 1].line : run.line)
+    }
+
+    /// Whether a later process got further: it has served, or it waits for the other members.
+    private func hasRecovered(after index: Int, of runs: [Run]) -> Bool {
+        runs.dropFirst(index + 1).contains { run in
+            (run.end == nil || run.end == .stopped)
+                && (run.served != nil || run == runs.last && run.last - run.first > 10_000)
+        }
+    }
+
+    private mutating func addFatalLines(of member: MemberLog, _ runs: [Run]) {
+        var failures: [(row: Int?, runs: [Int])] = []
+        for (index, run) in runs.enumerated() {
+            guard case .fatal(let row) = run.end else { continue }
+            let earlier = failures.firstIndex { $0.row == row }.map { failures.remove(at: $0).runs } ?? []
+            failures.insert((row, earlier + [index]), at: 0)
+        }
+        for (position, failure) in failures.enumerated() {
+            guard let last = failure.runs.last else { continue }
+            let row = failure.row.map { FatalLine.all[$0] } ?? .unknown
+            let wasServing = failure.runs.contains { runs[$0].served != nil || !runs[$0].hasStart }
+            let isOver = hasRecovered(after: last, of: runs) || position > 0
+            let verb = isOver ? (wasServing ? "crashed" : "did not start") : wasServing ? "has ended" : "does not start"
+            var episodes = failure.runs.map { outage(after: $0, of: runs) }
+            // The latest line is the one to act on.
+            episodes[episodes.count - 1].worst = 1
+            // The errors before this line say why it reached nobody.
+            if row.cause == .noLink, links.contains(where: { $0.observer == member.name && $0.isSpecific }) { continue }
+            add(
+                row.cause, [member.name], episodes, "\(member.name) \(verb), because \(row.reason)",
+                figures: "Its process ended in this way \(Self.times(episodes.count))."
+                    + (isOver ? " A later start got further." : ""),
+                now: isOver ? "nothing, if \(member.name) is healthy now: etcd-playbook health" : row.now,
+                later: row.later, isNote: isOver && !wasServing, isOver: isOver)
+        }
+    }
+
+    private mutating func addKills(of member: MemberLog, _ runs: [Run]) {
+        let killed = runs.indices.filter { index in
+            runs[index].end == .outOfMemory || runs[index].end == .killed
+                || runs[index].end == nil && index < runs.count - 1
+        }
+        guard let last = killed.last else { return }
+        var episodes = killed.map { outage(after: $0, of: runs) }
+        // In a loop, the latest process may only have not been killed yet.
+        let isOver = last < runs.count - 1 && (killed.count < 3 || runs[last].last < end - 600_000)
+        let ranOut = killed.filter { runs[$0].end == .outOfMemory }
+        guard ranOut.isEmpty else {
+            for index in killed.indices where ranOut.contains(killed[index]) { episodes[index].worst = 1 }
+            let reads = member.episodes[.largeRead].contains { episodes.isNear($0) }
+            return add(
+                .outOfMemory, [member.name], episodes, "\(member.name) was killed, because it ran out of memory",
+                figures: "The OOM killer ended it \(Self.times(ranOut.count))."
+                    + (reads ? " Clients read very large ranges at that time." : ""),
+                now: "raise its memory limit (MemoryMax of the systemd unit, or the limit of the pod), and start it",
+                later: "allow more memory than its database has, and let clients read large ranges in pages",
+                isOver: isOver)
+        }
+        add(
+            .killed, [member.name], episodes, "\(member.name) was killed, or its host went down",
+            figures: "Its process ended \(Self.times(killed.count)) without a shutdown and without a fatal line.",
+            now:
+                "look for the OOM killer with journalctl -k, or for OOMKilled with kubectl describe pod. If it was that, "
+                + "raise the memory limit",
+            later: "stop members with SIGTERM, and allow more memory than the database has",
+            isNote: killed.count == 1 && isOver, isOver: isOver)
+    }
+
+    /// One stop is maintenance. Three short lives in a row are a probe or a timeout.
+    private mutating func addRestarts(of member: MemberLog, _ runs: [Run]) {
+        let short = runs.indices.filter { runs[$0].end == .stopped && runs[$0].endTime - runs[$0].first < 600_000 }
+        let groups = short.reduce(into: [[Int]]()) { groups, index in
+            if let before = groups.last?.last, before == index - 1, runs[index].first - runs[before].endTime < 600_000 {
+                groups[groups.count - 1].append(index)
+            } else {
+                groups.append([index])
+            }
+        }
+        let looping = groups.filter { $0.count >= 3 }.flatMap(\.self)
+        let lives = looping.map { Double(runs[$0].endTime - runs[$0].first) / 1000 }.sorted()
+        guard !lives.isEmpty else { return }
+        add(
+            .restartLoop, [member.name], looping.map { outage(after: $0, of: runs) },
+            "\(member.name) was stopped from outside, again and again",
+            figures: "It got a signal to stop \(Self.times(looping.count)), about "
+                + "\(HumanValue.duration(lives[lives.count / 2])) after its start.",
+            now:
+                "find what stops it: a liveness probe (kubectl describe pod), the start timeout of its systemd unit, or "
+                + "containerd and the kubelet with different cgroup drivers",
+            later: "give its probes and timeouts enough time for a start and an election")
+    }
+
+    /// What keeps a process that runs from working.
+    private mutating func addObstacles(of member: MemberLog, _ runs: [Run]) {
+        func hasServed(after episodes: [Episode]) -> Bool {
+            runs.contains { $0.served ?? 0 > episodes.map(\.last).max() ?? 0 }
+        }
+        let (name, locked) = (member.name, member.episodes[.lockedDatabase])
+        add(
+            .locked, [name], locked, "\(name) waited for its database",
+            figures: "Another process had locked the file, or opening it took over ten seconds.",
+            now: "find that process with fuser on member/snap/db, and stop it",
+            later: "open only copies of the database with other programs", isNote: hasServed(after: locked),
+            isOver: hasServed(after: locked))
+        let names = member.episodes[.unresolvedName].filter { !isExplained($0, on: name) }
+        add(
+            .unknownHost, [name], names, "\(name) could not resolve a host name in its settings",
+            figures: "It waits for the names of its peer URLs before it starts.",
+            now: "check the name in the quoted line with getent hosts on its host, and repair DNS or /etc/hosts",
+            later: "publish the names of members before they are ready; in Kubernetes, set publishNotReadyAddresses",
+            isNote: hasServed(after: names), isOver: hasServed(after: names))
+        add(
+            .diskFull, [name], member.episodes[.fullDisk].filter { !isExplained($0, on: name) },
+            "the disk of \(name) was full", figures: "It could not write a file.",
+            now: "free space on that file system. Delete nothing in member/wal or member/snap",
+            later: "give etcd a file system of its own")
+    }
+
+    static func times(_ count: Int) -> String { count == 1 ? "once" : "\(count) times" }
+}

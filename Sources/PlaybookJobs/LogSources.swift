@@ -1,0 +1,89 @@
+import EtcdLogs
+import PlaybookEngine
+import PlaybookRecord
+import SystemTools
+
+/// Reads the logs that the operator names, or finds the log of this host's member.
+enum LogSources {
+    /// - Parameter name: the member whose log it is, if it is only one and does not say so.
+    /// - Throws: `configuration` if a file cannot be read, or if none has a line of etcd.
+    static func diagnosis(of paths: [String], name: String?) async throws(StepFailure) -> LogDiagnosis {
+        let reader = try await read(paths)
+        guard reader.records.contains(where: { $0.first != nil }) else {
+            let counts = reader.records.map { "\($0.source) (\(HumanValue.count($0.lines, "line")))" }
+            throw StepFailure(
+                .configuration, "no line of etcd was found in \(HumanValue.list(counts))",
+                help: "give the log of an etcd member, as text or compressed with gzip or zstd, with one entry on each "
+                    + "line: journalctl -u etcd | etcd-playbook diagnose --log -")
+        }
+        return LogDiagnosis(reader, name: name)
+    }
+
+    private static func read(_ paths: [String]) async throws(StepFailure) -> LogReader {
+        let reader: LogReader
+        do throws(FileProblem) {
+            reader = try await BlockingThread.runCancellable { isCancelled throws(FileProblem) in
+                var (reader, seen) = (LogReader(), Set<String>())
+                for path in paths where seen.insert(path == "-" ? path : absolutePath(path)).inserted {
+                    try reader.read(path: path, isCancelled: isCancelled)
+                }
+                return reader
+            }
+        } catch {
+            let help =
+                isFolder(error.path) ? "name each file in it with --log" : "check the path, or run this with sudo"
+            throw StepFailure(.configuration, error.description, help: help)
+        }
+        guard !Task.isCancelled else { throw StepFailure(.cancelled, "stopped while the logs were read") }
+        return reader
+    }
+
+    /// The log of this host's member: its own file, the log of its pod, or the journal of its unit.
+    ///
+    /// - Parameter root: the directory that stands for `/`.
+    static func diagnosis(of settings: MemberSettings, root: String) async -> Readout<LogDiagnosis> {
+        let files = files(of: settings, root: root)
+        let reader: LogReader
+        if !files.isEmpty {
+            do throws(StepFailure) { reader = try await read(files) } catch { return .unreadable(error.message) }
+        } else if let unit = settings.unit, root.isEmpty {
+            // A member that failed last week has written nothing since.
+            let recent = await journal(of: unit, "--since=-24h")
+            reader = recent.records.first?.first == nil ? await journal(of: unit, "--lines=2000") : recent
+        } else {
+            return .absent
+        }
+        guard reader.records.contains(where: { $0.first != nil }) else {
+            return .unreadable("\(reader.records.last?.source ?? "it") shows no line of etcd to this user")
+        }
+        let diagnosis = LogDiagnosis(reader, name: settings.name, until: .now())
+        // The settings may be a copy from another host.
+        return diagnosis.ownNames.isEmpty || diagnosis.ownNames.contains(settings.name) ? .value(diagnosis) : .absent
+    }
+
+    private static func files(of settings: MemberSettings, root: String) -> [String] {
+        let own = (settings.values["log-outputs"] ?? "").split(separator: ",").filter { $0.hasPrefix("/") }
+            .map { settings.onHost(String($0)) }.filter(isRegularFile)
+        guard own.isEmpty, settings.runsInPod else { return own }
+        // The kubelet keeps the log of each container, and of the one before it.
+        let pods = root + "/var/log/pods"
+        let found = ((try? namesInFolder(pods)) ?? []).filter { $0.hasPrefix("kube-system_etcd-") }.flatMap { pod in
+            ((try? namesInFolder("\(pods)/\(pod)/etcd")) ?? []).map { "\(pods)/\(pod)/etcd/\($0)" }
+        }
+        return found.sorted { (FileFacts($0)?.modified ?? 0, $0) < (FileFacts($1)?.modified ?? 0, $1) }
+    }
+
+    private static func journal(of unit: String, _ limit: String) async -> LogReader {
+        var reader = LogReader()
+        reader.begin("journalctl -u \(unit) \(limit)")
+        let arguments = ["-u", unit, limit, "--output=short-iso-precise", "--all", "--quiet", "--no-pager"]
+        var launch = ChildLaunch("journalctl", arguments, environment: nil)
+        launch.output = .pipe
+        if let child = try? await ChildProcess.start(launch) {
+            while case let piece = await child.read(), !piece.isEmpty { reader.take(piece[...]) }
+            _ = await child.finish()
+        }
+        reader.end()
+        return reader
+    }
+}

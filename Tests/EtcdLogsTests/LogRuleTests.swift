@@ -1,0 +1,206 @@
+import EtcdLogs
+import PlaybookRecord
+import Testing
+
+@Suite("The rules for logs")
+struct LogRuleTests {
+    /// The journal of one member, which has started and serves.
+    private struct Log {
+        let number: Int
+        var lines: [String] = []
+
+        static func id(_ number: Int) -> String { "\(number)71f75320dc06a6c" }
+
+        init(_ number: Int, serves: Bool = true) {
+            self.number = number
+            start(at: 0, serves: serves)
+        }
+
+        mutating func start(at second: Int, serves: Bool = true) {
+            add(second, "starting an etcd server", ["name": "m\(number)", "local-member-id": Self.id(number)])
+            for other in 1...3 {
+                add(
+                    second, "added remote peer", ["remote-peer-id": Self.id(other)],
+                    rest: ",\"remote-peer-urls\":[\"https://m\(other):2380\"]")
+            }
+            if serves { add(second + 1, "ready to serve client requests") }
+        }
+
+        private static func time(_ second: Int) -> Timestamp {
+            Timestamp(milliseconds: 1_798_077_000_000 + Int64(second) * 1000)
+        }
+
+        mutating func bare(_ second: Int, _ text: String, from program: String = "etcd[7]") {
+            lines.append("\(Self.time(second)) host\(number) \(program): \(text)")
+        }
+
+        mutating func add(
+            _ second: Int, _ message: String, _ fields: [String: String] = [:], level: String = "warn",
+            rest: String = ""
+        ) {
+            let more = fields.map { ",\"\($0)\":\"\($1)\"" }.joined() + rest
+            bare(second, "{\"level\":\"\(level)\",\"ts\":\"\(Self.time(second))\",\"msg\":\"\(message)\"\(more)}")
+        }
+
+        /// The prober complains every five seconds for a minute.
+        func missing(_ others: Int..., error: String) -> Log {
+            var log = self
+            for second in stride(from: 1000, to: 1060, by: 5) {
+                for other in others {
+                    log.add(
+                        second, "prober detected unhealthy status", ["remote-peer-id": Self.id(other), "error": error])
+                }
+            }
+            return log
+        }
+
+        func with(_ change: (inout Log) -> Void) -> Log {
+            var log = self
+            change(&log)
+            return log
+        }
+    }
+
+    private static func record(_ logs: [Log]) -> DiagnosisRecord {
+        var reader = LogReader()
+        for log in logs {
+            reader.begin("file\(log.number)")
+            reader.take(Array(log.lines.joined(separator: "\n").utf8)[...])
+            reader.end()
+        }
+        return LogDiagnosis(reader).record
+    }
+
+    private static func found(_ logs: Log...) -> [String] {
+        record(logs).findings.map { finding in
+            ((finding.severity == .note ? ["note"] : []) + [finding.cause.rawValue] + finding.members).joined(
+                separator: " ")
+        }
+    }
+
+    @Test(
+        "A fatal line names its cause",
+        arguments: [
+            ("listen tcp 10.0.0.1:2380: bind: address already in use", Cause.portTaken),
+            ("listen tcp 10.0.0.1:2380: bind: cannot assign requested address", .addressChanged),
+            ("open /etc/etcd/peer.crt: no such file or directory", .missingFile),
+            ("write /var/lib/etcd/member/wal/0.tmp: no space left on device", .diskFull),
+            ("member 171f75320dc06a6c has already been bootstrapped", .dataLost),
+            ("error validating peerURLs {…}: member count is unequal", .wrongList),
+            ("lookup m1.etcd on 10.96.0.10:53: no such host", .unknownHost),
+            ("tls: private key does not match public key", .peerCertificate), ("walpb: crc mismatch", .damaged),
+            ("the moon is in the wrong phase", .failedStart),
+        ])
+    func fatal(error: String, cause: Cause) throws {
+        let log = Log(1, serves: false).with { $0.add(1, "discovery failed", ["error": error], level: "fatal") }
+        let finding = try #require(Self.record([log]).problems.first)
+        #expect(finding.cause == cause && finding.members == ["m1"] && finding.evidence?.line.contains(error) == true)
+        #expect(Self.found(log.with { $0.start(at: 60) }) == ["note \(cause.rawValue) m1"])
+    }
+
+    @Test("Without levels, the line before systemd's failure is the fatal one")
+    func journalOfOldEtcd() {
+        let log = Log(1, serves: false).with { log in
+            log.bare(1, "cannot access data directory: open /var/lib/etcd/.touch: permission denied")
+            log.bare(1, "etcd.service: Main process exited, code=exited, status=1/FAILURE", from: "systemd[1]")
+        }
+        #expect(Self.found(log) == ["permission-denied m1"])
+    }
+
+    @Test("A restart is no finding, one kill is a note, and the OOM killer is a problem")
+    func restarts() {
+        let stopped = Log(1).with { $0.add(900, "received signal; shutting down") }
+        #expect(Self.found(stopped.with { $0.start(at: 905) }) == [])
+        #expect(Self.found(Log(1).with { $0.start(at: 905) }) == ["note killed m1"])
+        let killed = Log(1).with {
+            $0.bare(900, "Memory cgroup out of memory: Killed process 7 (etcd) total-vm:1kB", from: "kernel")
+        }
+        #expect(Self.found(killed.with { $0.start(at: 905) }) == ["out-of-memory m1"])
+    }
+
+    @Test("The member that all failing pairs share is blamed")
+    func peers() {
+        let (timeout, unknown) = ("dial tcp 10.0.0.3:2380: i/o timeout", "dial tcp: lookup m3: no such host")
+        let (one, two, three) = (Log(1), Log(2), Log(3))
+        #expect(
+            Self.found(
+                one.missing(3, error: timeout), two.missing(3, error: timeout), three.missing(1, 2, error: timeout))
+                == ["no-link m3"])
+        #expect(Self.found(three.missing(1, 2, error: timeout)) == ["no-link m3"])
+        #expect(Self.found(one.missing(3, error: unknown)) == ["unknown-host m3"])
+        #expect(
+            Self.found(one.missing(3, error: "dial tcp 10.0.0.3:2380: connect: connection refused")) == [
+                "member-down m3"
+            ])
+        let frozen = three.with { $0.add(1061, "peer became active", ["peer-id": Log.id(1)]) }
+        #expect(
+            Self.found(one.missing(3, error: "read tcp 10.0.0.1:1->10.0.0.3:2380: i/o timeout"), frozen) == [
+                "paused m3"
+            ])
+    }
+
+    @Test("A certificate is blamed if the others reject it, and a clock if only one member rejects all")
+    func certificates() {
+        let expired = "x509: certificate has expired or is not yet valid: current time 2026-12-24 is after 2026-12-23"
+        let (one, two, three) = (Log(1), Log(2), Log(3))
+        #expect(Self.found(one.missing(3, error: expired), two.missing(3, error: expired)) == ["peer-certificate m3"])
+        #expect(Self.found(three.missing(1, 2, error: "remote error: tls: bad certificate")) == ["peer-certificate m3"])
+        #expect(Self.found(one, two, three.missing(1, 2, error: expired)) == ["clock-drift m3"])
+        #expect(Self.found(three.missing(1, 2, error: expired)) == ["peer-certificate m1 m2"])
+    }
+
+    @Test(
+        "A clock that differs is named, and a slow response is not taken for one",
+        arguments: [("2ms", ["clock-drift m3"]), ("9s", [])])
+    func clocks(trip: String, expected: [String]) {
+        let log = Log(3).with { log in
+            for other in [1, 2] {
+                log.add(
+                    30, "prober found high clock drift",
+                    ["remote-peer-id": Log.id(other), "clock-drift": "8s", "rtt": trip])
+            }
+        }
+        #expect(Self.found(log) == expected)
+    }
+
+    @Test("A clock that differs all night hides no other trouble")
+    func driftAndLink() {
+        let log = Log(3).missing(1, 2, error: "dial tcp: i/o timeout").with { log in
+            for second in [1060, 1090] {
+                log.add(second, "prober found high clock drift", ["remote-peer-id": Log.id(1), "clock-drift": "8s"])
+                log.add(second, "prober found high clock drift", ["remote-peer-id": Log.id(2), "clock-drift": "8s"])
+            }
+        }
+        #expect(Self.found(log) == ["clock-drift m3", "no-link m3"])
+    }
+
+    @Test("Peers with host names are rejected by their addresses")
+    func unknownAddress() {
+        let log = Log(3).with { log in
+            for second in 10..<30 {
+                log.add(
+                    second, "rejected connection on peer endpoint",
+                    ["remote-addr": "10.0.0.1:4711", "error": "remote error: tls: bad certificate"])
+            }
+        }
+        #expect(Self.found(log) == ["peer-certificate m3"])
+    }
+
+    @Test("An alarm is over when it is disarmed")
+    func alarm() {
+        let raised = Log(1).with { $0.add(50, "alarm raised", ["alarm": "NOSPACE", "from": Log.id(2)]) }
+        #expect(Self.found(raised) == ["quota m2"] && Self.record([raised]).findings.first?.evidence?.isOver == false)
+        let disarmed = raised.with { $0.add(55, "alarm disarmed", ["alarm": "NOSPACE", "from": Log.id(2)]) }
+        #expect(Self.record([disarmed]).findings.first?.evidence?.isOver == true)
+    }
+
+    @Test("A slow request now and then is no finding")
+    func calm() {
+        let log = Log(1).with { log in
+            for second in stride(from: 10, to: 9000, by: 60) {
+                log.add(second, "apply request took too long", ["took": "140ms"])
+            }
+        }
+        #expect(Self.found(log) == [])
+    }
+}
