@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs the Debian packages that the build and the tests need, and those named as arguments. With --build as the first
 # argument, it leaves out those of the tests. Does nothing, fast, where they are there.
-# No daemon is left running: etcd-server's service is neither started nor left enabled.
+# No daemon is left running: the services of etcd and PostgreSQL are neither started nor left enabled.
 set -euo pipefail
 
 packages=(libyaml-dev libcurl4-openssl-dev libnghttp2-dev libssl-dev pkg-config)
@@ -11,7 +11,6 @@ else
     packages+=(openssl etcd-server etcd-client python3-jsonschema strace jq age)
 fi
 packages+=("$@")
-service=etcd.service
 policy=/usr/sbin/policy-rc.d
 kept_policy=$policy.before-etcd-playbook
 
@@ -54,6 +53,7 @@ try_install() {
 
 # A service that this script brought is switched off, so that the next start of the machine does not run it.
 switch_off_service() {
+    local service=$1
     command -v systemctl >/dev/null || return 0
     as_root systemctl disable --quiet "$service" 2>/dev/null || true
     if [ -d /run/systemd/system ]; then as_root systemctl stop "$service" 2>/dev/null || true; fi
@@ -72,4 +72,5 @@ if [ "$(id -u)" != 0 ] && ! command -v sudo >/dev/null; then
 fi
 echo "Installing ${wanted[*]}"
 install_missing "${wanted[@]}"
-case " ${wanted[*]} " in *' etcd-server '*) switch_off_service ;; esac
+case " ${wanted[*]} " in *' etcd-server '*) switch_off_service etcd.service ;; esac
+case " ${wanted[*]} " in *' postgresql '*) switch_off_service postgresql.service ;; esac

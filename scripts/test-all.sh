@@ -7,7 +7,7 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-parts=(api releases long system-etcd other-etcd examples diagnosis ways hosts)
+parts=(api releases long system-etcd other-etcd examples diagnosis ways manual hosts)
 etcd=${ETCD_SANDBOX_ETCD_35:-$PWD/.tools/etcd-3.5/etcd}
 
 run() {
@@ -33,6 +33,7 @@ run() {
                 ETCD_PLAYBOOK=$(scripts/build.sh --show-bin-path)/etcd-playbook ETCD_SANDBOX_ETCD=$etcd \
                     python3 -B Tests/Ways/main.py
             ;;
+        manual) scripts/manual.sh ;;
         hosts) scripts/test-hosts.sh ;;
     esac
 }

@@ -26,9 +26,10 @@ def write(host, path, text, mode="644"):
 
 
 def block(page, words):
-    """The one block of a page of the docs that has these words."""
+    """The one block of a page of the docs that has these words, outputs aside."""
     with open(f"{HERE}/../../docs/{page}") as file:
-        blocks = [text for text in re.findall(r"^ *```\w+\n(.*?)^ *```", file.read(), re.M | re.S) if words in text]
+        fences = re.findall(r"^ *```(\w+)\n(.*?)^ *```", file.read(), re.M | re.S)
+    blocks = [text for language, text in fences if words in text and language != "output"]
     assert len(blocks) == 1, f"{page} has {len(blocks)} blocks with {words}"
     return textwrap.dedent(blocks[0])
 

@@ -9,6 +9,7 @@ INLINE = re.compile(r"`((?:sudo )?etcd-playbook [^`\n]+)`")
 # What may precede a command: a prompt, a line of a unit, a line of a crontab, sudo.
 LAUNCHER = re.compile(r"^(\$ |ExecStart=|[\d*]\S*( \S+){4} root )?(sudo )?(/usr(/local)?/bin/)?")
 CALL = re.compile(r"(^(\w+=\S* )*|[|&;] )etcd-playbook [-a-z]")
+NO_COMMANDS = ("yaml", "json", "swift", "output")
 ASSIGNMENT = re.compile(r"(export )?([A-Z_]+=[^\s$`]+ ?)+$")
 
 
@@ -17,7 +18,7 @@ def scripts(page: str) -> Iterator[str]:
 
     Only the calls remain, and the variables that they need. Other lines install software or start services.
     """
-    blocks = [text for language, text in FENCE.findall(page) if language not in ("yaml", "json", "swift")]
+    blocks = [text for language, text in FENCE.findall(page) if language not in NO_COMMANDS]
     for block in blocks + INLINE.findall(FENCE.sub("", page)):
         lines = [LAUNCHER.sub("", line.strip()) for line in re.sub(r" *\\\n *", " ", block).splitlines()]
         if any(CALL.search(line) for line in lines):
