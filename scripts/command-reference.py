@@ -55,7 +55,7 @@ def main(program):
     counts = collections.Counter(row for _, command in found for row in rows(command))
     shared = [row for row, count in counts.items() if count >= SHARED and row[0].startswith("-")]
     parts = ["# Commands", "`etcd-playbook COMMAND --help` shows one of these entries. If you know etcdctl, begin with "
-             "[its commands and ours](getting-started.md#from-etcdctl).",
+             "[its commands and ours](other-tools.md#from-etcdctl).",
              "| command | what it does |\n| --- | --- |\n" + "\n".join(
                  f"| [`{name}`](#{name.replace(' ', '-')}) | {command['abstract']} |" for name, command in found),
              "## Common flags", *table(shared)]

@@ -77,8 +77,8 @@ def without_metrics(world):
 
 
 WAYS = {
-    "direct": direct, "balancer, and members in reach": beside_balancer, "one forwarded port": forwarded,
-    "only a balancer of connections": by_connection, "only a balancer of requests": by_request,
+    "direct": direct, "balancer, members also reachable": beside_balancer, "one forwarded port": forwarded,
+    "TCP balancer only": by_connection, "gRPC balancer only": by_request,
     "grpc-proxy": grpc_proxy, "no metrics": without_metrics,
 }
 
