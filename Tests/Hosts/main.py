@@ -228,7 +228,7 @@ def replace_member():
         assert "data-lost" not in output and "replace-member" not in output, output
         on("m3", "mv /var/lib/etcd/default /var/lib/etcd/lost")
         expect(on("m3", diagnose, 1), "data-lost")
-        on("op", block("members.md", "failed=m3").rstrip()
+        on("op", block("members.md", "init replace-member") + block("members.md", "failed=m3").rstrip()
            + " --allow-command --set 'command=[./start-member, \"{host}\"]'")
     on("m3", "rm -r /var/lib/etcd/lost")
 
