@@ -23,6 +23,8 @@ COLUMN, ROW, MARGIN = 8.5, 20, 18
 
 def output(command):
     playbook = re.search(r"```yaml\n(.*?)```", (ROOT / "README.md").read_text(), re.S).group(1)
+    # The sandbox takes the place of the example's cluster.
+    playbook = re.sub(r"cluster:\n( .*\n)+", "", playbook)
     with tempfile.TemporaryDirectory() as folder:
         pathlib.Path(folder, "weekly.yaml").write_text(playbook)
         run = [command, "run", "weekly.yaml", "--yes", "--color", "always", "--progress", "none", "--state-dir", "state"]
