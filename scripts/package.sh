@@ -31,7 +31,7 @@ put_shared_files() {
     # For runs and plans of earlier releases.
     install -D -m 644 -t "$share/etcd-playbook/playbooks/.earlier" playbooks/.earlier/*.yaml
     # Messages and playbooks name these pages. Small systems omit /usr/share/doc.
-    install -m 644 docs/*.md "$share/etcd-playbook/docs"
+    scripts/copy-manual.py "$share/etcd-playbook"
     install -m 644 schemas/*.json "$share/etcd-playbook/schemas"
     "$command" --experimental-dump-help |
         scripts/man-pages.py "$share/man/man1" "$version" "$(date -u -d "@$SOURCE_DATE_EPOCH" +%F)"
@@ -83,7 +83,7 @@ build_archive() {
     mkdir "$work/$name"
     scripts/portable/link.sh "$work/$name/etcd-playbook" "$@"
     install -m 644 LICENSE "$work/$name/LICENSE"
-    install -D -m 644 -t "$work/$name/docs" docs/*.md
+    scripts/copy-manual.py "$work/$name"
     install -D -m 644 -t "$work/$name/playbooks" playbooks/*.yaml
     install -D -m 644 -t "$work/$name/playbooks/.earlier" playbooks/.earlier/*.yaml
     # Their licences ask for it.
