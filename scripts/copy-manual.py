@@ -27,7 +27,8 @@ def packaged(link: re.Match[str]) -> str:
     target = (ROOT / "docs" / link[2]).resolve(strict=True)
     relative = target.relative_to(ROOT)
     if relative.parts[0] in SOURCE_ONLY:
-        return f"{link[1]} (in the source tree: `{relative}`)"
+        path = "" if link[1] == str(relative) else f"`{relative}` "
+        return f"{link[1]} ({path}in the source tree)"
     if target.parent != ROOT / "docs" or target.suffix != ".md":
         # The files of a kustomization are of use only together.
         if target.name == "kustomization.yaml":

@@ -18,7 +18,7 @@ MASKS = [
     (r"(?i)\b(hash(es)?:?) +[0-9a-f]{4,10}\b", r"\1 HASH"),
     (r"(127\.0\.0\.1|localhost):\d+", "LOOPBACK"),
     (r"\b(m|etcd-)\d\b", "MEMBER"),
-    (r"\b10\.0\.0\.\d\b", "HOST"),
+    (r"\b10(\.\d+){3}\b", "HOST"),
     (r"(?<=healthy )(leader|voter|follower)\b", "ROLE"),
     (r"\b[\d.]+ ?(B|[kKMG]i?B)\b", "SIZE"),
     (r"(less than |<)?\b(\d[\d.]*(ms|µs|s|m|h|d))+\b", "TIME"),

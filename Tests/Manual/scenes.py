@@ -4,6 +4,7 @@ import importlib.util
 import os
 import shutil
 import signal
+import time
 import urllib.error
 
 from pages import REPOSITORY
@@ -161,6 +162,11 @@ def defragmentation(stage):
             stage.put("/jobs/0", "x" * 500_000)
     except urllib.error.HTTPError as error:
         assert "database space exceeded" in error.read().decode()
+    # It is chance how many members notice the quota. One alarm is enough for the page.
+    url = stage.members[0].client
+    time.sleep(2)
+    for alarm in stage.call(url, "/v3/maintenance/alarm", {"action": "GET"})["alarms"][1:]:
+        stage.call(url, "/v3/maintenance/alarm", {"action": "DEACTIVATE", **alarm})
     stage.run("init space-recovery")
     stage.run("run space-recovery.yaml")
     stage.put("/orders/1", "paid")

@@ -20,7 +20,7 @@ from pages import REPOSITORY
 TOOL = os.path.abspath(os.environ["ETCD_PLAYBOOK"])
 ETCD = os.path.abspath(os.environ["ETCD_SANDBOX_ETCD"])
 # The pages leave out what a terminal shows only for a moment, and what only this version of etcd causes.
-PROGRESS = re.compile(r"^\[\d+/\d+\] .*\n", re.M)
+PROGRESS = re.compile(r"^(\[\d+/\d+\]|plan:) .*\n", re.M)
 KNOWN_BUG = re.compile(r"^warning: etcd 3\.\d+\.\d+: .*\n( {9}.*\n)*", re.M)
 
 
@@ -222,7 +222,8 @@ class Stage(contextlib.ExitStack):
     def shown(self, text):
         """An output with the addresses and directories of the pages. Columns stay aligned."""
         pairs = [(real, shown) for shown, real in self.addresses.items()] + [(str(self.root), "")]
-        text = text.replace(f"{self.home}/_var", "_var").replace(f"Z-{socket.gethostname()}", "Z-backup-host")
+        text = text.replace(f"{self.home}/_var", "_var").replace(str(self.home), "~")
+        text = text.replace(f"Z-{socket.gethostname()}", "Z-backup-host")
         for real, shown in sorted(pairs, key=lambda pair: -len(pair[0])):
             padding = " " * max(0, len(real) - len(shown))
             text = re.sub(rf"{re.escape(real)}(?!\d)(\S*(?: \S+)*?)(?=  )", rf"{real}\1{padding}", text)
