@@ -102,8 +102,16 @@ class PatroniNode:
             stage.root.chmod(0o755)
             shutil.chown(directory, "postgres")
             user = ["--reuid", "postgres", "--regid", "postgres", "--clear-groups"]
+        # A paused Patroni leaves PostgreSQL running when it ends. Callbacks run in reverse order.
+        stage.callback(self.stop_postgresql, directory / "data/postmaster.pid")
         stage.spawn(name, *user, "patroni", self.file, stop=signal.SIGTERM)
         eventually(f"{name} runs", lambda: stage.call(f"http://{self.api}", "/health"))
+
+    @staticmethod
+    def stop_postgresql(pid_file):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            os.kill(int(pid_file.read_text().split()[0]), signal.SIGQUIT)
+            eventually("PostgreSQL has ended", lambda: not pid_file.exists())
 
     def query(self, statement):
         host, port = self.address.split(":")
