@@ -24,9 +24,15 @@ run() {
             ;;
         examples) ETCD_SANDBOX_ETCD=$etcd scripts/outside-package.sh ;;
         diagnosis)
-            scripts/build.sh --product etcd-playbook &&
-                ETCD_PLAYBOOK=$(scripts/build.sh --show-bin-path)/etcd-playbook ETCD_SANDBOX_ETCD=$etcd \
-                    python3 -B Tests/Diagnosis/main.py
+            scripts/build.sh --product etcd-playbook || return
+            ETCD_PLAYBOOK=$(scripts/build.sh --show-bin-path)/etcd-playbook ETCD_SANDBOX_ETCD=$etcd \
+                python3 -B Tests/Diagnosis/main.py || result=1
+            if [ "$(id -u)" = 0 ]; then
+                scripts/test-reports.sh || result=1
+            else
+                summary+=("The rebuilt reports of part diagnosis were left out, because they need root")
+            fi
+            return "$result"
             ;;
         ways)
             scripts/install-dependencies.sh haproxy socat && scripts/build.sh --product etcd-playbook &&
