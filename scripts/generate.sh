@@ -22,6 +22,7 @@ digest_all() {
 # What the command prints of itself.
 print_all() {
     scripts/embed-playbooks.py >Sources/PlaybookActions/Starter+Shipped.swift
+    scripts/embed-host-scripts.py >Sources/PlaybookActions/Rebuild/HostScript+Shipped.swift
     scripts/build.sh --product etcd-playbook
     command=$(scripts/build.sh --show-bin-path)/etcd-playbook
     "$command" schema >schemas/playbook.schema.json

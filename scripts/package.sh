@@ -28,6 +28,8 @@ put_shared_files() {
     install -d "$share"/{etcd-playbook/{docs,playbooks,schemas},man/man1,doc/etcd-playbook} \
         "$share"/{bash-completion/completions,zsh/vendor-completions,fish/vendor_completions.d}
     install -m 644 playbooks/*.yaml "$share/etcd-playbook/playbooks"
+    # The command has these built in. They are models for the operator's own script.
+    install -D -m 644 -t "$share/etcd-playbook/hosts" hosts/*.sh
     # For runs and plans of earlier releases.
     install -D -m 644 -t "$share/etcd-playbook/playbooks/.earlier" playbooks/.earlier/*.yaml
     # Messages and playbooks name these pages. Small systems omit /usr/share/doc.

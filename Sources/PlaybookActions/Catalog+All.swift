@@ -5,6 +5,7 @@ extension Catalog {
     package static let all = Catalog([
         // Space and backups
         Defragment.self, Compact.self, AlarmDisarm.self, Snapshot.self, Restore.self, RestoreKeys.self,
+        Rebuild.self,
         // Checks
         CheckHealth.self, Diagnose.self, CheckHash.self, CheckCertificates.self, CheckUpgrade.self, CheckRelease.self,
         ShowStatus.self, RecordState.self,

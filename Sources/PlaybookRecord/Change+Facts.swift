@@ -138,6 +138,18 @@ extension Change {
                 .write, "starting a member", "start of \(name): \(CommandWords.line(command))", "starting \(name)",
                 touches: [.members, .memberList]
             ).with { $0.rights = .everyone }
+        case .rebuild(let work):
+            // The guards of the table need a cluster that serves. The action checks the hosts instead.
+            ChangeFacts(
+                work.phase == .install ? .destructive : .write, "a rebuild",
+                "\(work.facts.subject): \(CommandWords.line(work.command))", work.facts.progress,
+                touches: [.members, .memberList]
+            ).with {
+                var settled = work
+                settled.proof = nil
+                $0.rights = .everyone
+                $0.settled = .rebuild(settled)
+            }
         case .memberAdd(let urls, let learner):
             ChangeFacts(
                 .write, "changing the members",

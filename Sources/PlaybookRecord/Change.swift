@@ -30,6 +30,8 @@ package enum Change: Sendable, Hashable {
     case restart(MemberReference, command: [String], since: Timestamp? = nil)
     /// A command starts a new member for the first time.
     case memberStart(name: String, command: [String])
+    /// A command changes a host, so that a new cluster replaces the old one.
+    case rebuild(RebuildWork)
     case auth(AuthSubject)
     /// Members of this older minor version may join from now on; nil if none may any more.
     case downgrade(to: String?)
@@ -50,6 +52,7 @@ extension Change {
     package var command: [String] {
         switch self {
         case .restart(_, let words, _), .memberStart(_, let words): words
+        case .rebuild(let work): work.command
         default: []
         }
     }
@@ -91,13 +94,13 @@ package struct MemberReference: Sendable, Hashable, Codable, CustomStringConvert
 extension Change: Codable {
     private enum Key: String, CodingKey {
         case type, key, end, revision, lease, alarm, member, learner, estimateSeconds, reclaimBytes, name, path, target
-        case command, runningSince
+        case command, runningSince, work
         case peerURLs = "peerUrls"
     }
 
     /// The value of `type`.
     private enum Name: String, Codable {
-        case key, keys, revision, lease, alarm, leader, downgrade, file, restart
+        case key, keys, revision, lease, alarm, leader, downgrade, file, restart, rebuild
         case memberStart = "member-start"
         case defragment = "occupy"
         case keysWritten = "keys-written"
@@ -145,6 +148,7 @@ extension Change: Codable {
         case .memberStart(let name, let command):
             try object.encode(name, forKey: .name)
             try object.encode(command, forKey: .command)
+        case .rebuild(let work): try object.encode(work, forKey: .work)
         case .auth(.role(let name)), .auth(.user(let name)): try object.encode(name, forKey: .name)
         case .auth(.enabled): break
         case .downgrade(let target): try object.encodeIfPresent(target, forKey: .target)
@@ -190,6 +194,7 @@ extension Change: Codable {
             self = .memberStart(
                 name: try object.decode(String.self, forKey: .name),
                 command: try object.decode([String].self, forKey: .command))
+        case .rebuild: self = .rebuild(try object.decode(RebuildWork.self, forKey: .work))
         case .authRole: self = .auth(.role(try object.decode(String.self, forKey: .name)))
         case .authUser: self = .auth(.user(try object.decode(String.self, forKey: .name)))
         case .authEnabled: self = .auth(.enabled)
@@ -218,6 +223,7 @@ extension Change: Codable {
         case .defragment: .defragment
         case .restart: .restart
         case .memberStart: .memberStart
+        case .rebuild: .rebuild
         case .auth(.role): .authRole
         case .auth(.user): .authUser
         case .auth(.enabled): .authEnabled

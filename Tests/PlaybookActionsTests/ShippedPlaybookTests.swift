@@ -11,7 +11,7 @@ struct ShippedPlaybookTests {
     static let folder = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../playbooks")
     static let names = [
         "add-member", "application-users", "auth-bootstrap", "backup", "check-control-plane", "downgrade",
-        "health-check", "kubeadm-weekly", "leave-v2", "recover-quorum", "rehearse-backup", "replace-ca",
+        "health-check", "kubeadm-weekly", "leave-v2", "rebuild", "recover-quorum", "rehearse-backup", "replace-ca",
         "replace-member", "rolling-defragmentation", "space-recovery", "upgrade",
     ]
 

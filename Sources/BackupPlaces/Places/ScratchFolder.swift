@@ -4,13 +4,13 @@ import SystemTools
 
 /// A folder in `TMPDIR` for another program, which only this user can read. It is gone with this value. After a kill,
 /// the next one deletes it.
-final class ScratchFolder: Sendable {
-    let path: String
+package final class ScratchFolder: Sendable {
+    package let path: String
     private let lock: Int32
     private static let prefix = "etcd-playbook-batch-"
 
     /// Nil if it cannot be created.
-    init?() {
+    package init?() {
         Self.sweep()
         let path = "\(UnnamedFile.folder)/\(Self.prefix)\(UInt64.random(in: 0 ... .max))"
         guard mkdir(path, 0o700) == 0, let lock = Self.lock(path) else { return nil }

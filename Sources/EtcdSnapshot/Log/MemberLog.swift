@@ -12,6 +12,9 @@ package struct MemberLog: Sendable, Hashable {
     package var damage: String?
     /// Whether there is a log.
     package var isFound = false
+    /// The raft term and index of the last entry in the data; 0 for a term that is unknown.
+    package var lastTerm: UInt64 = 0
+    package var lastIndex: UInt64 = 0
     /// What can be missing, and what to do about it.
     package var notes: [String] = []
 
@@ -31,6 +34,7 @@ package struct MemberLog: Sendable, Hashable {
         }
         var found = MemberLog(isFound: true)
         found.note(log.end)
+        (found.lastTerm, found.lastIndex) = (log.entries.isEmpty ? log.lastTerm : 0, index)
         guard let first = log.entries.first else { return (none, found) }
         guard first.index == index + 1, let replay = try LogReplay(log.entries, on: database) else {
             found.notes.append(
@@ -38,6 +42,7 @@ package struct MemberLog: Sendable, Hashable {
                     + "ends at index \(index), and the log begins at \(first.index).")
             return (none, found)
         }
+        if let last = log.entries.last { (found.lastTerm, found.lastIndex) = (last.term, last.index) }
         found.requests = log.entries.count
         found.unconfirmed = log.entries.count { $0.index > log.committed }
         if replay.hasRefusedNested { found.notes.append(Self.refusedNested) }

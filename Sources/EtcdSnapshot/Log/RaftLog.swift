@@ -35,6 +35,8 @@ struct RaftLog {
 
     /// Whether no entry was read.
     var isEmpty: Bool { previous.index == 0 && snapshot == 0 }
+    /// The term of the entry that was read last.
+    var lastTerm: UInt64 { previous.term }
     /// Whether the log has more than could be read.
     var endsEarly: Bool { end != .complete }
 

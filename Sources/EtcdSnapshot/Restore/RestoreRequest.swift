@@ -20,6 +20,8 @@ package struct RestoreRequest: Sendable {
     package var name: String?
     /// Whether every member is restored, each to a folder `NAME.etcd` in `data`.
     package var restoresAll = false
+    /// Whether the caller copies the one restored member to all hosts, each with ``RestoredData/log(of:)``.
+    package var isForAllHosts = false
     /// The data folder; nil for `NAME.etcd`.
     package var data: String?
     /// The folder of the write-ahead log; nil for the usual one.
@@ -99,7 +101,7 @@ package struct RestoreRequest: Sendable {
     func decide(
         _ cluster: RestoredCluster, _ summary: DatabaseSummary, isSalvaged: Bool = false, now: Int64 = Self.now
     ) throws(SnapshotError) -> (cluster: RestoredCluster, options: RestoreOptions) {
-        let isWhole = restoresAll || cluster.members.count == 1
+        let isWhole = restoresAll || isForAllHosts || cluster.members.count == 1
         let time = token.flatMap(Self.time) ?? (isWhole ? now : nil)
         var options = options
         // Scripts that were written for etcdutl name their members or their token. They only get a warning.
@@ -184,6 +186,11 @@ package struct RestoredData: Sendable {
 
     /// The revision of the restored data.
     package var revision: Int64 { summary.revision + options.bumpRevision }
+    /// The write-ahead log of a member. It is the only file in which the members differ.
+    package func log(of member: String) -> [UInt8] {
+        RestoredLog(cluster: cluster).file(of: cluster.id(of: member) ?? 0)
+    }
+
     /// How to start a member, without the flags for clients and TLS.
     package func command(for folder: RestoredFolder) -> [String] {
         StartCommand.words(folder, of: cluster, dataSize: summary.sizeAfterRewrite)
@@ -216,6 +223,7 @@ enum RestoreNotes {
         _ summary: DatabaseSummary, _ cluster: RestoredCluster, _ folders: [RestoredFolder], _ options: RestoreOptions,
         _ request: RestoreRequest, _ database: EtcdDatabase
     ) -> [String] {
+        guard !request.isForAllHosts else { return log(database.log) + content(summary, options, request) }
         let isStale = isStale(summary, options, request)
         return (isStale ? [staleWarning(summary)] : []) + (database.lost ?? []) + log(database.log)
             + addresses(summary, cluster, folders, request, namesToken: !isStale)

@@ -37,6 +37,8 @@ package final class RunLock: Sendable {
         var awaitsRestart = false
         /// Whether NOSPACE was raised when the cluster was last observed.
         var wasFull = false
+        /// Whether the run replaces the cluster, which therefore cannot store the lock.
+        var isOnlyLocal = false
     }
 
     let client: EtcdClient
@@ -131,6 +133,10 @@ package final class RunLock: Sendable {
 
     /// - Returns: the current holder; nil if this run has acquired the lock.
     private func tryTaking() async throws(StepFailure) -> Holding? {
+        if state.withLock(\.isOnlyLocal) {
+            guard let localPath else { return nil }
+            return try await take(file: localPath)
+        }
         if let localPath, await isFull() { return try await take(file: localPath) }
         let sent = ContinuousClock.now
         let granted: LeaseGrantResponse
@@ -214,7 +220,7 @@ package final class RunLock: Sendable {
         }
         held?.renewing?.cancel()
         local?.free()
-        var warnings = local == nil ? [] : [LocalLock.warning]
+        var warnings = local == nil || state.withLock(\.isOnlyLocal) ? [] : [LocalLock.warning]
         if let loss { warnings.append(loss.message) }
         if let held, loss == nil, state.withLock(\.awaitsRestart) {
             return warnings + [
@@ -288,7 +294,10 @@ package final class RunLock: Sendable {
     }
 
     private func take(file path: String) async throws(StepFailure) -> Holding? {
-        if let other = try? await key.look(), !isLeftBehind(other) { return .key(key.name, other) }
+        // A cluster without a quorum would use up the whole timeout of the request.
+        let limit: Duration? = state.withLock(\.isOnlyLocal) ? .seconds(1) : nil
+        let (found, _) = await within(limit) { [key] in try? await key.look() }
+        if case let other?? = found, !isLeftBehind(other) { return .key(key.name, other) }
         guard state.withLock({ $0.local == nil }) else { return nil }
         switch try await LocalLock.take(path, state.withLock { $0.holder }) {
         case .ours(let local): state.withLock { $0.local = local }

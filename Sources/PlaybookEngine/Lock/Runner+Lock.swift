@@ -2,6 +2,7 @@ import ClusterObservation
 import EtcdClient
 import PlaybookLanguage
 import PlaybookRecord
+import Synchronization
 
 extension Runner {
     /// Acquires the lock if the plan changes the cluster. Otherwise the run acquires it only before an unexpected
@@ -86,6 +87,7 @@ extension Runner {
             client, setting.playbook.lock, holder, setting.log,
             localPath: options.folder.map { "\($0)/\(cluster).lock" },
             resumes: setting.history != nil, timeout: options.timeout)
+        if setting.replacesCluster { lock.state.withLock { $0.isOnlyLocal = true } }
         options.current?.set(lock)
         if let view = plan.view { lock.updateEndpoints(from: view) }
         return lock

@@ -100,7 +100,7 @@ extension Change {
     fileprivate var isOfMembers: Bool {
         switch self {
         case .memberAdd, .memberStart, .memberPromote, .memberRemove, .memberUpdate, .leader, .alarm, .defragment,
-            .restart:
+            .restart, .rebuild:
             true
         case .key, .keys, .keysWritten, .v2Data, .revision, .lease, .auth, .downgrade, .file: false
         }

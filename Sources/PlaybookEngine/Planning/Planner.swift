@@ -116,6 +116,15 @@ package struct Planner: PlaybookWalk {
             return view
         }
         setting.log.report(.planning("reading the cluster's state"))
+        guard !setting.replacesCluster else {
+            // Other changes would be made without the run lock, and in any cluster that responds.
+            guard setting.playbook.allSteps.count(where: { $0.group == nil && changesCluster($0) }) == 1 else {
+                throw StepFailure(
+                    .refused, "a playbook that rebuilds the cluster cannot make other changes to it",
+                    help: "move the other changes to a second playbook")
+            }
+            return nil
+        }
         let votes = setting.playbook.allSteps.contains { setting.catalog.action(named: $0.action)?.countsVotes == true }
         let observer = ClusterObserver(client, need: setting.need)
         var view = try await observer.observe(
@@ -134,6 +143,7 @@ package struct Planner: PlaybookWalk {
         var bound: (any Action)?
         do throws(StepOutcome) {
             if let unled, changesCluster(step) { throw StepOutcome(unled) }
+            if setting.replacesCluster, let waitedFor { throw StepOutcome.undetermined("it follows \"\(waitedFor)\"") }
             let before = earlierRun?.earlierAttempt(at: place.path(of: step)) ?? EarlierAttempt()
             var uncertainties =
                 place.uncertainties

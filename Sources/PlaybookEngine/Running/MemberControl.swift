@@ -1,3 +1,5 @@
+import EtcdClient
+import PlaybookLanguage
 package import PlaybookRecord
 package import SystemTools
 
@@ -20,10 +22,40 @@ package protocol MemberControl: Sendable {
     func start(
         _ words: [String], for member: String, variables: [String: String]
     ) async throws(StepFailure) -> any StartedCommand
+
+    /// Starts a command whose standard input and output are pipes.
+    ///
+    /// - Throws: `failed` if nothing was started.
+    func open(_ words: [String]) async throws(StepFailure) -> (pipes: ChildProcess, command: any StartedCommand)
+
+    /// The member of a rehearsal's copy that has this name; nil for real members.
+    func copy(named name: String) -> CopiedMember?
+}
+
+/// A member of the copy of a rehearsal.
+package struct CopiedMember: Sendable {
+    package var dataDirectory: String
+    package var stop: @Sendable () async -> Void
+    /// Returns why it did not start, or nil.
+    package var start: @Sendable () async -> String?
+
+    package init(
+        dataDirectory: String, stop: @escaping @Sendable () async -> Void,
+        start: @escaping @Sendable () async -> String?
+    ) {
+        (self.dataDirectory, self.stop, self.start) = (dataDirectory, stop, start)
+    }
 }
 
 extension MemberControl {
     package func lacks(_ program: String) -> Bool { false }
+    package func copy(named name: String) -> CopiedMember? { nil }
+
+    package func open(
+        _ words: [String]
+    ) async throws(StepFailure) -> (pipes: ChildProcess, command: any StartedCommand) {
+        throw StepFailure(.configuration, "no command can run here")
+    }
 }
 
 /// A command that was started.
@@ -45,6 +77,14 @@ extension StartedCommand {
 extension ClusterReader {
     /// Whether this is the copy of a rehearsal.
     package var isRehearsal: Bool { context.control?.isRehearsal == true }
+
+    /// When the run first started, as `run.stamp` has it.
+    package var stamp: String {
+        if case .value(.string(let stamp)) = context.scope.lookUp(["run", "stamp"]) { stamp } else { "" }
+    }
+
+    /// The addresses at which the run looks for the cluster.
+    package var endpoints: [(host: String, port: Int)] { context.client.endpoints.map { ($0.host, $0.port) } }
 
     /// Whether the step is only planned, so that it must not wait.
     package var isPlanning: Bool { context.planned != nil || isRecorded }
@@ -78,6 +118,18 @@ extension Performer {
         guard let control = context.control else { throw StepFailure(.configuration, "no command can run here") }
         return try await control.start(words, for: member, variables: variables)
     }
+
+    /// Starts a command whose standard input and output are pipes.
+    package func open(
+        _ words: [String]
+    ) async throws(StepFailure) -> (pipes: ChildProcess, command: any StartedCommand) {
+        try reader.expectAllowed(words)
+        guard let control = context.control else { throw StepFailure(.configuration, "no command can run here") }
+        return try await control.open(words)
+    }
+
+    /// The member of a rehearsal's copy that has this name; nil for real members.
+    package func copy(named name: String) -> CopiedMember? { context.control?.copy(named: name) }
 
     /// Does work to its end, also if the run is told to stop. Only the time limit of the step cancels it.
     package func finishing<Answer: Sendable>(

@@ -37,6 +37,9 @@ package protocol Action: ArgumentSet {
     /// Whether it can change the cluster. It then needs a leader, and if its effects are unknown in a plan, all later
     /// steps are uncertain.
     static var changesCluster: Bool { get }
+    /// Whether it replaces the cluster with a new one. The run then needs no cluster that responds, is bound to no
+    /// cluster ID, and locks a file instead of a key.
+    static var replacesCluster: Bool { get }
     /// Whether a rehearsal runs it. One that writes files or contacts others than the cluster must say no.
     static var isRehearsed: Bool { get }
     /// Whether it can make irreversible changes. If a plan cannot predict them, they must be confirmed in advance.
@@ -132,6 +135,7 @@ extension Action {
     package static var findsKeysToDelete: Bool { false }
     package static var waitsForOthers: Bool { false }
     package static var changesCluster: Bool { true }
+    package static var replacesCluster: Bool { false }
     package static var isInstantCheck: Bool { false }
     package static var isRehearsed: Bool { true }
     package static var isCheck: Bool { false }

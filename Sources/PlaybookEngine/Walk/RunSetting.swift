@@ -130,7 +130,12 @@ extension RunSetting {
         return action.needs
     }
 
-    /// The same for all steps.
+    /// Whether a step replaces the cluster with a new one.
+    var replacesCluster: Bool {
+        playbook.allSteps.contains { catalog.action(named: $0.action)?.replacesCluster == true }
+    }
+
+    /// What must be observed for all steps.
     var need: ClusterNeed {
         playbook.mentionsQuota || rejectsOldServers ? .members : playbook.allSteps.map(need(of:)).max() ?? .keys
     }

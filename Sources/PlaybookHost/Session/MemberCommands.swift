@@ -19,6 +19,17 @@ struct MemberCommands: MemberControl {
     func start(
         _ words: [String], for member: String, variables: [String: String]
     ) async throws(StepFailure) -> any StartedCommand {
+        try await launch(words, variables, hasPipes: false)
+    }
+
+    func open(_ words: [String]) async throws(StepFailure) -> (pipes: ChildProcess, command: any StartedCommand) {
+        let running = try await launch(words, [:], hasPipes: true)
+        return (running.child, running)
+    }
+
+    private func launch(
+        _ words: [String], _ variables: [String: String], hasPipes: Bool
+    ) async throws(StepFailure) -> Running {
         let environment = secrets.commandEnvironment.variables.filter { !SecretStore.isOfStore($0.key) }
         do throws(FileProblem) {
             // Not a pipe: a program would die at its next line of output once this process has ended.
@@ -27,6 +38,7 @@ struct MemberCommands: MemberControl {
                 words.first ?? "", Array(words.dropFirst()), environment: environment.merging(variables) { $1 },
                 output: output.path, errors: output.path)
             launch.isIndependent = true
+            if hasPipes { (launch.input, launch.output) = (.pipe, .pipe) }
             return Running(child: try await ChildProcess.start(launch), output: output, redactor: redactor)
         } catch {
             let hasSpaces = words.first?.contains(" ") == true
@@ -59,8 +71,17 @@ struct MemberCommands: MemberControl {
 /// Restarts the members of a rehearsal's copy, whatever the command of a step is.
 struct CopyControl: MemberControl {
     let restart: @Sendable (_ member: String) async -> String?
+    let members: [String: CopiedMember]
+    /// Runs the script of `rebuild` on the data directories of the copy.
+    let local: MemberCommands
     let isRehearsal = true
     let isAllowed = true
+
+    func copy(named name: String) -> CopiedMember? { members[name] }
+
+    func open(_ words: [String]) async throws(StepFailure) -> (pipes: ChildProcess, command: any StartedCommand) {
+        try await local.open(words)
+    }
 
     func start(_ words: [String], for member: String, variables: [String: String]) async -> any StartedCommand {
         Ended(problem: await restart(member))

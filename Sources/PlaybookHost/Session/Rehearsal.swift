@@ -1,5 +1,5 @@
 import EtcdClient
-import PlaybookEngine
+package import PlaybookEngine
 import PlaybookLanguage
 package import PlaybookRecord
 
@@ -14,6 +14,8 @@ package struct Rehearsal: Sendable {
     package var longestAge: Int64 = 0
     /// Restarts the member of the copy that has this name; returns why that failed, or nil.
     package var restart: @Sendable (_ member: String) async -> String? = { "the copy has no member \($0)" }
+    /// The members of the copy, by their names.
+    package var members: [String: CopiedMember] = [:]
 
     package init(endpoints: [String], record: RehearsalRecord) {
         self.endpoints = endpoints

@@ -202,7 +202,10 @@ private struct SessionOpening {
     }
 
     private func control(_ secrets: SecretStore) -> any MemberControl {
-        if let rehearsal = request.rehearsal { return CopyControl(restart: rehearsal.restart) }
+        if let rehearsal = request.rehearsal {
+            let local = MemberCommands(isAllowed: true, secrets: secrets, redactor: redactor)
+            return CopyControl(restart: rehearsal.restart, members: rehearsal.members, local: local)
+        }
         // A plan that is only shown runs no command, so it needs no permission.
         let isAllowed = request.allowsCommands || request.hasTypedCommand || request.isOnlyPlanned
         return MemberCommands(isAllowed: isAllowed, secrets: secrets, redactor: redactor)

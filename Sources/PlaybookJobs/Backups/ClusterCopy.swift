@@ -238,6 +238,14 @@ private struct CopyMaking {
             do throws(SandboxError) { try await member.start() } catch { return "\(error)" }
             return nil
         }
+        for member in cluster.members {
+            rehearsal.members[member.name] = CopiedMember(
+                dataDirectory: member.dataDirectory, stop: { await member.kill() },
+                start: {
+                    do throws(SandboxError) { try await member.start() } catch { return "\(error)" }
+                    return nil
+                })
+        }
         return rehearsal
     }
 

@@ -53,6 +53,8 @@ struct Deeds {
         case .defragment: Deed("defragmented", "member")
         case .restart: Deed("restarted", "member")
         case .memberStart: Deed("started", "member")
+        case .rebuild(let work):
+            Deed(work.phase == .send ? "copied data to" : work.phase == .stop ? "stopped" : "rebuilt", "member")
         case .memberAdd: Deed("added", "member")
         case .memberPromote: Deed("promoted", "learner")
         case .memberRemove: Deed("removed", "member")

@@ -9,6 +9,7 @@ struct EffectText {
     var sign: String {
         if effect.kind == .blocking { return "!" }
         if case .memberStart = effect.change { return "+" }
+        if case .rebuild = effect.change { return "~" }
         return switch (effect.before, effect.after) {
         case (nil, .some): "+"
         case (.some, nil): "-"

@@ -19,7 +19,7 @@ struct DoCommand: AsyncParsableCommand {
             The action has the same plan, guards, lock and journal as in a playbook. Its arguments are those that \
             etcd-playbook explain ACTION lists, and show-values and timeout. Write several values as a,b or [a, b]. \
             As in a playbook, ${{ begins an expression; write $${{ for these characters. The words after -- are the \
-            command of restart or member-add.
+            command of restart, member-add or rebuild.
 
             Exit codes: those of run.
             """

@@ -15,7 +15,7 @@ struct PredictionTests {
     /// Other tests run these: they need a cluster without quorum, a new member, a backup, the v2 API, or Kubernetes.
     private static let triedElsewhere = [
         "add-member.yaml", "recover-quorum.yaml", "rehearse-backup.yaml", "upgrade.yaml", "downgrade.yaml",
-        "replace-ca.yaml", "leave-v2.yaml", "check-control-plane.yaml",
+        "replace-ca.yaml", "leave-v2.yaml", "check-control-plane.yaml", "rebuild.yaml",
     ]
 
     @Test("Every playbook is tried")

@@ -34,6 +34,7 @@ struct ExampleTrial: Sendable {
 
     private static let releases = [
         "Fail if something slows the cluster down during ten seconds.": ExampleTrial(suite: "DiagnoseTests"),
+        "Rebuild from the surviving disk after two hosts were lost.": ExampleTrial(suite: "RebuildTests"),
         "Restart every member over ssh.": ExampleTrial(suite: "RestartTests"),
         "Ask the operator to install a newer release on each member that needs it.": ExampleTrial(
             suite: "UpgradeRunTests"),

@@ -1,0 +1,226 @@
+// Generated from hosts/ by scripts/generate.sh.
+
+extension HostScript {
+    static let kubeadm = #"""
+        #!/bin/bash
+        # For etcd as a static pod of kubeadm. steps.sh calls these three functions.
+        # shellcheck disable=SC2034 # steps.sh reads data and owner
+        manifest=/etc/kubernetes/manifests/etcd.yaml
+        parked=/etc/kubernetes/etcd.yaml.stopped
+
+        locate() {
+            local file=$manifest inside mount volume
+            [ -f "$file" ] || file=$parked
+            [ -f "$file" ] || fail "this host has no $manifest; create it with kubeadm init phase etcd local"
+            ! grep -qE -- '^\s*- --(force-new-cluster(=true)?$|wal-dir)' "$file" ||
+                fail "$file sets --force-new-cluster or --wal-dir; remove the flag, or write your own script"
+            inside=$(sed -nE 's/^\s*- --data-dir=//p' "$file")
+            mount=$(awk '/mountPath:/ { path = $NF } /name: etcd-data$/ { print path; exit }' "$file")
+            volume=$(awk '/^  volumes:/ { on = 1 } on && $1 == "path:" { path = $2 } on && /name: etcd-data$/ { print path }' "$file")
+            [[ -n $mount && -n $volume && $inside/ == "$mount"/* ]] ||
+                fail "--data-dir in $file is not in the volume etcd-data; write your own script"
+            data=$volume${inside#"$mount"}
+            owner=$(awk '$1 == "runAsUser:" { user = $2 } $1 == "runAsGroup:" { group = $2 } END { print user + 0 ":" group + 0 }' "$file")
+        }
+
+        # The kubelet stops a static pod whose manifest is gone.
+        stop_etcd() {
+            local end=$((SECONDS + 120))
+            if [ -f "$manifest" ]; then mv "$manifest" "$parked"; fi
+            while grep -qsx etcd /proc/[0-9]*/comm; do
+                ((SECONDS < end)) || fail "etcd still runs; check the kubelet, or stop the container with crictl"
+                sleep 0.2
+            done
+        }
+
+        # After crashes of etcd, a kubelet that is not restarted can wait for minutes before it starts the pod.
+        start_etcd() {
+            [ ! -f "$manifest" ] || return 0
+            mv "$parked" "$manifest"
+            systemctl restart kubelet
+        }
+
+        """#
+
+    static let steps = #"""
+        #!/bin/bash
+        # The commands of the action rebuild on one host. The action sends this file to `bash -s -- COMMAND`, after the variables
+        # cluster and stamp, and after a script such as systemd.sh, which defines:
+        #
+        #   locate       sets data to the data directory; optionally owner, and wal to a separate directory of the log
+        #   stop_etcd    stops etcd, and waits for that
+        #   start_etcd   starts etcd, without waiting until it serves
+        #
+        # Files travel as a line "NAME SIZE" and their bytes. The line "end" follows the last file.
+        set -euo pipefail
+        # A switch that has begun must finish, even if the connection is lost.
+        trap '' HUP PIPE
+        umask 077
+
+        fail() { echo "$*" >&2 && exit 1; }
+        copy() { dd bs=1M iflag=fullblock,count_bytes status=none count="$1" "${@:2}"; }
+        # etcd locks its database for as long as it runs.
+        is_running() { [ -f "$data/member/snap/db" ] && ! flock -n "$data/member/snap/db" true; }
+        is_new() { [ "$(cat "$1/rebuilt-as" 2>/dev/null)" = "${cluster:?}" ]; }
+
+        lock() {
+            exec 9<"$data"
+            flock 9
+        }
+
+        check() {
+            local existing=$data free
+            until [ -d "$existing" ]; do existing=$(dirname "$existing"); done
+            [ -w "$existing" ] || fail "$existing is not writable; run the command as root, and check the mount"
+            free=$(df -B1 --output=avail "$existing" | tail -n 1)
+            if [ -d "$staged" ]; then free=$((free + $(du -sB1 "$staged" | cut -f 1))); fi
+            echo "directory $data"
+            echo "free $((free))"
+            echo "size $(stat -c %s "$data/member/snap/db" 2>/dev/null || echo 0)"
+            if is_running; then echo "running yes"; else echo "running no"; fi
+        }
+
+        # Exit code 74 means that the disk cannot be read.
+        fetch() {
+            local file size
+            for file in "$data/member/snap/db" "${wal:-$data/member/wal}"/*.wal; do
+                [ -f "$file" ] || continue
+                size=$(stat -c %s "$file")
+                if [[ $file == *.wal ]]; then echo "wal/${file##*/} $size"; else echo "snap/db $size"; fi
+                copy "$size" if="$file" || exit 74
+            done
+            echo end
+        }
+
+        # The marker is written last, so that a partial copy is never installed.
+        send() {
+            local name size
+            if [ ! -d "$data" ]; then
+                (umask 022 && mkdir -p "$(dirname "$data")")
+                mkdir "$data"
+                if [ -n "$owner" ]; then chown "$owner" "$data"; fi
+            fi
+            lock
+            rm -rf "$staged"
+            trap 'rm -rf "$staged"' EXIT
+            mkdir -p "$staged"/{snap,wal}
+            while read -r name size && [ "$name" != end ]; do
+                copy "$size" of="$staged/$name" conv=fsync
+                [ "$(stat -c %s "$staged/$name")" = "$size" ] || fail "the transfer of $name was cut off"
+            done
+            [ "$name" = end ] || fail "the transfer was cut off"
+            echo "$cluster" >"$staged/rebuilt-as"
+            chown -R "${owner:-$(stat -c %u:%g "$data")}" "$staged"
+            sync "$staged"/{rebuilt-as,snap,wal,.}
+            trap - EXIT
+        }
+
+        stop() {
+            stop_etcd </dev/null >&2 9<&-
+            ! is_running || fail "etcd still uses $data after it was stopped; check the function stop_etcd of the script"
+        }
+
+        # A separate directory of the log can be a mount point, so its files move instead.
+        switch_log() {
+            local kept=$wal/before-$stamp
+            if [ ! -d "$kept" ]; then
+                mkdir -p "$kept.part"
+                find "$wal" -maxdepth 1 -name '*.wal' -exec mv -t "$kept.part" {} +
+                mv -T "$kept.part" "$kept"
+            fi
+            cp -p "$staged"/wal/*.wal "$wal"
+            chown --reference="$staged" "$wal"
+            sync "$wal"/*.wal "$wal"
+        }
+
+        # The marker moves with the data, so a second call only starts etcd.
+        install() {
+            local kept=$data/member.before-${stamp:?}
+            lock
+            if ! is_new "$data/member"; then
+                is_new "$staged" || fail "$staged does not have the data of cluster $cluster; start a new run"
+                stop
+                if [ -n "$wal" ]; then switch_log; fi
+                while [ -e "$kept" ]; do kept+=+; done
+                if [ -e "$data/member" ]; then mv -T "$data/member" "$kept"; fi
+                mv -T "$staged" "$data/member"
+                sync "$data"
+            fi
+            start_etcd </dev/null >&2 9<&-
+            echo "directory $data"
+            if [ -d "$data/member.before-$stamp" ]; then echo "kept $data/member.before-$stamp"; fi
+            if [ -n "$wal" ]; then echo "log $wal/before-$stamp"; fi
+        }
+
+        data='' wal='' owner=''
+        locate </dev/null >&2
+        [[ $data == /* ]] || fail "the settings of etcd have no absolute path of a data directory; set data-dir there"
+        staged=$data/member.new
+        case $1 in
+        check) check ;;
+        fetch) fetch ;;
+        send) send ;;
+        stop) stop ;;
+        install) install ;;
+        *) fail "unknown command $1" ;;
+        esac
+
+        """#
+
+    static let systemd = #"""
+        #!/bin/bash
+        # For etcd as a systemd unit. ETCD_UNIT selects another unit than etcd.service. steps.sh calls these three functions.
+        # shellcheck disable=SC2034 # steps.sh reads data, wal and owner
+        unit=${ETCD_UNIT:-etcd.service}
+
+        # Prints the unit's environment variables as NAME=VALUE. Later lines take precedence, as in systemd.
+        variables() {
+            local file
+            systemctl show -P Environment "$unit" | xargs -r printf '%s\n'
+            systemctl show -P EnvironmentFiles "$unit" | sed 's/ (ignore_errors=.*//' | while read -r file; do
+                if [ -r "$file" ]; then sed -E "s/^\s+//; s/\s+$//; s/=[\"'](.*)[\"']$/=\1/" "$file" && echo; fi
+            done
+        }
+
+        # setting NAME: prints the value of a setting of etcd, from its configuration file, its flags or its environment.
+        setting() {
+            local name=${1^^} value
+            if [ -n "${config:-}" ]; then
+                sed -nE "s/^$1:\s*[\"']?([^\"'#]*[^\"'# ]).*/\1/p" "$config"
+                return
+            fi
+            value=$(sed -nE "s/.* --?$1[= ]([^ ]+).*/\1/p" <<<"$flags")
+            if [[ $value =~ ^\$\{?([A-Za-z0-9_]+)\}?$ ]]; then
+                name=${BASH_REMATCH[1]} value=
+            else
+                name=ETCD_${name//-/_}
+            fi
+            if [ -n "$value" ]; then echo "$value"; else variables | sed -n "s/^$name=//p" | tail -n 1; fi
+        }
+
+        locate() {
+            local word flags='' config=''
+            [ "$(systemctl show -P LoadState "$unit")" = loaded ] ||
+                fail "this host has no systemd unit $unit; add ETCD_UNIT=NAME after sudo, or set script=kubeadm"
+            while read -r word; do
+                if [[ $word =~ ^\$([A-Za-z0-9_]+)$ ]]; then word=$(variables | sed -n "s/^${BASH_REMATCH[1]}=//p" | tail -n 1); fi
+                flags+=" $word"
+            done < <(systemctl show -P ExecStart "$unit" | sed -E 's/.*argv\[\]=//; s/ ; ignore_errors.*//' | tr ' ' '\n')
+            config=$(setting config-file)
+            if [[ $(setting force-new-cluster) =~ ^(true|1)$ || "$flags " == *-force-new-cluster\ * ]]; then
+                fail "$unit sets force-new-cluster, which would remove the other members; remove that setting"
+            fi
+            data=$(setting data-dir) wal=$(setting wal-dir) owner=$(systemctl show -P User "$unit")
+            owner=${owner:-root}:$(systemctl show -P Group "$unit")
+        }
+
+        stop_etcd() { systemctl stop "$unit"; }
+
+        # Without --no-block, the first member would wait here until a second one has started.
+        start_etcd() {
+            systemctl reset-failed "$unit" 2>/dev/null || true
+            systemctl start --no-block "$unit"
+        }
+
+        """#
+}

@@ -1,0 +1,140 @@
+import ClusterBackup
+import ClusterObservation
+import EtcdSnapshot
+import PlaybookEngine
+import PlaybookLanguage
+import PlaybookRecord
+
+/// Which hosts a rebuild works on, and which of them form the new cluster.
+struct RebuildLayout: Sendable {
+    var hosts: [RebuildHost] = []
+    /// The voters of the old cluster; nil if only the disks can tell.
+    var voters: [DatabaseMember]?
+    var gone: [String] = []
+    /// The members that responded to this host, with their revisions.
+    var responding: [String: Int64] = [:]
+    /// Whether an interrupted run has begun to stop the members.
+    var hasStopped = false
+    /// Set once every host has a copy of the new data. From then on, the run only goes forward.
+    var proof: RebuildWork.Proof?
+
+    var kept: [RebuildHost] { hosts.filter(\.isKept) }
+
+    init() {}
+
+    /// The layout of an interrupted run; nil if it has stopped nothing, so that it can begin again.
+    init?(resuming calls: [EarlierIntent]) {
+        let works = calls.map { call in
+            call.intent.effects.compactMap { if case .rebuild(let work) = $0.change { work } else { nil } }
+        }
+        guard let stops = works.first(where: { $0.first?.phase == .stop }) else { return nil }
+        hosts = stops.map {
+            RebuildHost(name: $0.name, peerURLs: $0.peerUrls, isKept: $0.isKept, command: $0.command.dropLast())
+        }
+        (hasStopped, proof) = (true, works.joined().last { $0.phase == .install }?.proof)
+    }
+
+    /// - Parameter listed: the members in the backup; nil if there is no backup.
+    init(_ step: Rebuild, _ view: ClusterView?, _ listed: [DatabaseMember]?, _ cluster: ClusterReader)
+        throws(StepFailure)
+    {
+        let live = view?.members.filter(\.isStarted).map { seen in
+            var member = DatabaseMember(id: seen.id, name: seen.name, peerURLs: seen.peerURLs)
+            member.isLearner = seen.isLearner
+            return member
+        }
+        let old = (live ?? listed)?.filter { !$0.name.isEmpty }.sorted { $0.name < $1.name }
+        (voters, gone) = (old?.filter { !$0.isLearner }, cluster.isRehearsal ? [] : step.gone)
+        for member in view?.members ?? [] where member.isReachable {
+            responding[member.name] = member.status?.revision ?? 0
+        }
+        if let live { try expectGone(among: live.map(\.name)) }
+        let left = (old ?? []).filter { !gone.contains($0.name) }
+        if step.initialCluster.isEmpty || cluster.isRehearsal {
+            // A backup of another cluster must not send commands to the hosts of that cluster.
+            let known = Set(left.flatMap { $0.peerURLs + $0.clientURLs }.map(MemberCommand.host))
+            guard live != nil || cluster.endpoints.contains(where: { known.contains($0.host) }) else {
+                throw .noRebuild(
+                    "no member responds, and no backup lists members at these endpoints, so the hosts are unknown",
+                    help: "list the members of the new cluster, as in initial-cluster=m1=https://10.0.0.1:2380")
+            }
+            hosts = left.map { RebuildHost(name: $0.name, peerURLs: $0.peerURLs, isKept: !$0.isLearner) }
+        } else {
+            do throws(SnapshotError) {
+                hosts = try RestoredCluster(initialCluster: step.initialCluster).members.map {
+                    RebuildHost(name: $0.name, peerURLs: $0.peerURLs, isKept: true)
+                }
+            } catch { throw StepFailure(error) }
+            let others = left.filter { member in !hosts.contains { $0.isHost(of: member) } }
+            if live != nil { hosts += others.map { RebuildHost(name: $0.name, peerURLs: $0.peerURLs, isKept: false) } }
+        }
+        try expectAllKnown()
+        try addCommands(step.command, isRehearsal: cluster.isRehearsal)
+    }
+
+    private func expectGone(among names: [String]) throws(StepFailure) {
+        for name in gone where !names.contains(name) {
+            throw .noRebuild("gone lists \(name), which is no member", help: "use \(names.joined(separator: ", "))")
+        }
+        for name in gone where responding[name] != nil {
+            throw .noRebuild("\(name) is listed as gone, but it responds", help: "stop it, or remove it from gone")
+        }
+    }
+
+    /// Refuses if an old voter would neither be stopped nor is known to be gone.
+    func expectAllKnown() throws(StepFailure) {
+        let open = (voters ?? []).filter { voter in
+            !gone.contains(voter.name) && !hosts.contains { $0.isHost(of: voter) }
+        }.map(\.name)
+        guard !open.isEmpty else { return }
+        throw .noRebuild(
+            "the old cluster also has \(open.joined(separator: ", ")), which this run would not stop",
+            help: "add them to initial-cluster; or make sure that they stay off, and set gone="
+                + (gone + open).joined(separator: ","))
+    }
+
+    private mutating func addCommands(_ command: MemberCommand, isRehearsal: Bool) throws(StepFailure) {
+        guard !kept.isEmpty else {
+            throw .noRebuild("no member is left", help: "list the new hosts in initial-cluster, and set from")
+        }
+        for (index, host) in hosts.enumerated() {
+            let words = isRehearsal ? [] : try command.words(name: host.name, peerURL: host.peerURLs.first, id: "")
+            hosts[index].command = words + ["bash", "-s", "--"]
+        }
+        guard isRehearsal || Set(hosts.map(\.command)).count == hosts.count else {
+            throw .noRebuild("two members would get the same command", help: "use {host} or {name} in the command")
+        }
+    }
+
+    func effects(_ phase: RebuildWork.Phase) -> [Effect] {
+        (phase == .stop ? hosts : kept).map { host in
+            let work = RebuildWork(
+                phase, name: host.name, peerUrls: host.peerURLs, isKept: host.isKept,
+                command: host.command + [phase.rawValue], proof: phase == .install ? proof : nil)
+            return Effect("\(phase.rawValue):\(host.isKept ? "" : "old:")\(host.name)", .rebuild(work))
+        }
+    }
+
+    /// What a plan says about the hosts.
+    func notes(fromDisks: Bool) -> [String] {
+        let names = { (hosts: [RebuildHost]) in hosts.map(\.name).joined(separator: ", ") }
+        let line = { (verb: String) in CommandWords.line((hosts.first?.command ?? []) + [verb]) }
+        var notes: [String] = []
+        if fromDisks {
+            let revision = responding.values.max().map { ", at least revision \($0)" } ?? ""
+            notes += [
+                "source: the newest data on the disks of \(names(hosts)), up to the moment they stop\(revision)",
+                "will be lost: writes that reached only "
+                    + (gone.isEmpty ? "" : gone.joined(separator: ", ") + " or ") + "a disk that is corrupt or empty",
+                "reads the disks with commands like: \(line("fetch"))",
+            ]
+        }
+        notes += ["checks each host first, with commands like: \(line("check"))", "new cluster: \(names(kept))"]
+        let outside = gone + hosts.filter { !$0.isKept }.map(\.name)
+        guard !outside.isEmpty else { return notes }
+        return notes + [
+            "\(StepNote.warning)keep etcd off on the old hosts of \(outside.joined(separator: ", ")): they cannot join "
+                + "the new cluster, but could serve old data to clients that still have their addresses"
+        ]
+    }
+}

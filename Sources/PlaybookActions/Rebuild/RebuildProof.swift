@@ -1,0 +1,140 @@
+import ClusterBackup
+import EtcdClient
+import EtcdSnapshot
+import PlaybookEngine
+import PlaybookLanguage
+import PlaybookRecord
+import SystemTools
+
+/// Waits for the new cluster, and compares it with the prediction. No exit code of a command counts as a proof.
+struct RebuildProof: Sendable {
+    let run: RebuildRun
+    let proof: RebuildWork.Proof
+
+    private var client: EtcdClient { run.performer.context.client }
+    private var reader: ClusterReader { run.performer.reader }
+    private var hosts: [RebuildHost] { run.seen.layout.kept }
+
+    func establish() async throws(StepFailure) {
+        let cluster: RestoredCluster
+        do throws(SnapshotError) {
+            cluster = try RestoredCluster(hosts.map { .init(name: $0.name, peerURLs: $0.peerURLs) }, token: proof.token)
+        } catch { throw StepFailure(error) }
+        let endpoints = try await awaitMembers(of: cluster)
+        // Later steps must not reach an old host that returns.
+        client.setEndpoints(endpoints)
+        let differences: [String]
+        do throws(EtcdError) {
+            let ids = try await client.memberList().members.map(\.id)
+            let isSame = Set(ids) == Set(hosts.compactMap { cluster.id(of: $0.name) })
+            let hashes = await concurrently(endpoints) { await hash(at: $0) }
+            var found: [UInt32?] = []
+            for hash in hashes { found.append(try hash.get()) }
+            var request = GetRequest(.prefix(""))
+            (request.countOnly, request.revision) = (true, proof.revision)
+            let keys = found.contains(nil) ? try await client.get(request).count : Int64(proof.keys)
+            let (users, leases) = (try await client.userList().users.count, try await client.leases().leases.count)
+            differences = [
+                isSame ? nil : "other members", keys == proof.keys ? nil : "\(keys) keys instead of \(proof.keys)",
+                found.allSatisfy { $0 ?? proof.hash == proof.hash } ? nil : "another hash",
+                users >= proof.users ? nil : "\(users) users instead of \(proof.users)",
+            ].compactMap(\.self)
+            if differences.isEmpty { report(isHashed: !found.contains(nil), users: users, leases: leases) }
+        } catch { throw unproven(error) }
+        guard !differences.isEmpty else { return }
+        throw StepFailure(
+            .failed, "the new cluster differs from the source: it has \(differences.joined(separator: ", "))",
+            help: "unless a client has made that change, check the disks, and rebuild again", next: .newRun)
+    }
+
+    private func report(isHashed: Bool, users: Int, leases: Int) {
+        run.performer.note(
+            "proven on \(hosts.map(\.name).joined(separator: ", ")): cluster ID \(proof.cluster), revision "
+                + "\(proof.revision), \(isHashed ? "hash \(proof.hash), " : "")\(HumanValue.count(proof.keys, "key")), "
+                + "\(HumanValue.count(users, "user")), \(HumanValue.count(leases, "lease"))")
+        if !isHashed { reader.warn("clients wrote before this etcd version gave its hash; only the keys were counted") }
+        if leases < proof.leases {
+            reader.warn("the source has \(proof.leases) leases; some have ended since the start")
+        }
+    }
+
+    /// The hash at the restored revision; nil if the member cannot give it any more.
+    private func hash(at endpoint: EtcdEndpoint) async -> Result<UInt32?, EtcdError> {
+        // Older versions have no hash of a compacted revision, but it is also the newest until a client writes.
+        for revision in [proof.revision, 0] {
+            do throws(EtcdError) {
+                let found = try await client.hashKV(of: endpoint, revision: revision, options: .timeout(run.limit))
+                return .success(revision != 0 || found.header.revision == proof.revision ? found.hash : nil)
+            } catch { guard error.code == .compacted else { return .failure(error) } }
+        }
+        return .success(nil)
+    }
+
+    /// An endpoint of each member, once all of them have a leader.
+    private func awaitMembers(of cluster: RestoredCluster) async throws(StepFailure) -> [EtcdEndpoint] {
+        let end = ContinuousClock.now + run.limit
+        var (candidates, found) = (Set(client.endpoints), [UInt64: EtcdEndpoint]())
+        if let model = client.endpoints.first, model.socketPath == nil {
+            candidates.formUnion(hosts.map { EtcdEndpoint(usesTLS: model.usesTLS, host: $0.address, port: model.port) })
+        }
+        while true {
+            var foreign: Set<String> = []
+            for (endpoint, answer) in await statuses(of: Array(candidates.subtracting(found.values))) {
+                switch answer {
+                case .success(let status) where status.header.clusterID != cluster.id: foreign.insert(endpoint.host)
+                case .success(let status): if status.leader != 0 { found[status.header.memberID] = endpoint }
+                case .failure(let error): if StepFailure(reading: error).kind == .denied { throw unproven(error) }
+                }
+            }
+            let missing = hosts.filter { found[cluster.id(of: $0.name) ?? 0] == nil }
+            guard !missing.isEmpty else { return hosts.compactMap { found[cluster.id(of: $0.name) ?? 0] } }
+            let isLate = ContinuousClock.now >= end
+            try await expectOwnData(on: missing.filter { isLate || foreign.contains($0.address) })
+            let names = missing.map(\.name).joined(separator: ", ")
+            guard !isLate else {
+                throw StepFailure(
+                    .unknown, "\(names) did not serve within \(run.step.memberTimeout)",
+                    help: "run etcd-playbook diagnose on the host, and check the endpoints; then resume", next: .resume)
+            }
+            if let known = found.values.first,
+                let list = try? await client.pinned(to: known).memberList(linearizable: false)
+            {
+                candidates.formUnion(list.members.flatMap(\.clientURLs).compactMap { try? EtcdEndpoint($0) })
+            }
+            reader.wait(for: "\(names) to serve")
+            try await reader.sleep(.milliseconds(50))
+        }
+    }
+
+    private func statuses(of endpoints: [EtcdEndpoint]) async -> [(EtcdEndpoint, Result<Status, EtcdError>)] {
+        await concurrently(endpoints) { endpoint in
+            do throws(EtcdError) {
+                return (endpoint, .success(try await client.status(of: endpoint, options: .timeout(.seconds(2)))))
+            } catch { return (endpoint, .failure(error)) }
+        }
+    }
+
+    /// Stops members that do not use the installed data, because they would serve an old or an empty cluster.
+    private func expectOwnData(on suspects: [RebuildHost]) async throws(StepFailure) {
+        let checks = await concurrently(suspects) {
+            await $0.run("check", run.seen.script, within: .seconds(30), run.performer)
+        }
+        let wrong = zip(suspects, checks).filter { $1.problem == nil && !$1.isRunning }
+        guard !wrong.isEmpty else { return }
+        var layout = run.seen.layout
+        layout.hosts = wrong.map(\.0)
+        try await run.perform(.stop, layout, run.seen.script)
+        let places = wrong.map { "\($0.name):\($1.facts["directory"] ?? "")" }.joined(separator: ", ")
+        throw StepFailure(
+            .failed, "etcd does not run with the new data in \(places), and was stopped there",
+            help: "read the log of etcd there. If it failed to start, correct that and resume. If it uses another data "
+                + "directory, correct the script and start a new run")
+    }
+
+    private func unproven(_ error: EtcdError) -> StepFailure {
+        StepFailure(
+            .unknown, "the new cluster was started, but cannot be checked: \(error.message)",
+            help: "resume when it responds, with the credentials that a user with the role root had in the source",
+            next: .resume)
+    }
+}

@@ -1,0 +1,223 @@
+import BackupPlaces
+import ClusterBackup
+import ClusterObservation
+import EtcdSnapshot
+import PlaybookEngine
+import PlaybookLanguage
+import PlaybookRecord
+import SystemTools
+
+/// The course of a rebuild. No host is switched before all hosts have the new data, so an interrupted run either begins
+/// again or only finishes the switch.
+struct RebuildRun: Sendable {
+    let step: Rebuild
+    let seen: Rebuild.Observation
+    let performer: Performer
+    var limit: Duration { step.memberTimeout.duration }
+
+    init(_ step: Rebuild, _ seen: Rebuild.Observation, _ performer: Performer) {
+        (self.step, self.seen, self.performer) = (step, seen, performer)
+    }
+
+    func run() async throws(StepFailure) -> RebuildWork.Proof {
+        let start = ContinuousClock.now
+        var (layout, script) = (seen.layout, seen.script)
+        let proof = if let proof = layout.proof { proof } else { try await prepare() }
+        (layout.proof, script.cluster) = (proof, proof.cluster)
+        let replies = try await perform(.install, layout, script)
+        let kept = zip(layout.kept, replies).flatMap { host, reply in
+            [reply.facts["kept"], reply.facts["log"]].compactMap { $0.map { "\(host.name):\($0)" } }
+        }
+        if !kept.isEmpty {
+            performer.note("the old data is kept in \(kept.joined(separator: ", "))")
+            performer.note(
+                "to go back: stop etcd on all hosts, move the directory member away, rename member.before-"
+                    + "\(script.stamp) to member, and start etcd")
+        }
+        try await RebuildProof(run: self, proof: proof).establish()
+        performer.note("the rebuild took \(HumanValue.duration(start.duration(to: .now) / .seconds(1)))")
+        return proof
+    }
+
+    /// Leaves all old members stopped, and the new data beside the old.
+    private func prepare() async throws(StepFailure) -> RebuildWork.Proof {
+        let checks = try await checkHosts()
+        guard let backup = seen.backup else {
+            try expectRoom(for: checks.map(\.size).max() ?? 0, checks)
+            try await perform(.stop, seen.layout, seen.script)
+            let disks = try await fetch(zip(seen.layout.hosts, checks).filter { $1.size > 0 }.map(\.0))
+            guard let newest = disks.max(by: { $0.isOlder(than: $1) }) else { throw .noDisk }
+            let all = disks.map { "\($0.name) has revision \($0.summary.revision)" }.joined(separator: ", ")
+            performer.note("uses the data of \(newest.name): \(all)")
+            return try await send(newest.backup, checks)
+        }
+        let proof = try await send(backup, checks)
+        if seen.serves { try await saveCurrentState() }
+        try await perform(.stop, seen.layout, seen.script)
+        return proof
+    }
+
+    private func saveCurrentState() async throws(StepFailure) {
+        var snapshot = step.saving(performer.reader)
+        // An interrupted run may have saved an earlier state under this name.
+        snapshot.overwrite = !performer.reader.earlierCalls.isEmpty
+        let found = try await snapshot.observe(performer.reader)
+        _ = try await snapshot.act(found, try snapshot.predict(found), through: performer)
+        performer.note("to return to the state before this run, rebuild with from=\(snapshot.to) go-back=true")
+    }
+
+    private func send(_ source: OpenedBackup, _ checks: [RebuildHost.Reply]) async throws(StepFailure)
+        -> RebuildWork.Proof
+    {
+        performer.reader.wait(for: "\(source.name) to be checked and restored")
+        // The copy of a rehearsal has no client certificates.
+        let hasUser = await performer.reader.ownUser() != nil
+        let data = try await RebuildData(
+            source, for: seen.layout.kept, isDisk: seen.backup == nil,
+            withoutAuth: performer.reader.isRehearsal && !hasUser)
+        try expectRoom(for: data.restored.summary.sizeAfterRewrite, checks)
+        var script = seen.script
+        script.cluster = data.clusterID
+        let proof = try await alongside({ await data.proof() }) { proof throws(StepFailure) in
+            try await perform(.send, seen.layout, script) { try await data.send(to: $0.name, through: $1) }
+            return await proof.value()
+        }
+        data.restored.notes.forEach(performer.note)
+        do { return try proof.get() } catch { throw StepFailure(error) }
+    }
+
+    /// Runs one command on all of its hosts at the same time.
+    @discardableResult
+    func perform(
+        _ phase: RebuildWork.Phase, _ layout: RebuildLayout, _ script: HostScript,
+        transfer: @escaping @Sendable (RebuildHost, ChildProcess) async throws -> Void = { _, _ in }
+    ) async throws(StepFailure) -> [RebuildHost.Reply] {
+        let effects = layout.effects(phase)
+        let made = { (replies: [RebuildHost.Reply]) in zip(effects, replies).filter { $1.problem == nil }.map(\.0) }
+        let replies = try await performer.perform(effects, made: made) { _ in
+            let replies = await concurrently(phase == .stop ? layout.hosts : layout.kept) { host in
+                await host.run(phase.rawValue, script, within: limit, performer) { try await transfer(host, $0) }
+            }
+            // A copy changes nothing that etcd uses. The other commands can fail halfway.
+            if phase != .send, let failure = Self.failure(.unknown, replies) { throw failure }
+            return replies
+        }
+        if let failure = Self.failure(.failed, replies) { throw failure }
+        return replies
+    }
+
+    static func failure(_ kind: StepFailure.Kind, _ replies: [RebuildHost.Reply]) -> StepFailure? {
+        let problems = replies.compactMap(\.problem)
+        guard !problems.isEmpty else { return nil }
+        return StepFailure(
+            kind, problems.joined(separator: "; "), help: "correct the cause, then resume", next: .resume)
+    }
+
+    /// Copies the data directories to this host, and leaves out those that are corrupt.
+    func fetch(_ hosts: [RebuildHost]) async throws(StepFailure) -> [FetchedDisk] {
+        performer.reader.wait(for: "the data of \(hosts.map(\.name).joined(separator: ", "))")
+        var disks: [FetchedDisk] = []
+        for host in hosts {
+            let folder = try ScratchFolder.forRebuild()
+            let reply = await host.run("fetch", seen.script, within: limit, performer) {
+                try await FetchedDisk.receive(from: $0, into: folder.path)
+            }
+            // A disk that was not read may have the newest data.
+            if reply.status != .exited(74), let failure = Self.failure(.failed, [reply]) { throw failure }
+            if let problem = reply.problem {
+                performer.reader.warn("an unreadable disk is not used: \(problem)")
+                continue
+            }
+            do throws(BackupProblem) { disks.append(try await FetchedDisk(host.name, folder)) } catch {
+                guard error.kind == .database(.damaged) else { throw StepFailure(error) }
+                performer.reader.warn("the disk of \(host.name) is not used: \(error.message)")
+            }
+        }
+        return disks
+    }
+}
+
+// MARK: Before anything is stopped
+
+extension RebuildRun {
+    private func checkHosts() async throws(StepFailure) -> [RebuildHost.Reply] {
+        let layout = seen.layout
+        performer.reader.wait(for: "the hosts to be checked")
+        let checks = await concurrently(layout.hosts) {
+            await $0.run("check", seen.script, within: min(limit, .seconds(30)), performer)
+        }
+        let silent = zip(layout.hosts, checks).filter { !$1.isCertain }.map(\.0.name)
+        if !silent.isEmpty, !layout.hasStopped {
+            throw .noRebuild(
+                "not every host responds: \(checks.compactMap(\.problem).joined(separator: "; "))",
+                help: "repair the access. If a host is lost, make sure that it stays off, and set gone="
+                    + (layout.gone + silent).joined(separator: ","))
+        }
+        if let failure = Self.failure(.failed, checks) { throw failure }
+        guard !layout.hasStopped, !performer.reader.isRehearsal else { return checks }
+        for (host, check) in zip(layout.hosts, checks)
+        where host.isOld(in: layout) && layout.responding[host.name] != nil && !check.isRunning {
+            throw .noRebuild(
+                "\(host.name) responded, but no etcd uses \(check.facts["directory"] ?? "the directory") on its host",
+                help: "correct the data directory in the script. If that directory was deleted, stop etcd there first")
+        }
+        if seen.backup == nil, checks.allSatisfy({ $0.size == 0 }) { throw .noDisk }
+        if !seen.serves { try await expectNoRepair(checks) }
+        return checks
+    }
+
+    /// Refuses if the old cluster can work again without a loss of data.
+    private func expectNoRepair(_ checks: [RebuildHost.Reply]) async throws(StepFailure) {
+        var layout = seen.layout
+        let stored = zip(layout.hosts, checks).filter { $1.size > 0 }
+        var disks: [FetchedDisk]?
+        if layout.voters == nil {
+            disks = try await fetch(stored.map(\.0))
+            guard let newest = disks?.max(by: { $0.isOlder(than: $1) }) else { throw .noDisk }
+            layout.voters = newest.summary.members.filter { !$0.isLearner && !$0.name.isEmpty }
+            try layout.expectAllKnown()
+        }
+        let quorum = (layout.voters?.count ?? 0) / 2 + 1
+        let old = stored.filter { $0.0.isOld(in: layout) }
+        let running = old.filter { $1.isRunning }.map(\.0.name)
+        if running.count >= quorum {
+            if try await performer.reader.viewIfReachable(peers: false)?.hasQuorum == true { throw .stillServes }
+            if !step.evenIfRepairable { throw .onlyCutOff(running) }
+        }
+        guard old.count >= quorum, !step.goBack, !step.evenIfRepairable else { return }
+        let stopped = old.filter { !$1.isRunning }.map(\.0)
+        let read = if let disks { disks } else { try await fetch(stopped) }
+        let intact = stopped.map(\.name).filter { name in read.contains { $0.name == name && $0.isIntact } }
+        guard running.count + intact.count >= quorum else { return }
+        throw .noRebuild(
+            "a majority of the members has intact data, so a rebuild is not needed",
+            help: "start etcd on \(intact.joined(separator: ", ")), which loses no data. If it does not start, set "
+                + "even-if-repairable=true; to restore a backup anyway, set go-back=true")
+    }
+
+    private func expectRoom(for size: Int64, _ checks: [RebuildHost.Reply]) throws(StepFailure) {
+        // etcd reserves two files of 64 MB for its log.
+        let needed = size + (128 << 20)
+        for (host, check) in zip(seen.layout.hosts, checks) where host.isKept {
+            let free = check.facts["free"].flatMap { Int64($0) } ?? 0
+            guard free < needed else { continue }
+            throw StepFailure(
+                .refused,
+                "\(host.name) has \(HumanValue.size(free)) free in \(check.facts["directory"] ?? "its data directory"), "
+                    + "and needs \(HumanValue.size(needed))", help: "free some space there, then resume", next: .resume)
+        }
+        let here = seen.backup == nil && !seen.layout.hasStopped ? checks.map(\.size).reduce(size, +) : 0
+        guard let room = UnnamedFile.room, room < here else { return }
+        throw StepFailure(
+            .refused, "\(UnnamedFile.folder) has \(HumanValue.size(room)) free, and needs \(HumanValue.size(here))",
+            help: "set TMPDIR to a directory with more space, then resume", next: .resume)
+    }
+}
+
+extension RebuildHost {
+    fileprivate func isOld(in layout: RebuildLayout) -> Bool { layout.voters?.contains(where: isHost) == true }
+}
+
+extension StepFailure {
+    fileprivate static let noDisk = noRebuild("no host has usable data", help: "set from to a backup")
+}

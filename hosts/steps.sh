@@ -1,0 +1,121 @@
+#!/bin/bash
+# The commands of the action rebuild on one host. The action sends this file to `bash -s -- COMMAND`, after the variables
+# cluster and stamp, and after a script such as systemd.sh, which defines:
+#
+#   locate       sets data to the data directory; optionally owner, and wal to a separate directory of the log
+#   stop_etcd    stops etcd, and waits for that
+#   start_etcd   starts etcd, without waiting until it serves
+#
+# Files travel as a line "NAME SIZE" and their bytes. The line "end" follows the last file.
+set -euo pipefail
+# A switch that has begun must finish, even if the connection is lost.
+trap '' HUP PIPE
+umask 077
+
+fail() { echo "$*" >&2 && exit 1; }
+copy() { dd bs=1M iflag=fullblock,count_bytes status=none count="$1" "${@:2}"; }
+# etcd locks its database for as long as it runs.
+is_running() { [ -f "$data/member/snap/db" ] && ! flock -n "$data/member/snap/db" true; }
+is_new() { [ "$(cat "$1/rebuilt-as" 2>/dev/null)" = "${cluster:?}" ]; }
+
+lock() {
+    exec 9<"$data"
+    flock 9
+}
+
+check() {
+    local existing=$data free
+    until [ -d "$existing" ]; do existing=$(dirname "$existing"); done
+    [ -w "$existing" ] || fail "$existing is not writable; run the command as root, and check the mount"
+    free=$(df -B1 --output=avail "$existing" | tail -n 1)
+    if [ -d "$staged" ]; then free=$((free + $(du -sB1 "$staged" | cut -f 1))); fi
+    echo "directory $data"
+    echo "free $((free))"
+    echo "size $(stat -c %s "$data/member/snap/db" 2>/dev/null || echo 0)"
+    if is_running; then echo "running yes"; else echo "running no"; fi
+}
+
+# Exit code 74 means that the disk cannot be read.
+fetch() {
+    local file size
+    for file in "$data/member/snap/db" "${wal:-$data/member/wal}"/*.wal; do
+        [ -f "$file" ] || continue
+        size=$(stat -c %s "$file")
+        if [[ $file == *.wal ]]; then echo "wal/${file##*/} $size"; else echo "snap/db $size"; fi
+        copy "$size" if="$file" || exit 74
+    done
+    echo end
+}
+
+# The marker is written last, so that a partial copy is never installed.
+send() {
+    local name size
+    if [ ! -d "$data" ]; then
+        (umask 022 && mkdir -p "$(dirname "$data")")
+        mkdir "$data"
+        if [ -n "$owner" ]; then chown "$owner" "$data"; fi
+    fi
+    lock
+    rm -rf "$staged"
+    trap 'rm -rf "$staged"' EXIT
+    mkdir -p "$staged"/{snap,wal}
+    while read -r name size && [ "$name" != end ]; do
+        copy "$size" of="$staged/$name" conv=fsync
+        [ "$(stat -c %s "$staged/$name")" = "$size" ] || fail "the transfer of $name was cut off"
+    done
+    [ "$name" = end ] || fail "the transfer was cut off"
+    echo "$cluster" >"$staged/rebuilt-as"
+    chown -R "${owner:-$(stat -c %u:%g "$data")}" "$staged"
+    sync "$staged"/{rebuilt-as,snap,wal,.}
+    trap - EXIT
+}
+
+stop() {
+    stop_etcd </dev/null >&2 9<&-
+    ! is_running || fail "etcd still uses $data after it was stopped; check the function stop_etcd of the script"
+}
+
+# A separate directory of the log can be a mount point, so its files move instead.
+switch_log() {
+    local kept=$wal/before-$stamp
+    if [ ! -d "$kept" ]; then
+        mkdir -p "$kept.part"
+        find "$wal" -maxdepth 1 -name '*.wal' -exec mv -t "$kept.part" {} +
+        mv -T "$kept.part" "$kept"
+    fi
+    cp -p "$staged"/wal/*.wal "$wal"
+    chown --reference="$staged" "$wal"
+    sync "$wal"/*.wal "$wal"
+}
+
+# The marker moves with the data, so a second call only starts etcd.
+install() {
+    local kept=$data/member.before-${stamp:?}
+    lock
+    if ! is_new "$data/member"; then
+        is_new "$staged" || fail "$staged does not have the data of cluster $cluster; start a new run"
+        stop
+        if [ -n "$wal" ]; then switch_log; fi
+        while [ -e "$kept" ]; do kept+=+; done
+        if [ -e "$data/member" ]; then mv -T "$data/member" "$kept"; fi
+        mv -T "$staged" "$data/member"
+        sync "$data"
+    fi
+    start_etcd </dev/null >&2 9<&-
+    echo "directory $data"
+    if [ -d "$data/member.before-$stamp" ]; then echo "kept $data/member.before-$stamp"; fi
+    if [ -n "$wal" ]; then echo "log $wal/before-$stamp"; fi
+}
+
+data='' wal='' owner=''
+locate </dev/null >&2
+[[ $data == /* ]] || fail "the settings of etcd have no absolute path of a data directory; set data-dir there"
+staged=$data/member.new
+case $1 in
+check) check ;;
+fetch) fetch ;;
+send) send ;;
+stop) stop ;;
+install) install ;;
+*) fail "unknown command $1" ;;
+esac

@@ -1,0 +1,53 @@
+#!/bin/bash
+# For etcd as a systemd unit. ETCD_UNIT selects another unit than etcd.service. steps.sh calls these three functions.
+# shellcheck disable=SC2034 # steps.sh reads data, wal and owner
+unit=${ETCD_UNIT:-etcd.service}
+
+# Prints the unit's environment variables as NAME=VALUE. Later lines take precedence, as in systemd.
+variables() {
+    local file
+    systemctl show -P Environment "$unit" | xargs -r printf '%s\n'
+    systemctl show -P EnvironmentFiles "$unit" | sed 's/ (ignore_errors=.*//' | while read -r file; do
+        if [ -r "$file" ]; then sed -E "s/^\s+//; s/\s+$//; s/=[\"'](.*)[\"']$/=\1/" "$file" && echo; fi
+    done
+}
+
+# setting NAME: prints the value of a setting of etcd, from its configuration file, its flags or its environment.
+setting() {
+    local name=${1^^} value
+    if [ -n "${config:-}" ]; then
+        sed -nE "s/^$1:\s*[\"']?([^\"'#]*[^\"'# ]).*/\1/p" "$config"
+        return
+    fi
+    value=$(sed -nE "s/.* --?$1[= ]([^ ]+).*/\1/p" <<<"$flags")
+    if [[ $value =~ ^\$\{?([A-Za-z0-9_]+)\}?$ ]]; then
+        name=${BASH_REMATCH[1]} value=
+    else
+        name=ETCD_${name//-/_}
+    fi
+    if [ -n "$value" ]; then echo "$value"; else variables | sed -n "s/^$name=//p" | tail -n 1; fi
+}
+
+locate() {
+    local word flags='' config=''
+    [ "$(systemctl show -P LoadState "$unit")" = loaded ] ||
+        fail "this host has no systemd unit $unit; add ETCD_UNIT=NAME after sudo, or set script=kubeadm"
+    while read -r word; do
+        if [[ $word =~ ^\$([A-Za-z0-9_]+)$ ]]; then word=$(variables | sed -n "s/^${BASH_REMATCH[1]}=//p" | tail -n 1); fi
+        flags+=" $word"
+    done < <(systemctl show -P ExecStart "$unit" | sed -E 's/.*argv\[\]=//; s/ ; ignore_errors.*//' | tr ' ' '\n')
+    config=$(setting config-file)
+    if [[ $(setting force-new-cluster) =~ ^(true|1)$ || "$flags " == *-force-new-cluster\ * ]]; then
+        fail "$unit sets force-new-cluster, which would remove the other members; remove that setting"
+    fi
+    data=$(setting data-dir) wal=$(setting wal-dir) owner=$(systemctl show -P User "$unit")
+    owner=${owner:-root}:$(systemctl show -P Group "$unit")
+}
+
+stop_etcd() { systemctl stop "$unit"; }
+
+# Without --no-block, the first member would wait here until a second one has started.
+start_etcd() {
+    systemctl reset-failed "$unit" 2>/dev/null || true
+    systemctl start --no-block "$unit"
+}
