@@ -77,7 +77,7 @@ stop() {
 
 # A separate directory of the log can be a mount point, so its files move instead.
 switch_log() {
-    local kept=$wal/before-$stamp
+    local kept=$wal/before-${stamp:?}
     if [ ! -d "$kept" ]; then
         mkdir -p "$kept.part"
         find "$wal" -maxdepth 1 -name '*.wal' -exec mv -t "$kept.part" {} +
