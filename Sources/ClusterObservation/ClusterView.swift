@@ -77,8 +77,10 @@ package struct ClusterView: Sendable, Equatable {
 
     /// What to do about a cluster without quorum.
     package static let lostQuorum =
-        "the cluster has no quorum: start the missing members; if they are gone for good, use the playbook written by "
-        + "\"etcd-playbook init recover-quorum\""
+        "the cluster has no quorum: start the missing members; if they are gone for good, " + recovery
+
+    /// The ways to recover from the loss of a majority.
+    package static let recovery = "use etcd-playbook do rebuild, or by hand, etcd-playbook init recover-quorum"
 
     /// What to do if the cluster is not known to have a quorum.
     package var helpWithoutQuorum: String {

@@ -92,7 +92,6 @@ extension StepFailure {
         return StepFailure(
             .unreachable, "members respond, but complete no login with a password: \(details)",
             help: "a login with a password needs a quorum: start the missing members, or log in with a client "
-                + "certificate. If a majority is gone for good, use the playbook written by \"etcd-playbook init "
-                + "recover-quorum\"")
+                + "certificate. If a majority is gone for good, \(ClusterView.recovery)")
     }
 }

@@ -133,8 +133,7 @@ extension Planner {
             .unreachable, "\(view.missingLeader); \(answering) of \(view.members.count) members respond",
             help:
                 "a majority of the voters must be running and reachable from this host; check them with etcd-playbook "
-                + "health. If a majority is lost for good, use the playbook written by \"etcd-playbook init recover-quorum\""
-        )
+                + "health. If a majority is lost for good, \(ClusterView.recovery)")
     }
 }
 
