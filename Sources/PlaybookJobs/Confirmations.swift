@@ -65,9 +65,17 @@ package struct Confirmations: Sendable {
 private let question = "Apply this plan? [y/N]"
 private func nameQuestion(_ name: String, _ plan: Plan) -> String {
     let what =
-        plan.strongestEffect == .destructive
-        ? "This cannot be undone" : "A step is unknown, and may make changes that cannot be undone"
+        plan.rebuilds
+        ? "This replaces the cluster"
+        : plan.strongestEffect == .destructive
+            ? "This cannot be undone" : "A step is unknown, and may make changes that cannot be undone"
     return "\(what). Type the playbook's name, \(VisibleText.of(name)), to apply this plan:"
+}
+
+extension Plan {
+    fileprivate var rebuilds: Bool {
+        steps.flatMap(\.record.effects).contains { if case .rebuild = $0.change { true } else { false } }
+    }
 }
 
 extension FailureRecord {
@@ -75,9 +83,11 @@ extension FailureRecord {
 
     fileprivate static func unconfirmed(_ name: String, _ plan: Plan) -> FailureRecord {
         let what =
-            plan.strongestEffect == .destructive
-            ? "the plan has changes that cannot be undone"
-            : "a step is unknown, and may make changes that cannot be undone"
+            plan.rebuilds
+            ? "the plan replaces the cluster"
+            : plan.strongestEffect == .destructive
+                ? "the plan has changes that cannot be undone"
+                : "a step is unknown, and may make changes that cannot be undone"
         return FailureRecord(kind: "refused", message: what, help: "confirm it with --confirm \(name)", next: .confirm)
     }
 

@@ -62,7 +62,7 @@ struct EffectText {
     }
 
     var words: String {
-        subject + (values.map { ": \($0)" } ?? "") + (effect.kind == .destructive ? " (cannot be undone)" : "")
+        subject + (values.map { ": \($0)" } ?? "") + (effect.isIrreversible ? " (cannot be undone)" : "")
     }
 
     /// The outcome, unless it is the expected one.
@@ -134,7 +134,7 @@ enum EffectCount {
     /// "3 members unavailable in turn, 1 change"; nil for none.
     static func words(_ effects: [EffectRecord]) -> String? {
         let counted = [EffectKind.blocking, .write, .destructive, .file].compactMap { kind -> String? in
-            let count = effects.count { $0.kind == kind }
+            let count = effects.count { $0.shownKind == kind }
             return count == 0 ? nil : words(count, kind)
         }
         return counted.isEmpty ? nil : counted.joined(separator: ", ")
@@ -193,4 +193,11 @@ struct CheckedGuard {
         ]
         return all + parts.filter { $0.2 > 0 }.map { "\($0.2) \($0.2 == 1 ? $0.0 : $0.1)" }.joined(separator: ", ")
     }
+}
+
+extension EffectRecord {
+    /// A rebuild needs the same confirmation as a deletion, but it keeps the old data.
+    fileprivate var shownKind: EffectKind { if case .rebuild = change { .write } else { kind } }
+
+    var isIrreversible: Bool { shownKind == .destructive }
 }

@@ -11,10 +11,16 @@ extension RunRecord {
     var summary: String { kind == .plan ? PlanSummary.of(self) : RunSummary.of(self) }
 
     /// Whether it is a plan that knows nothing of the cluster.
-    var isOffline: Bool { cluster == nil && against == nil }
+    var isOffline: Bool { cluster == nil && against == nil && !isRebuild }
+
+    /// Whether a rebuild has looked for the cluster. It needs no cluster that serves, so the record has none.
+    private var isRebuild: Bool {
+        steps.contains { $0.action == "rebuild" && ![.undetermined, .notReached, .skipped].contains($0.status) }
+    }
 
     /// Why there is no cluster in the report.
     var absentCluster: String {
+        if isRebuild { return "A rebuild works on the hosts of the members." }
         if kind == .plan, steps.contains(where: { $0.status != .notReached }) { return "No cluster was contacted." }
         return switch error?.kind {
         case "denied": "The cluster refused access."
@@ -147,8 +153,8 @@ enum PlanSummary {
 
     /// "3 changes, 1 of which cannot be undone"
     private static func changes(_ effects: [EffectRecord], isOpen: Bool) -> String? {
-        let final = effects.count { $0.kind == .destructive }
-        let all = final + effects.count { $0.kind == .write }
+        let final = effects.count(where: \.isIrreversible)
+        let all = effects.count { [.write, .destructive].contains($0.kind) }
         guard all > 0 else {
             return effects.contains { $0.kind == .blocking }
                 ? nil : isOpen ? "no known change to the cluster" : "no change to the cluster"
