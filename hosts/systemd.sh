@@ -44,7 +44,12 @@ locate() {
     owner=${owner:-root}:$(systemctl show -P Group "$unit")
 }
 
-stop_etcd() { systemctl stop "$unit"; }
+# Without a quorum, etcd can hang until systemd kills it after 90 seconds. All that it has acknowledged is on its disk.
+stop_etcd() {
+    timeout 5 systemctl stop "$unit" && return
+    systemctl kill --kill-who=main --signal=KILL "$unit" || true
+    systemctl stop "$unit"
+}
 
 # Without --no-block, the first member would wait here until a second one has started.
 start_etcd() {

@@ -16,6 +16,8 @@ package struct RebuildWork: Sendable, Hashable, Codable {
         package var keys: Int
         package var users: Int
         package var leases: Int
+        /// No lease can expire before this time; nil without leases.
+        package var firstExpiry: Timestamp?
 
         package init(
             cluster: String, token: String, revision: Int64, hash: UInt32, keys: Int, users: Int, leases: Int

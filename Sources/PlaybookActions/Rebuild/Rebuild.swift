@@ -46,9 +46,12 @@ struct Rebuild: Action {
 
     @Argument("Runs its further arguments as root on a host, as in [ssh, \"{host}\", sudo].")
     var command = MemberCommand()
-    @Argument("How etcd runs on the hosts: systemd, kubeadm, or the path of your own script.") var script = "systemd"
-    @Argument("A snapshot, a directory of snapshots, or a continuous backup; by default the surviving disks.")
-    var from = ""
+    @Argument("How etcd runs on the hosts: systemd, kubeadm, or the path of your own script.", isPath: true)
+    var script = "systemd"
+    @Argument(
+        "A snapshot, a directory of snapshots, or a continuous backup; by default the surviving disks.",
+        isPath: true, mayBeObject: true)
+    var from: String?
     @Argument("Of a continuous backup, the state at this time, as 2026-12-24T02:15:00Z.") var at = ""
     @Argument("Of a continuous backup, the state after this revision.", in: 1...Int64.max) var revision: Int64?
     @ArgumentGroup var backup: OldBackupArguments
@@ -70,13 +73,16 @@ struct Rebuild: Action {
 
     var secretReferences: [SecretReference] { backup.secretReferences }
 
+    /// The backup; nil for the surviving disks. The shipped playbook passes an empty string for them.
+    private var source: String? { from == "" ? nil : from }
+
     func validate() -> [FieldProblem] {
         var problems: [FieldProblem] = []
         if command.isEmpty {
             let help = "write command: [ssh, \"{host}\", sudo]; with do, add: -- ssh {host} sudo"
             problems.append(FieldProblem("command", "rebuild needs a command to reach the hosts", help: help))
         }
-        if from.isEmpty, goBack || !at.isEmpty || revision != nil {
+        if source == nil, goBack || !at.isEmpty || revision != nil {
             problems.append(FieldProblem("from", "go-back, at and revision need a backup", help: "set from"))
         }
         if !at.isEmpty, revision != nil || Timestamp(reading: at) == nil {
@@ -115,29 +121,30 @@ struct Rebuild: Action {
         let earlier = RebuildLayout(resuming: cluster.earlierCalls)
         let script = try HostScript(script, stamp: cluster.stamp)
         if let earlier, earlier.proof != nil { return Observation(layout: earlier, script: script) }
-        let view = earlier == nil ? try await cluster.viewIfReachable(peers: false) : nil
-        if let view, !cluster.isRehearsal { try expectDead(view) }
+        // The old cluster may also have been started again since an interruption.
+        let view = try await cluster.viewIfReachable(peers: false)
+        if let view, !cluster.isRehearsal { try expectDead(view, isResumed: earlier != nil) }
         var seen = Observation(layout: earlier ?? RebuildLayout(), script: script)
         var listed: [DatabaseMember]?
-        if !from.isEmpty { listed = try await openBackup(into: &seen, view, cluster) }
+        if let source { listed = try await open(source, into: &seen, view, cluster) }
+        seen.serves = view?.hasQuorum == true && !cluster.isRehearsal
         guard earlier == nil else { return seen }
         seen.layout = try RebuildLayout(self, view, listed, cluster)
-        seen.serves = view?.hasQuorum == true && !cluster.isRehearsal
         if seen.serves { seen.notes.append("saves the current state to before-rebuild-STAMP.db first") }
-        seen.notes += seen.layout.notes(fromDisks: from.isEmpty) + cluster.notesOnProgram(of: command.words)
+        seen.notes += seen.layout.notes(fromDisks: source == nil) + cluster.notesOnProgram(of: command.words)
         return seen
     }
 
-    private func expectDead(_ view: ClusterView) throws(StepFailure) {
+    private func expectDead(_ view: ClusterView, isResumed: Bool) throws(StepFailure) {
         if view.hasQuorum, !goBack { throw .stillServes }
-        if !view.hasQuorum, view.voters.count(where: \.isReachable) >= view.quorum, !evenIfRepairable {
+        if !view.hasQuorum, view.voters.count(where: \.isReachable) >= view.quorum, !evenIfRepairable, !isResumed {
             throw .onlyCutOff(view.voters.filter(\.isReachable).map(\.name))
         }
     }
 
     /// - Returns: the members that the backup lists.
-    private func openBackup(
-        into seen: inout Observation, _ view: ClusterView?, _ cluster: ClusterReader
+    private func open(
+        _ from: String, into seen: inout Observation, _ view: ClusterView?, _ cluster: ClusterReader
     ) async throws(StepFailure) -> [DatabaseMember] {
         let opened = try await backup.open(from, at: Moment(at: at, revision: revision), cluster)
         let (identity, members) = try await StepFailure.wrapping { () async throws(BackupProblem) in
@@ -158,7 +165,7 @@ struct Rebuild: Action {
     }
 
     func predict(_ seen: Observation) throws(StepFailure) -> Prediction<Outputs> {
-        let phases: [RebuildWork.Phase] = from.isEmpty ? [.stop, .send, .install] : [.send, .stop, .install]
+        let phases: [RebuildWork.Phase] = source == nil ? [.stop, .send, .install] : [.send, .stop, .install]
         var effects = phases.flatMap(seen.layout.effects)
         for index in effects.indices { effects[index].contents.facts = seen.source + [seen.script.text] }
         return Prediction(effects: effects, notes: seen.notes)

@@ -30,10 +30,14 @@ struct RebuildData: Sendable {
     func proof() async -> Result<RebuildWork.Proof, SnapshotError> {
         await BlockingThread.run {
             Result { () throws(SnapshotError) in
-                RebuildWork.Proof(
+                let database = try EtcdDatabase(path: folder.data)
+                var proof = RebuildWork.Proof(
                     cluster: clusterID, token: restored.cluster.token, revision: restored.revision,
-                    hash: try EtcdDatabase(path: folder.data).hashKV(), keys: restored.summary.keys,
+                    hash: try database.hashKV(), keys: restored.summary.keys,
                     users: restored.summary.users, leases: restored.summary.leases)
+                let shortest = try database.leases().map { $0.remaining > 0 ? $0.remaining : $0.timeToLive }.min()
+                proof.firstExpiry = shortest.map { Timestamp.now().adding(.seconds($0)) }
+                return proof
             }
         }
     }

@@ -118,7 +118,6 @@ struct RebuildLayout: Sendable {
     /// What a plan says about the hosts.
     func notes(fromDisks: Bool) -> [String] {
         let names = { (hosts: [RebuildHost]) in hosts.map(\.name).joined(separator: ", ") }
-        let line = { (verb: String) in CommandWords.line((hosts.first?.command ?? []) + [verb]) }
         var notes: [String] = []
         if fromDisks {
             let revision = responding.values.max().map { ", at least revision \($0)" } ?? ""
@@ -126,10 +125,13 @@ struct RebuildLayout: Sendable {
                 "source: the newest data on the disks of \(names(hosts)), up to the moment they stop\(revision)",
                 "will be lost: writes that reached only "
                     + (gone.isEmpty ? "" : gone.joined(separator: ", ") + " or ") + "a disk that is corrupt or empty",
-                "reads the disks with commands like: \(line("fetch"))",
             ]
         }
-        notes += ["checks each host first, with commands like: \(line("check"))", "new cluster: \(names(kept))"]
+        notes.append("new cluster: \(names(kept))")
+        notes += hosts.map { "checks \($0.name) first: \(CommandWords.line($0.command + ["check"]))" }
+        // With a backup, a disk is read only to see whether a start would repair the cluster.
+        let reads = fromDisks ? "reads" : "may read"
+        notes += hosts.map { "\(reads) the disk of \($0.name): \(CommandWords.line($0.command + ["fetch"]))" }
         let outside = gone + hosts.filter { !$0.isKept }.map(\.name)
         guard !outside.isEmpty else { return notes }
         return notes + [

@@ -23,38 +23,75 @@ struct RebuildProof: Sendable {
         let endpoints = try await awaitMembers(of: cluster)
         // Later steps must not reach an old host that returns.
         client.setEndpoints(endpoints)
-        let differences: [String]
-        do throws(EtcdError) {
-            let ids = try await client.memberList().members.map(\.id)
-            let isSame = Set(ids) == Set(hosts.compactMap { cluster.id(of: $0.name) })
-            let hashes = await concurrently(endpoints) { await hash(at: $0) }
-            var found: [UInt32?] = []
-            for hash in hashes { found.append(try hash.get()) }
-            var request = GetRequest(.prefix(""))
-            (request.countOnly, request.revision) = (true, proof.revision)
-            let keys = found.contains(nil) ? try await client.get(request).count : Int64(proof.keys)
-            let (users, leases) = (try await client.userList().users.count, try await client.leases().leases.count)
-            differences = [
-                isSame ? nil : "other members", keys == proof.keys ? nil : "\(keys) keys instead of \(proof.keys)",
-                found.allSatisfy { $0 ?? proof.hash == proof.hash } ? nil : "another hash",
-                users >= proof.users ? nil : "\(users) users instead of \(proof.users)",
-            ].compactMap(\.self)
-            if differences.isEmpty { report(isHashed: !found.contains(nil), users: users, leases: leases) }
-        } catch { throw unproven(error) }
-        guard !differences.isEmpty else { return }
+        let found: Found
+        do throws(EtcdError) { found = try await read(endpoints) } catch { throw unproven(error) }
+        // A lease can end by itself, and a client can revoke it together with its keys.
+        let mayHaveEnded = found.isWritten || proof.firstExpiry.map { $0 <= .now() } == true
+        let differences = [
+            found.members == Set(hosts.compactMap { cluster.id(of: $0.name) }) ? nil : "other members",
+            found.keys.flatMap { $0 == proof.keys ? nil : "\($0) keys instead of \(proof.keys)" },
+            found.hashes.allSatisfy { $0 ?? proof.hash == proof.hash } ? nil : "another hash",
+            found.users >= proof.users ? nil : "\(found.users) users instead of \(proof.users)",
+            found.leases >= proof.leases || mayHaveEnded ? nil : "\(found.leases) leases instead of \(proof.leases)",
+        ].compactMap(\.self)
+        guard !differences.isEmpty else { return report(found) }
         throw StepFailure(
             .failed, "the new cluster differs from the source: it has \(differences.joined(separator: ", "))",
             help: "unless a client has made that change, check the disks, and rebuild again", next: .newRun)
     }
 
-    private func report(isHashed: Bool, users: Int, leases: Int) {
+    /// What the new cluster shows.
+    private struct Found {
+        var members: Set<UInt64>
+        /// Of each member; nil if it cannot give the hash of the restored revision any more.
+        var hashes: [UInt32?]
+        /// At the restored revision; nil if that has been compacted.
+        var keys: Int?
+        var users: Int
+        var leases: Int
+        /// Whether the keys have changed since the start.
+        var isWritten: Bool
+    }
+
+    private func read(_ endpoints: [EtcdEndpoint]) async throws(EtcdError) -> Found {
+        var hashes: [UInt32?] = []
+        for hash in await concurrently(endpoints, { await hash(at: $0) }) { hashes.append(try hash.get()) }
+        let keys = hashes.contains(nil) ? try await countKeys() : proof.keys
+        let members = Set(try await client.memberList().members.map(\.id))
+        let (users, leases) = (try await client.userList().users.count, try await client.leases().leases.count)
+        let revision = try await client.status(of: endpoints[0]).header.revision
+        return Found(
+            members: members, hashes: hashes, keys: keys, users: users, leases: leases,
+            isWritten: revision > proof.revision)
+    }
+
+    private func countKeys() async throws(EtcdError) -> Int? {
+        var request = GetRequest(.prefix(""))
+        (request.countOnly, request.revision) = (true, proof.revision)
+        do throws(EtcdError) { return Int(try await client.get(request).count) } catch {
+            guard error.code == .compacted else { throw error }
+            return nil
+        }
+    }
+
+    private func report(_ found: Found) {
+        let isHashed = !found.hashes.contains(nil)
+        let facts = [
+            "cluster ID \(proof.cluster)", "revision \(proof.revision)", isHashed ? "hash \(proof.hash)" : nil,
+            found.keys.map { HumanValue.count($0, "key") }, HumanValue.count(found.users, "user"),
+            HumanValue.count(found.leases, "lease"),
+        ]
         run.performer.note(
-            "proven on \(hosts.map(\.name).joined(separator: ", ")): cluster ID \(proof.cluster), revision "
-                + "\(proof.revision), \(isHashed ? "hash \(proof.hash), " : "")\(HumanValue.count(proof.keys, "key")), "
-                + "\(HumanValue.count(users, "user")), \(HumanValue.count(leases, "lease"))")
-        if !isHashed { reader.warn("clients wrote before this etcd version gave its hash; only the keys were counted") }
-        if leases < proof.leases {
-            reader.warn("the source has \(proof.leases) leases; some have ended since the start")
+            "proven on \(hosts.map(\.name).joined(separator: ", ")): \(facts.compactMap(\.self).joined(separator: ", "))"
+        )
+        if !isHashed {
+            reader.warn(
+                "the hash was not compared, because clients have changed the keys since the start; to compare the "
+                    + "members with each other, run etcd-playbook do check-hash")
+        }
+        if found.leases < proof.leases {
+            reader.warn(
+                "the source has \(proof.leases) leases; the others have expired or were revoked since the start")
         }
     }
 
@@ -89,7 +126,9 @@ struct RebuildProof: Sendable {
             let missing = hosts.filter { found[cluster.id(of: $0.name) ?? 0] == nil }
             guard !missing.isEmpty else { return hosts.compactMap { found[cluster.id(of: $0.name) ?? 0] } }
             let isLate = ContinuousClock.now >= end
-            try await expectOwnData(on: missing.filter { isLate || foreign.contains($0.address) })
+            if await !withoutNewData(missing.filter { isLate || foreign.contains($0.address) }).isEmpty {
+                try await stop(await withoutNewData(missing))
+            }
             let names = missing.map(\.name).joined(separator: ", ")
             guard !isLate else {
                 throw StepFailure(
@@ -114,12 +153,16 @@ struct RebuildProof: Sendable {
         }
     }
 
-    /// Stops members that do not use the installed data, because they would serve an old or an empty cluster.
-    private func expectOwnData(on suspects: [RebuildHost]) async throws(StepFailure) {
+    /// The hosts on which no etcd uses the installed data.
+    private func withoutNewData(_ suspects: [RebuildHost]) async -> [(RebuildHost, RebuildHost.Reply)] {
         let checks = await concurrently(suspects) {
             await $0.run("check", run.seen.script, within: .seconds(30), run.performer)
         }
-        let wrong = zip(suspects, checks).filter { $1.problem == nil && !$1.isRunning }
+        return zip(suspects, checks).filter { $1.problem == nil && !$1.isRunning }
+    }
+
+    /// Stops such members and fails, because they would serve an old or an empty cluster.
+    private func stop(_ wrong: [(RebuildHost, RebuildHost.Reply)]) async throws(StepFailure) {
         guard !wrong.isEmpty else { return }
         var layout = run.seen.layout
         layout.hosts = wrong.map(\.0)

@@ -30,9 +30,11 @@ struct RebuildRun: Sendable {
         }
         if !kept.isEmpty {
             performer.note("the old data is kept in \(kept.joined(separator: ", "))")
+            let hasLog = replies.contains { $0.facts["log"] != nil }
+            let log = hasLog ? " replace the .wal files with those in before-\(script.stamp)," : ""
             performer.note(
                 "to go back: stop etcd on all hosts, move the directory member away, rename member.before-"
-                    + "\(script.stamp) to member, and start etcd")
+                    + "\(script.stamp) to member,\(log) and start etcd")
         }
         try await RebuildProof(run: self, proof: proof).establish()
         performer.note("the rebuild took \(HumanValue.duration(start.duration(to: .now) / .seconds(1)))")
@@ -43,7 +45,6 @@ struct RebuildRun: Sendable {
     private func prepare() async throws(StepFailure) -> RebuildWork.Proof {
         let checks = try await checkHosts()
         guard let backup = seen.backup else {
-            try expectRoom(for: checks.map(\.size).max() ?? 0, checks)
             try await perform(.stop, seen.layout, seen.script)
             let disks = try await fetch(zip(seen.layout.hosts, checks).filter { $1.size > 0 }.map(\.0))
             guard let newest = disks.max(by: { $0.isOlder(than: $1) }) else { throw .noDisk }
@@ -75,7 +76,8 @@ struct RebuildRun: Sendable {
         let data = try await RebuildData(
             source, for: seen.layout.kept, isDisk: seen.backup == nil,
             withoutAuth: performer.reader.isRehearsal && !hasUser)
-        try expectRoom(for: data.restored.summary.sizeAfterRewrite, checks)
+        let isStopped = seen.layout.hasStopped || seen.backup == nil
+        try expectRoom(for: data.restored.summary.sizeAfterRewrite, checks, isStopped: isStopped)
         var script = seen.script
         script.cluster = data.clusterID
         let proof = try await alongside({ await data.proof() }) { proof throws(StepFailure) in
@@ -153,7 +155,10 @@ extension RebuildRun {
                 help: "repair the access. If a host is lost, make sure that it stays off, and set gone="
                     + (layout.gone + silent).joined(separator: ","))
         }
-        if let failure = Self.failure(.failed, checks) { throw failure }
+        if var failure = Self.failure(.failed, checks) {
+            if !layout.hasStopped { (failure.help, failure.next) = ("correct the cause, then run this again", .newRun) }
+            throw failure
+        }
         guard !layout.hasStopped, !performer.reader.isRehearsal else { return checks }
         for (host, check) in zip(layout.hosts, checks)
         where host.isOld(in: layout) && layout.responding[host.name] != nil && !check.isRunning {
@@ -162,12 +167,28 @@ extension RebuildRun {
                 help: "correct the data directory in the script. If that directory was deleted, stop etcd there first")
         }
         if seen.backup == nil, checks.allSatisfy({ $0.size == 0 }) { throw .noDisk }
-        if !seen.serves { try await expectNoRepair(checks) }
+        if seen.backup == nil {
+            let largest = checks.map(\.size).max() ?? 0
+            try expectRoom(for: largest, checks, isStopped: false)
+            try expectRoomHere(for: checks.map(\.size).reduce(largest, +))
+        }
+        let disks = seen.serves ? [] : try await expectNoRepair(checks)
+        if seen.backup == nil, disks.isEmpty { try await expectUsableDisk(checks) }
         return checks
     }
 
+    /// A member that still responds may have its data only in memory, so none is stopped before one disk was read.
+    private func expectUsableDisk(_ checks: [RebuildHost.Reply]) async throws(StepFailure) {
+        for (host, check) in zip(seen.layout.hosts, checks) where check.size > 0 {
+            if try await !fetch([host]).isEmpty { return }
+        }
+        throw .noDisk
+    }
+
     /// Refuses if the old cluster can work again without a loss of data.
-    private func expectNoRepair(_ checks: [RebuildHost.Reply]) async throws(StepFailure) {
+    ///
+    /// - Returns: the usable disks that it has read for that.
+    private func expectNoRepair(_ checks: [RebuildHost.Reply]) async throws(StepFailure) -> [FetchedDisk] {
         var layout = seen.layout
         let stored = zip(layout.hosts, checks).filter { $1.size > 0 }
         var disks: [FetchedDisk]?
@@ -184,18 +205,18 @@ extension RebuildRun {
             if try await performer.reader.viewIfReachable(peers: false)?.hasQuorum == true { throw .stillServes }
             if !step.evenIfRepairable { throw .onlyCutOff(running) }
         }
-        guard old.count >= quorum, !step.goBack, !step.evenIfRepairable else { return }
+        guard old.count >= quorum, !step.goBack, !step.evenIfRepairable else { return disks ?? [] }
         let stopped = old.filter { !$1.isRunning }.map(\.0)
         let read = if let disks { disks } else { try await fetch(stopped) }
         let intact = stopped.map(\.name).filter { name in read.contains { $0.name == name && $0.isIntact } }
-        guard running.count + intact.count >= quorum else { return }
+        guard running.count + intact.count >= quorum else { return read }
         throw .noRebuild(
             "a majority of the members has intact data, so a rebuild is not needed",
             help: "start etcd on \(intact.joined(separator: ", ")), which loses no data. If it does not start, set "
                 + "even-if-repairable=true; to restore a backup anyway, set go-back=true")
     }
 
-    private func expectRoom(for size: Int64, _ checks: [RebuildHost.Reply]) throws(StepFailure) {
+    private func expectRoom(for size: Int64, _ checks: [RebuildHost.Reply], isStopped: Bool) throws(StepFailure) {
         // etcd reserves two files of 64 MB for its log.
         let needed = size + (128 << 20)
         for (host, check) in zip(seen.layout.hosts, checks) where host.isKept {
@@ -204,13 +225,17 @@ extension RebuildRun {
             throw StepFailure(
                 .refused,
                 "\(host.name) has \(HumanValue.size(free)) free in \(check.facts["directory"] ?? "its data directory"), "
-                    + "and needs \(HumanValue.size(needed))", help: "free some space there, then resume", next: .resume)
+                    + "and needs \(HumanValue.size(needed))",
+                help: "free some space there, then \(isStopped ? "resume" : "run this again")",
+                next: isStopped ? .resume : .newRun)
         }
-        let here = seen.backup == nil && !seen.layout.hasStopped ? checks.map(\.size).reduce(size, +) : 0
-        guard let room = UnnamedFile.room, room < here else { return }
-        throw StepFailure(
-            .refused, "\(UnnamedFile.folder) has \(HumanValue.size(room)) free, and needs \(HumanValue.size(here))",
-            help: "set TMPDIR to a directory with more space, then resume", next: .resume)
+    }
+
+    private func expectRoomHere(for size: Int64) throws(StepFailure) {
+        guard let room = UnnamedFile.room, room < size else { return }
+        throw .noRebuild(
+            "\(UnnamedFile.folder) has \(HumanValue.size(room)) free, and needs \(HumanValue.size(size))",
+            help: "set TMPDIR to a directory with more space")
     }
 }
 
