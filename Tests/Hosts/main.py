@@ -1,13 +1,17 @@
 #!/usr/bin/env python3
-"""The trials of `make test-hosts`. They share one cluster, which each leaves healthy. Arguments choose trials by name.
+"""The trials of `make test-hosts`. They share one cluster, which each leaves healthy. Arguments are prefixes of names.
 
 Commands come from the docs, as they are written. systemd and etcdctl are the judges.
+A trial that cannot run returns the reason.
 """
 
 import re
 import sys
 import time
 import traceback
+
+import kubeadm
+import rebuilds
 
 from hosts import MEMBERS, block, each, eventually, expect, follower, on, serves, write, writer
 
@@ -268,6 +272,9 @@ def whole_cluster():
     each("rm -r /var/lib/etcd/before-restore")
 
 
+TRIALS += [*rebuilds.TRIALS, kubeadm.rebuild_kubeadm]
+
+
 @trial
 def replace_ca():
     """It comes last, because the services keep the old certificates."""
@@ -288,17 +295,20 @@ def replace_ca():
 
 
 set_up()
-failed = []
-chosen = [function for function in TRIALS if function.__name__ in sys.argv[1:] or len(sys.argv) == 1]
+failed, skipped = [], []
+chosen = [function for function in TRIALS if function.__name__.startswith(tuple(sys.argv[1:] or [""]))]
 for function in chosen:
     start = time.monotonic()
     try:
         serves()
-        function()
+        if reason := function():
+            skipped.append(function)
+            print(f"{function.__name__}: skipped; {reason}", flush=True)
+            continue
     except Exception:
         traceback.print_exc()
         failed.append(function.__name__)
     verdict = "FAILED" if function.__name__ in failed else "passed"
     print(f"{function.__name__}: {verdict} after {time.monotonic() - start:.0f} s", flush=True)
-print(f"{len(chosen) - len(failed)} of {len(chosen)} trials passed", *failed)
+print(f"{len(chosen) - len(failed) - len(skipped)} of {len(chosen)} trials passed", *failed)
 sys.exit(bool(failed) or not chosen)
