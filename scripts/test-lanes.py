@@ -39,6 +39,7 @@ SAMPLED = "|".join([
     r"CommandTests\.(KilledInCalls|Command/KilledInMemberCalls|Command/KilledAtLines)/",
     r"CommandTests\.Command/(RandomPlans/|Lockouts/random|Accidents/random)",
     r"CommandTests\.ShippedPlaybookRunTests/recoverQuorum\(",
+    r"CommandTests\.RebuildTests/(everyLine|random)",
     r"EtcdClientTests\.GarbageAnswerTests/calls",
     r"EtcdConcurrencyTests\.OnClusters/Outages/random",
     r"PlaybookActionsTests\.OnRealClusters/(CutOffMembers/|CutOffAuth/|Advice/briefly)",

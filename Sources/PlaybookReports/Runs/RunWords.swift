@@ -15,7 +15,11 @@ extension RunRecord {
 
     /// Whether a rebuild has looked for the cluster. It needs no cluster that serves, so the record has none.
     private var isRebuild: Bool {
-        steps.contains { $0.action == "rebuild" && ![.undetermined, .notReached, .skipped].contains($0.status) }
+        steps.contains { step in
+            // A run that is not confirmed has planned the step, but does not reach it.
+            let isPlanned = error?.kind == "refused" || ![.undetermined, .notReached, .skipped].contains(step.status)
+            return step.action == "rebuild" && isPlanned
+        }
     }
 
     /// Why there is no cluster in the report.
