@@ -152,8 +152,11 @@ struct LogLine {
     /// The line for a report. It has only fields that never hold the keys or values of a request.
     var quote: String {
         guard fields.isEmpty else {
+            // The rest of this message is etcd's guess that the disk is at fault.
+            let words =
+                message.hasPrefix("leader failed to send out") ? message.before(";").text + "…" : Self.safe(message)
             let shown = Self.quotable.compactMap { key in fields.field(key).map { "\(key)\"\(Self.safe($0))\"" } }
-            return "{" + (["\"msg\":\"\(Self.safe(message))\""] + shown).joined(separator: ",") + "}"
+            return "{" + (["\"msg\":\"\(words)\""] + shown).joined(separator: ",") + "}"
         }
         guard let request = message.index(of: "request \"") else { return Self.safe(message) }
         let time = message.index(of: "\" took too long (").map { message.dropFirst($0).text } ?? "\""
