@@ -1,5 +1,7 @@
 """The questions of an incident: how long the answers take, and what other clients feel meanwhile."""
+import datetime
 import glob
+import gzip
 import os
 import shutil
 import statistics
@@ -179,3 +181,24 @@ def pauses(table, options, folder, server, backup, follow, deleted):
              etcdctl("endpoint", "hashkv"), "endpoint hashkv"),
             ("`follow` as it catches up", catch_up, whole_watch, "watch --rev")):
         table.note(f"| {what} | {longest(left)} | {longest(right)} | `{words}` |")
+
+
+def bench_logs(table, options, folder):
+    """Diagnoses 1 GB of journal: the real log of a slow disk, repeated for one day after the other."""
+    sample = os.path.join(os.path.dirname(__file__), "../Tests/EtcdLogsTests/Logs/one-slow-ssd.log.gz")
+    with gzip.open(sample) as file:
+        lines = file.read().splitlines(keepends=True)
+    own = [line for line in lines if b" m1 " in line[:24]]
+    start = next(index for index, line in enumerate(own) if b"took too long" in line)
+    trouble, path = b"".join(own[start:]), f"{folder}/journal.log"
+    with open(path, "wb") as log:
+        log.write(b"".join(own[:start]))
+        day = datetime.date(2026, 12, 28)
+        while log.tell() < 1e9:
+            log.write(trouble.replace(b"2026-12-28", day.isoformat().encode()))
+            day += datetime.timedelta(days=1)
+    # The exit code is 1, because there is a problem.
+    command = ["sh", "-c", '"$0" diagnose --log "$1"; [ $? = 1 ]', options.command, path]
+    left, _ = rounds(options.rounds, lambda: expecting("problem[disk-stalls]", command), None)
+    table.add("`diagnose --log` of 1 GB of journal", "s", left, None)
+    os.remove(path)

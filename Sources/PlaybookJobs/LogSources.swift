@@ -14,7 +14,13 @@ enum LogSources {
             throw StepFailure(
                 .configuration, "no line of etcd was found in \(HumanValue.list(counts))",
                 help: "give the log of an etcd member, as text or compressed with gzip or zstd, with one entry on each "
-                    + "line: journalctl -u etcd | etcd-playbook diagnose --log -")
+                    + "line. Use journalctl without -o json: journalctl -u etcd | etcd-playbook diagnose --log -")
+        }
+        if let mixed = reader.interleaved.first {
+            throw StepFailure(
+                .configuration,
+                "\(mixed) mixes the lines of several members, and no prefix says which member wrote which",
+                help: "give each member's log as a file of its own, or use kubectl logs --prefix")
         }
         return LogDiagnosis(reader, name: name)
     }

@@ -186,12 +186,68 @@ struct LogRuleTests {
         #expect(Self.found(log) == ["peer-certificate m3"])
     }
 
+    @Test("A line without a time at the top of a file is no start")
+    func untimed() {
+        var log = Log(1)
+        log.lines.insert("[WARNING] Deprecated '--logger=capnslog' flag is set", at: 0)
+        #expect(Self.found(log) == [])
+    }
+
+    @Test("A log that is rotated during a shutdown is no kill")
+    func rotated() {
+        let before = Log(1).with { $0.add(900, "received signal; shutting down") }
+        let after = Log(1).with { log in
+            log.lines = []
+            log.add(901, "closed etcd server", ["local-member-id": Log.id(1)])
+            log.start(at: 905)
+        }
+        #expect(Self.found(after, before) == [])
+    }
+
+    @Test("Kills that cost the quorum are a problem")
+    func twoKilled() {
+        let alone = Log(1).with { log in
+            for second in 900..<914 { log.add(second, "\(Log.id(1)) is starting a new election at term 2") }
+        }
+        #expect(
+            Self.found(alone, Log(2).with { $0.start(at: 914) }, Log(3).with { $0.start(at: 914) }) == [
+                "killed m2", "killed m3",
+            ])
+    }
+
+    @Test("A leader that notices its successor late was frozen, unless its clock is late too", arguments: [0, 12])
+    func missedElection(skew: Int) {
+        func log(_ number: Int, at seconds: [Int]) -> Log {
+            Log(number).with { log in
+                for (index, second) in seconds.enumerated() {
+                    log.add(
+                        second, "raft.node: \(Log.id(number)) elected leader \(Log.id(index + 1)) at term \(index + 2)")
+                }
+            }
+        }
+        #expect(Self.found(log(1, at: [2 + skew, 912]), log(2, at: [2, 900])) == (skew == 0 ? ["paused m1"] : []))
+    }
+
+    @Test("Lines of several members that take turns without a prefix are noticed")
+    func interleaved() {
+        var reader = LogReader()
+        reader.begin("mixed")
+        for second in 0..<12 {
+            let line =
+                #"{"level":"info","ts":"2026-12-24T02:15:\#(10 + second)Z","msg":"a","local-member-id":"\#(Log.id(second % 2 + 1))"}"#
+            reader.take(Array((line + "\n").utf8)[...])
+        }
+        reader.end()
+        #expect(reader.interleaved == ["mixed"])
+    }
+
     @Test("An alarm is over when it is disarmed")
     func alarm() {
         let raised = Log(1).with { $0.add(50, "alarm raised", ["alarm": "NOSPACE", "from": Log.id(2)]) }
         #expect(Self.found(raised) == ["quota m2"] && Self.record([raised]).findings.first?.evidence?.isOver == false)
         let disarmed = raised.with { $0.add(55, "alarm disarmed", ["alarm": "NOSPACE", "from": Log.id(2)]) }
-        #expect(Self.record([disarmed]).findings.first?.evidence?.isOver == true)
+        let evidence = Self.record([disarmed]).findings.first?.evidence
+        #expect(evidence?.isOver == true && evidence.map { $0.last.since($0.first) } == .seconds(5))
     }
 
     @Test("A slow request now and then is no finding")

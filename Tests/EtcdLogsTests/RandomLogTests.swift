@@ -62,7 +62,9 @@ struct RandomLogTests {
         case .journalISO: return "\(iso) host-\(name) k3s[81]: \(line)"
         case .kubectl: return "[pod/etcd-\(name)/etcd] \(line)"
         case .kubectlWithTimes: return "[pod/etcd-\(name)/etcd] \(iso) \(line)"
-        case .runtime: return "\(iso) stderr F \(line)"
+        case .runtime:
+            let middle = line.count / 2
+            return "\(iso) stderr P \(line.prefix(middle))\n\(iso) stderr F \(line.dropFirst(middle))"
         case .compose: return "\u{1B}[36m\(name)-1  | \u{1B}[0m\(line)"
         case .docker: return "{\"log\":\(try quoted(line + "\n")),\"stream\":\"stderr\",\"time\":\"\(iso)\"}"
         }
@@ -159,7 +161,9 @@ struct RandomLogTests {
                 time: Self.night + Double(number), member: 0, message: message, fields: fields, text: message)
             let line = try Self.line(entry, Format.allCases[number % 3], hours: 1)
             var bytes = Array(
-                try Self.wrapped(line, of: "m0", at: entry.time, Prefix.allCases[number % 8], hours: 1).utf8)
+                try Self.wrapped(
+                    line, of: "m0", at: entry.time, Prefix.allCases.filter { $0 != .runtime }[number % 7], hours: 1
+                ).utf8)
             for _ in 0..<Int.random(in: 0...4, using: &dice) {
                 let byte = Array("\"\\9 :|[{}\t0".utf8).randomElement(using: &dice) ?? 0
                 bytes[Int.random(in: 0..<bytes.count, using: &dice)] = byte

@@ -4,6 +4,8 @@ package import PlaybookRecord
 package struct LogReader: Sendable {
     /// What was read, and how much of it was understood.
     package private(set) var records: [LogRecord] = []
+    /// The logs in which the lines of several members take turns, and no prefix tells them apart.
+    package private(set) var interleaved: [String] = []
     private(set) var members: [MemberLog] = []
 
     private let now: Int64
@@ -18,8 +20,10 @@ package struct LogReader: Sendable {
         var partial: [UInt8] = []
         var isAtStart = true
         var isUTF16 = false
-        /// Whether the next line is the rest of one that was split.
-        var skipsNext = false
+        /// The parts so far of a line that the container runtime has split.
+        var split: [UInt8] = []
+        /// How often the lines of one member were followed by those of another one from the same moment.
+        var turns = 0
         /// One for each host, pod or service in the prefixes.
         var sources: [Source] = []
         var members: Set<Int> = []
@@ -30,6 +34,7 @@ package struct LogReader: Sendable {
         var stretch = Stretch()
         /// The member of its stretch before this one.
         var member: Int?
+        var lastOfMember: Int64 = 0
         /// What turns a time without a zone into UTC; nil until a line has both kinds of time.
         var offset: Int64?
         var time: Int64?
@@ -80,7 +85,9 @@ package struct LogReader: Sendable {
     /// - Parameter problem: why its rest could not be read.
     package mutating func end(problem: String? = nil) {
         readPartial()
+        readSplit()
         for index in file.sources.indices { close(index) }
+        if file.turns >= 5 { interleaved.append(file.record.source) }
         file.record.problem = problem
         file.record.members = file.members.map { members[$0].name }.sorted()
         records.append(file.record)
@@ -107,19 +114,34 @@ package struct LogReader: Sendable {
         }
         // Docker's own files wrap each line in JSON.
         guard bytes.hasPrefix("{\"log\":\""), let inner = bytes.field("\"log\":") else {
-            return add(LogLine(bytes, now: now), wrapperTime: nil)
+            let line = LogLine(bytes, now: now)
+            return line.isContinued || !file.split.isEmpty ? join(bytes, line) : add(line, wrapperTime: nil)
         }
         let time = bytes.dropFirst(inner.count + 8).field("\"time\":").flatMap(WrittenTime.init(dated:))
         inner.unescaped.withUnsafeBufferPointer { add(LogLine(Bytes($0), now: now), wrapperTime: time) }
     }
 
+    /// The first part keeps its prefix.
+    private mutating func join(_ bytes: Bytes, _ line: LogLine) {
+        let part = file.split.isEmpty ? bytes : line.prefixTime.map { bytes.dropFirst($0.length + 10) } ?? bytes
+        file.split.append(contentsOf: part.prefix(max(Self.longestLine - file.split.count, 0)).buffer)
+        if !line.isContinued { readSplit() }
+    }
+
+    private mutating func readSplit() {
+        let whole = file.split
+        file.split = []
+        if !whole.isEmpty { whole.withUnsafeBufferPointer { add(LogLine(Bytes($0), now: now), wrapperTime: nil) } }
+    }
+
     private mutating func add(_ line: LogLine, wrapperTime: WrittenTime?) {
-        let isRest = file.skipsNext
-        file.skipsNext = line.isContinued
-        guard !isRest else { return }
         file.record.lines += 1
         guard let index = source(line.source) else { return file.record.notUnderstood += 1 }
+        let hadTime = file.sources[index].time != nil
         let time = time(outer: wrapperTime ?? line.prefixTime, of: line, at: index)
+        let hasTime = file.sources[index].time != nil
+        // Lines without a time at the top of a file precede its first time.
+        if hasTime, !hadTime { file.sources[index].stretch.move(to: time - 1) }
         switch line.writer {
         case .unknown:
             // A stack trace and the text on usage belong to the fatal line before them.
@@ -130,7 +152,7 @@ package struct LogReader: Sendable {
             guard Stretch.isAboutEtcd(line) else { return file.record.ofOtherPrograms += 1 }
         case .etcd, .oldEtcd, .runtime: break
         }
-        if file.sources[index].stretch.isFollowed(by: line, at: time) { close(index) }
+        if hasTime, file.sources[index].stretch.isFollowed(by: line, at: time) { close(index) }
         file.sources[index].stretch.add(line, at: time)
     }
 
@@ -164,14 +186,17 @@ package struct LogReader: Sendable {
         file.sources[index].stretch = Stretch()
         guard let run = stretch.run else { return }
         let prefix = String(decoding: file.sources[index].name.prefix(80), as: UTF8.self)
-        let label = prefix.isEmpty ? String(file.record.source.split(separator: "/").last ?? "") : prefix
+        let label = prefix.isEmpty ? "the member in \(file.record.source.split(separator: "/").last ?? "")" : prefix
         let known =
             members.firstIndex { $0.isMember(of: stretch, label: label) }
             ?? previous.flatMap { stretch.isAnonymous || members[$0].isAnonymous ? $0 : nil }
         if known == nil, members.count < Self.mostSources { members.append(MemberLog(label: label)) }
         let member = known ?? members.count - 1
         members[member].add(stretch)
+        let isTurn = member != previous && abs(run.first - file.sources[index].lastOfMember) < 5000
+        if isTurn, file.members.contains(member) { file.turns += 1 }
         file.sources[index].member = member
+        file.sources[index].lastOfMember = run.last
         file.members.insert(member)
         let (first, last) = (Timestamp(milliseconds: run.first), Timestamp(milliseconds: run.last))
         (file.record.first, file.record.last) = (

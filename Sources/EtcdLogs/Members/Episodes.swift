@@ -13,6 +13,15 @@ enum Sign: Hashable, Sendable {
     case noSpace(UInt64?), corrupt(UInt64?)
     /// A line about another member.
     case peer(Peer, PeerFault)
+
+    /// After so many milliseconds without a line, the next one begins a new episode.
+    var gap: Int64 {
+        switch self {
+        // While these last, etcd logs them every five seconds or more often.
+        case .campaign, .leaderTransfer, .peer(_, .refused): 12_000
+        default: Episode.gap
+        }
+    }
 }
 
 /// How a line names another member.
@@ -103,7 +112,7 @@ struct Episode: Sendable, Equatable {
     /// What else that line says, such as the prefix of a read.
     var detail = ""
 
-    /// After so long without a line, the next one begins a new episode. etcd repeats some warnings only every 30 seconds.
+    /// The usual gap between two episodes. etcd repeats some warnings only every 30 seconds.
     static let gap: Int64 = 90_000
 
     var seconds: Double { Double(last - first) / 1000 }
@@ -124,12 +133,17 @@ extension [Episode] {
 
     func isNear(_ episode: Episode) -> Bool { contains { $0.isNear(episode) } }
 
+    fileprivate mutating func add(_ episode: Episode, gap: Int64) {
+        if last?.isNear(episode, within: gap) == true { self[count - 1].join(episode) } else { append(episode) }
+        if count > 200 { self = joined(gap: gap) }
+    }
+
     /// In the order of time, with those joined that are close. Beyond a limit the closest ones are joined too, so no
     /// count is lost.
-    func joined(limit: Int = 100) -> [Episode] {
+    func joined(gap: Int64 = Episode.gap, limit: Int = 100) -> [Episode] {
         var result: [Episode] = []
         for episode in sorted(by: { $0.first < $1.first }) {
-            if result.last?.isNear(episode, within: Episode.gap) == true {
+            if result.last?.isNear(episode, within: gap) == true {
                 result[result.count - 1].join(episode)
             } else {
                 result.append(episode)
@@ -167,20 +181,15 @@ struct Episodes: Sendable {
     ) {
         guard all.count < Self.mostSigns || all[sign] != nil else { return }
         var episode = Episode(first: time - Int64(lasting * 1000), last: time, worst: figure)
-        let last = all[sign]?.last.flatMap { $0.isNear(episode, within: Episode.gap) ? $0 : nil }
+        let last = all[sign]?.last.flatMap { $0.isNear(episode, within: sign.gap) ? $0 : nil }
         if figure > last?.worst ?? -1 { (episode.line, episode.detail) = describe() }
-        append(episode, joins: last != nil, to: &all[sign, default: []])
+        all[sign, default: []].add(episode, gap: sign.gap)
     }
 
     mutating func add(_ other: Episodes) {
         for (sign, episodes) in other.all where all.count < Self.mostSigns || all[sign] != nil {
             // The same log may be given twice.
-            all[sign] = (self[sign] + episodes.filter { !self[sign].contains($0) }).joined()
+            all[sign] = (self[sign] + episodes.filter { !self[sign].contains($0) }).joined(gap: sign.gap)
         }
     }
-}
-
-private func append(_ episode: Episode, joins: Bool, to list: inout [Episode]) {
-    if joins { list[list.count - 1].join(episode) } else { list.append(episode) }
-    if list.count > 200 { list = list.joined() }
 }

@@ -43,9 +43,10 @@ struct MemberLog: Sendable {
     /// Its processes in the order of time. A log that was rotated or cut continues the process before it.
     var runs: [Run] {
         unsortedRuns.sorted { $0.first < $1.first }.reduce(into: []) { runs, run in
-            guard var before = runs.last, !run.hasStart && before.end == nil || run == before else {
-                return runs.append(run)
-            }
+            guard var before = runs.last else { return runs.append(run) }
+            // A shutdown has lines after its signal.
+            let isRest = before.end == nil || run.end == nil && run.first - before.last < 10_000
+            guard !run.hasStart && isRest || run == before else { return runs.append(run) }
             (before.last, before.served) = (max(before.last, run.last), before.served ?? run.served)
             if run.end != nil { (before.end, before.endTime, before.line) = (run.end, run.endTime, run.line) }
             runs[runs.count - 1] = before

@@ -44,6 +44,11 @@ extension Stretch {
             || message.hasPrefix("/health error due to")
         {
             add((fields.isEmpty ? message : fields).contains("CORRUPT") ? .corrupt(nil) : .noSpace(nil))
+        } else if message.hasPrefix("message exceeded backend quota") {
+            // Since 3.6, an alarm has no line of its own.
+            add(.noSpace(id))
+        } else if message.hasPrefix("Detected compaction hash mismatch") || message.hasPrefix("found hash mismatch") {
+            add(.corrupt(nil))
         } else if message.hasPrefix("db file is flocked") || message.hasPrefix("another etcd process is using") {
             add(.lockedDatabase)
         } else if message.hasPrefix("failed to resolve URL Host") || message.hasPrefix("failed resolving host") {
@@ -51,7 +56,7 @@ extension Stretch {
         } else if message.hasPrefix("leadership transfer starting") {
             add(.leaderTransfer)
         } else if message.hasPrefix("raft.node: ") {
-            addElection(message, at: time)
+            addElection(line, at: time)
         } else if message.memberID != nil {
             if message.contains(" is starting a new election") { add(.campaign) }
             if message.contains("MsgTimeoutNow") { add(.leaderTransfer) }
@@ -83,6 +88,8 @@ extension Stretch {
                 return add(.failedRequest)
             }
         }
+        // A flag can lower the limit for this line.
+        guard seconds >= 0.1 else { return }
         add(.slowRequest)
         // A request of the log begins with its header. A read has none.
         let body = request.hasPrefix("header:") ? request.after("> ") ?? request.after("} ") ?? request : request
@@ -103,11 +110,12 @@ extension Stretch {
         }
     }
 
-    private mutating func addElection(_ message: Bytes, at time: Int64) {
+    private mutating func addElection(_ line: LogLine, at time: Int64) {
+        let message = line.message
         let leader = message.after(" elected leader ") ?? message.after(" changed leader from ")?.after(" to ")
         guard let leader = leader?.memberID, let term = message.after(" at term ")?.number else { return }
         let isAtStart = run?.hasStart == true && elections.isEmpty
-        elections.append(Election(time: time, term: term, leader: leader, isAtStart: isAtStart))
+        elections.append(Election(time: time, term: term, leader: leader, line: line.quote, isAtStart: isAtStart))
         if elections.count > 2 * MemberLog.mostElections { elections.removeFirst(MemberLog.mostElections) }
     }
 
@@ -159,7 +167,7 @@ extension Stretch {
 
     private static func ofRejection(_ line: LogLine) -> Sign? {
         guard let fault = CertificateFault(error: line.error) else { return nil }
-        // Before 3.5.13 the line does not say which listener it was. Errors in the other direction name the peers then.
+        // Before 3.5.15 the line does not say which listener it was. Errors in the other direction name the peers then.
         guard line.message.contains("on peer endpoint") else {
             return line.error.contains("certificate") ? .rejectedClient(fault) : nil
         }

@@ -26,6 +26,7 @@ struct Election: Sendable, Hashable {
     var time: Int64
     var term: Int
     var leader: UInt64
+    var line = ""
     /// Whether the member has just started, so the leader may have been elected long ago.
     var isAtStart: Bool
 }
@@ -81,6 +82,13 @@ struct Stretch: Sendable {
         // Files of several members were joined, or the settings were rejected before the first mark of a start.
         return time < run.last - 5000 || line.isFatal && run.end != nil && time > run.endTime + 2000
             || id != nil && line.fields.field("\"local-member-id\":")?.memberID.map { $0 != id } == true
+    }
+
+    /// Gives a time to lines that had none.
+    mutating func move(to time: Int64) {
+        guard var moved = run else { return }
+        (moved.first, moved.last, moved.endTime) = (time, time, time)
+        run = moved
     }
 
     mutating func add(_ line: LogLine, at time: Int64) {

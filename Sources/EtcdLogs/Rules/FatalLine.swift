@@ -19,6 +19,7 @@ struct FatalLine: Sendable {
     static func endsEtcd(_ message: Bytes) -> Bool {
         message.hasPrefix("failed to verify flags") || message.hasPrefix("error verifying flags")
             || message.equals("server error") || message.equals("failed to start etcd")
+            || message.equals("failed to start")
             || message.hasPrefix("the member has been permanently removed")
             || message.hasPrefix("creating peer listener failed")
     }
@@ -49,7 +50,8 @@ struct FatalLine: Sendable {
 
     static let all = [
         FatalLine(
-            .permissionDenied, ["permission denied", "Permission denied", "operation not permitted"],
+            .permissionDenied,
+            ["permission denied", "Permission denied", "operation not permitted", "error listing data dir"],
             "its user may not use a file or a directory",
             now:
                 "give the path in the quoted line to the user that runs etcd (chown -R for the data directory), and start "

@@ -93,6 +93,13 @@ extension LogDiagnosis {
             }
         }
         for link in down where !absences.contains(where: { $0.name == link.peer && $0.episode.isNear(link.episode) }) {
+            // Its own log knows better: it was started or stopped at that time, and that did no harm.
+            let runs = members.filter { $0.name == link.peer }.flatMap(\.runs)
+            guard
+                !runs.contains(where: {
+                    $0.end == .stopped && link.episode.isNear(Episode(first: $0.endTime, last: $0.endTime))
+                })
+            else { continue }
             let isOver = areRestored([link])
             guard isLeaderless(link.episode, without: link.peer) || link.episode.seconds >= (isOver == nil ? 10 : 300),
                 !isDuringStart(link.episode)

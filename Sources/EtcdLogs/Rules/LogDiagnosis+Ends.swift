@@ -80,7 +80,8 @@ extension LogDiagnosis {
         }
         add(
             .killed, [member.name], episodes, "\(member.name) was killed, or its host went down",
-            figures: "Its process ended \(Self.times(killed.count)) without a shutdown and without a fatal line.",
+            figures: "Its process ended \(Self.times(killed.count)) without a shutdown and without a fatal line."
+                + (runs[last].end == nil ? " The quoted line is from its next start." : ""),
             now:
                 "look for the OOM killer with journalctl -k, or for OOMKilled with kubectl describe pod. If it was that, "
                 + "raise the memory limit",

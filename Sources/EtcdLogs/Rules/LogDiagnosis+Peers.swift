@@ -9,6 +9,8 @@ extension LogDiagnosis {
         var peer: String
         var fault: PeerFault
         var episode: Episode
+        /// Whether one end is known only by the source of a connection, which NAT or a proxy can change.
+        var isByAddress = false
 
         /// Whether the error names more than a missing response.
         var isSpecific: Bool {
@@ -23,8 +25,10 @@ extension LogDiagnosis {
         members.flatMap { member in
             member.episodes.all.flatMap { sign, episodes -> [Link] in
                 guard case .peer(let peer, let fault) = sign else { return [] }
-                let other = name(peer)
-                return episodes.map { Link(observer: member.name, peer: other, fault: fault, episode: $0) }
+                let (other, isByAddress) = (name(peer), { if case .id = peer { false } else { true } }())
+                return episodes.map {
+                    Link(observer: member.name, peer: other, fault: fault, episode: $0, isByAddress: isByAddress)
+                }
             }
         }.sorted { ($0.episode.first, $0.observer, $0.peer) < ($1.episode.first, $1.observer, $1.peer) }
     }

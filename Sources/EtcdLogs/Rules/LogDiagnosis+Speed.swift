@@ -1,9 +1,9 @@
 import PlaybookRecord
 
-/// The causes of slowness, and what clients felt.
+/// The causes of slowness.
 extension LogDiagnosis {
-    private static func longest(_ episodes: [Episode]) -> String { HumanValue.duration(episodes.whole?.worst ?? 0) }
-    private static func total(_ episodes: [Episode]) -> Int { episodes.reduce(0) { $0 + $1.count } }
+    static func longest(_ episodes: [Episode]) -> String { HumanValue.duration(episodes.whole?.worst ?? 0) }
+    static func total(_ episodes: [Episode]) -> Int { episodes.reduce(0) { $0 + $1.count } }
 
     mutating func addSlowness() {
         for member in members {
@@ -62,6 +62,32 @@ extension LogDiagnosis {
         }
     }
 
+    /// A leader that is cut off steps down and calls elections. One that is frozen learns of its successor afterwards.
+    mutating func addMissedElections() {
+        for member in members {
+            let own = member.elections.sorted { $0.time < $1.time }
+            let missed = zip(own, own.dropFirst()).compactMap { before, seen -> Episode? in
+                guard member.ids.contains(before.leader), !seen.isAtStart,
+                    let first = elections.first(where: { $0.term == seen.term }), seen.time - first.time >= 3000
+                else { return nil }
+                // Its clock must agree with the others about its own election.
+                let agreed = members.flatMap(\.elections).filter {
+                    $0.term == before.term && abs($0.time - before.time) < 2000
+                }
+                let episode = Episode(first: first.time, last: seen.time, line: seen.line)
+                let isAwake = member.episodes[.campaign].contains {
+                    $0.last > first.time - 1000 && $0.first < seen.time - 1000
+                }
+                return agreed.count < 2 || isAwake || isExplained(episode, on: member.name) ? nil : episode
+            }
+            add(
+                .paused, [member.name], missed, "the leader \(member.name) was frozen, or its host was",
+                figures: "The others elected a new leader, and it noticed nothing for up to "
+                    + "\(HumanValue.duration(missed.map(\.seconds).max() ?? 0)) after that.",
+                now: Self.afterPause, later: "give \(member.name) processors and memory of its own")
+        }
+    }
+
     static let afterPause =
         "look for a CPU limit, swapping or steal time on its host, and for a snapshot or migration of its virtual machine"
 
@@ -108,107 +134,6 @@ extension LogDiagnosis {
                     + "logs a sync only if it takes over 1s, so the log cannot tell a slow disk from a CPU limit.",
                 now: "while it happens, etcd-playbook diagnose --for 1m measures both",
                 later: "give \(member.name) a fast disk and processors of its own, without a CPU limit")
-        }
-    }
-
-    // MARK: Symptoms
-
-    /// The times at which clients waited or failed. Every cluster has a request of 100 ms now and then.
-    var felt: [Episode] {
-        members.flatMap { member -> [Episode] in
-            let slow = (member.episodes[.slowRequest] + member.episodes[.slowCall]).filter { episode in
-                episode.worst >= 1 && episode.count >= 3
-                    || episode.count >= 20 && Double(episode.count) > episode.seconds / 2
-            }
-            let failed = member.episodes[.failedRequest].filter { $0.count >= 3 }
-            return slow + failed + member.episodes[.waitingRead].filter { $0.count >= 6 }
-        }.joined()
-    }
-
-    /// The elections that were no part of a start, in the order of time.
-    func readElections() -> [Election] {
-        var earliest: [[UInt64]: Election] = [:]
-        for election in members.flatMap(\.elections).sorted(by: { $0.time > $1.time }) {
-            earliest[[UInt64(election.term), election.leader]] = election
-        }
-        return earliest.values.filter { !$0.isAtStart }.sorted { $0.time < $1.time }
-    }
-
-    /// Whether the leader had handed over, or was stopped.
-    func isPlanned(_ election: Election) -> Bool {
-        let moment = Episode(first: election.time, last: election.time)
-        return members.contains { $0.episodes[.leaderTransfer].contains { $0.isNear(moment, within: 2000) } }
-    }
-
-    /// What clients and the cluster suffered at some times.
-    func symptoms(during isMeant: (Episode) -> Bool) -> [String] {
-        func all(_ sign: Sign) -> [Episode] { members.flatMap { $0.episodes[sign] }.filter(isMeant) }
-        var symptoms: [String] = []
-        // A request can have a line of each kind.
-        let slow = Self.total(all(.slowCall)) > Self.total(all(.slowRequest)) ? all(.slowCall) : all(.slowRequest)
-        let failed = all(.failedRequest)
-        if !slow.isEmpty {
-            symptoms.append(
-                "\(HumanValue.count(Self.total(slow), "request")) took over 100ms, up to \(Self.longest(slow))")
-        }
-        if !failed.isEmpty { symptoms.append("\(HumanValue.count(Self.total(failed), "request")) timed out or failed") }
-        if failed.isEmpty, !all(.waitingRead).isEmpty { symptoms.append("reads waited over 500ms for the leader") }
-        let changes = elections.count { !isPlanned($0) && isMeant(Episode(first: $0.time, last: $0.time)) }
-        if changes > 0 { symptoms.append("a leader was elected \(Self.times(changes))") }
-        let alone = members.filter { $0.episodes[.campaign].contains { $0.count >= 5 && isMeant($0) } }.map(\.name)
-        if !alone.isEmpty { symptoms.append("\(HumanValue.list(alone)) called elections again and again") }
-        let behind = Set(links.filter { $0.fault == .fullBuffer && isMeant($0.episode) }.map(\.peer)).sorted()
-        if !behind.isEmpty {
-            symptoms.append("messages to \(HumanValue.list(behind)) were dropped, because the queue was full")
-        }
-        if !all(.noDescriptors).isEmpty { symptoms.append("a member ran out of file descriptors") }
-        return symptoms
-    }
-
-    /// Measured delays and failures are a problem, even if no rule explains them.
-    mutating func addSymptoms() {
-        let felt = felt
-        for index in troubles.indices where troubles[index].finding.severity == .note {
-            let problems = troubles.filter { $0.finding.severity == .problem }
-            let isFelt = felt.contains { episode in
-                troubles[index].covers(episode) && !problems.contains { $0.covers(episode) } && !isDuringStart(episode)
-            }
-            if isFelt { troubles[index].finding.severity = .problem }
-        }
-        let changes = elections.filter { !isPlanned($0) }.map { election in
-            Episode(
-                first: election.time, last: election.time,
-                line: "elected leader \(String(election.leader, radix: 16)) at term \(election.term)")
-        }.joined().filter { $0.count >= 3 }
-        let campaigns = members.flatMap { $0.episodes[.campaign] }.filter { $0.count >= 10 && $0.seconds >= 30 }
-        let dropped = links.filter { $0.fault == .fullBuffer && $0.episode.count >= 10 }.map(\.episode)
-        let others = members.flatMap { $0.episodes[.noDescriptors] } + dropped
-        let unexplained = (felt + changes + campaigns + others).filter { episode in
-            !troubles.contains { $0.finding.severity == .problem && $0.covers(episode) } && !isDuringStart(episode)
-        }
-        let names = members.filter { member in
-            [Sign.failedRequest, .slowRequest, .slowCall, .campaign, .noDescriptors].contains {
-                member.episodes[$0].contains(where: unexplained.isNear)
-            }
-        }.map(\.name)
-        add(
-            .notFound, names, unexplained, "the cluster was in trouble, and the logs do not say why",
-            figures: "A disk under 1s for each sync, a CPU limit and packet loss leave no line of their own.",
-            now: "while it happens, etcd-playbook diagnose --for 5m measures disks, pauses and links",
-            later: "compare this time with the metrics of the members' hosts and disks")
-        for index in troubles.indices {
-            // Each symptom stands under the first finding of its time.
-            let (trouble, earlier) = (troubles[index], troubles[..<index].filter { $0.finding.severity == .problem })
-            troubles[index].finding.symptoms = symptoms { episode in
-                trouble.covers(episode) && !earlier.contains { $0.covers(episode) }
-            }
-        }
-    }
-
-    /// Whether a member only waited for the others when the cluster was first started.
-    func isDuringStart(_ episode: Episode) -> Bool {
-        members.flatMap(\.runs).contains { run in
-            run.hasStart && run.first <= episode.first + 1000 && episode.last <= (run.served ?? 0) + 2000
         }
     }
 }

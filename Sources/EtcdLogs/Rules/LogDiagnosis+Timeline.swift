@@ -59,10 +59,10 @@ extension LogDiagnosis {
 
     private func restartEvents(of member: MemberLog) -> [TimelineEvent] {
         let runs = member.runs
-        let starts = runs.filter(\.hasStart).map { Episode(first: $0.first, last: $0.first) }.joined()
-        let stops = runs.filter { $0.end == .stopped }.map { Episode(first: $0.endTime, last: $0.endTime) }.joined()
+        let starts = runs.filter(\.hasStart).map { Episode(first: $0.first, last: $0.first) }
+        let stops = runs.filter { $0.end == .stopped }.map { Episode(first: $0.endTime, last: $0.endTime) }
         return [(starts, "was started"), (stops, "was stopped")].flatMap { episodes, verb in
-            episodes.map { episode in
+            (episodes.count > 3 ? episodes.joined() : episodes).map { episode in
                 let text = "\(member.name) \(verb)" + (episode.count > 1 ? " \(episode.count) times" : "")
                 return Self.event(.restart, episode, [member.name], text)
             }

@@ -10,7 +10,9 @@ extension LogDiagnosis {
             var episode = link.episode
             // The side that rejects a certificate logs the reason.
             episode.worst = -1
-            return Link(observer: link.peer, peer: link.observer, fault: .itsCertificate(.other), episode: episode)
+            return Link(
+                observer: link.peer, peer: link.observer, fault: .itsCertificate(.other), episode: episode,
+                isByAddress: link.isByAddress)
         }.filter { $0.observer != $0.peer }
         // A stranger at the peer port is no member in trouble. A member tries again several times a second.
         let known = rejections.filter {
@@ -60,7 +62,8 @@ extension LogDiagnosis {
 
     /// The owners of the rejected certificates. If one member alone rejects those that the others accept, it is that one.
     private func owners(of links: [Link]) -> [String] {
-        let named = links.filter { $0.peer != Self.anotherMember && $0.observer != Self.anotherMember }
+        var named = links.filter { $0.peer != Self.anotherMember && $0.observer != Self.anotherMember }
+        if !named.allSatisfy(\.isByAddress) { named.removeAll(where: \.isByAddress) }
         guard !named.isEmpty else { return Set(links.map(\.peer)).subtracting([Self.anotherMember]).sorted() }
         let (owners, observers) = (Set(named.map(\.peer)), Set(named.map(\.observer)))
         guard let observer = observers.first, observers.count == 1, owners.count > 1 else {
@@ -131,7 +134,7 @@ extension LogDiagnosis {
             figures: "TLS handshakes on the peer port failed, so the members could not connect to each other.",
             now: now + ". Then restart the member if it does not reconnect",
             later: "run the playbook check-certificates on a timer, and test a new certificate on one member first",
-            isOver: areRestored(telling))
+            isOver: links.contains { $0.episode.last > end - 10_000 } ? false : areRestored(telling))
     }
 
     private mutating func addClock(of names: [String], _ links: [Link], _ figures: String) {

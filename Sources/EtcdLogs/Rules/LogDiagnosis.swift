@@ -46,6 +46,7 @@ package struct LogDiagnosis {
         addSlowness()
         addPauses()
         addLinks()
+        addMissedElections()
         addDelays()
         addSymptoms()
     }
@@ -70,6 +71,10 @@ package struct LogDiagnosis {
         let missing = unread.subtracting(members.map(\.name)).sorted()
         if !missing.isEmpty {
             record.unchecked.append("what \(HumanValue.list(missing)) logged; add each member's log with another --log")
+        }
+        for log in records where log.notUnderstood > max(log.lines / 5, 10) {
+            record.unchecked.append(
+                "\(log.notUnderstood) of the \(log.lines) lines of \(log.source), whose format is unknown")
         }
         return record
     }
@@ -132,7 +137,8 @@ package struct LogDiagnosis {
     // MARK: Alarms
 
     private mutating func addAlarms() {
-        let disarmed = members.flatMap { $0.episodes[.disarmed] }.map(\.last).max() ?? 0
+        let disarmings = members.flatMap { $0.episodes[.disarmed] }.map(\.last)
+        let disarmed = disarmings.max() ?? 0
         for isCorrupt in [false, true] {
             var (episodes, names) = ([Episode](), Set<String>())
             for (sign, found) in members.flatMap(\.episodes.all) {
@@ -145,6 +151,10 @@ package struct LogDiagnosis {
             }
             guard let last = episodes.map(\.last).max() else { continue }
             let isOver = disarmed >= last
+            // An alarm lasts until it is disarmed.
+            for index in episodes.indices {
+                episodes[index].last = disarmings.filter { $0 >= episodes[index].last }.min() ?? episodes[index].last
+            }
             let state = isOver ? "It was disarmed later." : "The logs do not show that it was disarmed."
             guard isCorrupt else {
                 add(

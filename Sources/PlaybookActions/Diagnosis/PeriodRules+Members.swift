@@ -80,7 +80,7 @@ extension PeriodRules {
             return Finding(
                 .slowDisk, [member.name], "the disk of \(member.name) is slow\(asLeader(member))",
                 figures: "\(Amount.whole(slow)) of \(Amount.whole(times.count)) \(what) took over \(bound)ms, "
-                    + "\(Amount.time(times.mean ?? 0)) on average; etcd needs under \(need)ms. Its process was not paused.",
+                    + "\(Amount.time(times.mean ?? 0)) on average; etcd needs under \(need)ms.",
                 now: now, later: later)
         }
         for case (let times?, _, let what, _) in kinds {
@@ -129,7 +129,8 @@ extension PeriodRules {
         let heirs = responding.filter { other in
             let syncs = other.counted?.logSyncs
             return other.name != member.name && !other.view.isLearner && other.view.missingLinks.isEmpty
-                && other.pausedShare <= 0.2 && 2 * (syncs?.over(milliseconds: 16) ?? 0) < max(syncs?.count ?? 0, 1)
+                && syncs?.over(milliseconds: 512) ?? 0 == 0 && other.pausedShare <= 0.2
+                && 2 * (syncs?.over(milliseconds: 16) ?? 0) < max(syncs?.count ?? 0, 1)
         }
         let heir = heirs.min { $0.counted?.logSyncs?.mean ?? 0 < $1.counted?.logSyncs?.mean ?? 0 }
         return heir.map { "etcd-playbook do move-leader to=\(CommandWords.quoted($0.name))" }

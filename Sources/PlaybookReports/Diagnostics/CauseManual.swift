@@ -38,7 +38,7 @@ extension Cause {
         case .manyLogins:
             "A member gets three logins a second, or has logged ten slow ones. Measured, it is a note unless the member is slow."
         case .paused:
-            "Calls that need only a member's process took over 100 ms for a fifth of the time, while this host ran. In logs: a heartbeat was 2 s late without a slow sync, or the others heard nothing from a member that logged nothing."
+            "Calls that need only a member's process took over 100 ms for a fifth of the time, while this host ran. In logs: a heartbeat was 2 s late without a slow sync, a leader noticed its successor only after 3 s, or the others heard nothing from a member that logged nothing."
         case .slowDisk: "Half of a member's log syncs took over 16 ms, or half of its commits over 32 ms."
         case .diskStalls:
             "One sync took over 512 ms, three took over 128 ms, or none ended, while the process responded. In logs: a sync took over 1 s. Such a sync before the observation is a note."
@@ -51,7 +51,7 @@ extension Cause {
         case .corrupt: "The alarm CORRUPT is raised."
         case .timingFlags: "`--heartbeat-interval` or `--election-timeout` differs between the members' command lines."
         case .notFound:
-            "Reads take over 100 ms or fail, writes take over 300 ms, the leader changes, or a member restarts, and no rule explains it. In logs: requests fail or take over 1 s, or there are three elections in a row."
+            "Reads take over 100 ms or fail, writes take over 300 ms, the leader changes, or a member restarts, and no rule explains it. In logs: three requests fail or are slow, one takes 3 s, a member has no leader for 5 s, or there are three elections in a row."
         case .unknownFlag: "etcd rejects a flag of this host's member, or its release has removed one."
         case .missingFile: "A certificate or a key of this host's member does not exist."
         case .portTaken: "Another program listens on a port of this host's member."
