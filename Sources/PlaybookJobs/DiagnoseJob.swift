@@ -33,8 +33,14 @@ package struct DiagnoseJob: Sendable {
             var unchecked: [String] = []
             var past: DiagnosisRecord?
             let local = try await localMember(&past, &unchecked)
-            let (view, failure) = try await look(client, local)
-            let isOwn = settingsFile != nil || isOfThisHost || view.map { local?.isListed(in: $0) == true } == true
+            // An address on loopback may be a port that is forwarded to another cluster.
+            let isAmongEndpoints = client.endpoints.contains { endpoint in
+                local?.serves(endpoint) == true && !endpoint.host.hasPrefix("127.")
+                    && !["localhost", "::1"].contains(endpoint.host)
+            }
+            let isNamed = settingsFile != nil || isOfThisHost || isAmongEndpoints
+            let (view, failure) = try await look(client, isNamed ? local : nil)
+            let isOwn = isNamed || view.map { local?.isListed(in: $0) == true } == true
             if !isOwn, logs.isEmpty { past = nil }
             guard let local, isOwn, case let findings = local.findings(in: view), !findings.isEmpty else {
                 guard let view else { throw failure ?? StepFailure(.unreachable, "no member responds") }
@@ -140,7 +146,7 @@ package struct DiagnoseJob: Sendable {
     ) {
         let given = client.endpoints
         var lists = [given]
-        if let local, settingsFile != nil || isOfThisHost {
+        if let local {
             let others = given.filter { !local.serves($0) }
             // A login is never sent without the TLS of the given endpoints.
             let known = local.others.compactMap { try? EtcdEndpoint($0) }

@@ -241,6 +241,18 @@ struct LogRuleTests {
         #expect(reader.interleaved == ["mixed"])
     }
 
+    @Test("A removal before a member joined again is a note, and hides no later trouble")
+    func replaced() {
+        let log = Log(3).with { log in
+            log.add(900, "server error", ["error": "the member has been permanently removed from the cluster"])
+            log.start(at: 903)
+            for other in [1, 2] {
+                log.add(905, "request cluster ID mismatch", ["remote-peer-server-name": Log.id(other)])
+            }
+        }
+        #expect(Self.found(log) == ["own-cluster m3", "note removed m3"])
+    }
+
     @Test("An alarm is over when it is disarmed")
     func alarm() {
         let raised = Log(1).with { $0.add(50, "alarm raised", ["alarm": "NOSPACE", "from": Log.id(2)]) }

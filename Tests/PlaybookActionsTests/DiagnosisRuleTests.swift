@@ -74,6 +74,11 @@ struct DiagnosisRuleTests {
             pause(&period.members[1])
             period.members[1].last?.logSyncs = syncs(16, taking: 300)
         },
+        Case("a CPU quota of the leader is no slow link", ["paused m1"]) { period in
+            for index in 0..<3 { period.members[index].reads = probes(0.15) }
+            for index in 0..<4 { period.members[0].reads[index].seconds = 0.002 }
+            period.members[0].last?[.lateHeartbeats] = 40
+        },
         Case("this host is paused", []) { period in
             for index in 0..<3 { pause(&period.members[index]) }
             period.ownPauses = Array(probes(0.4).prefix(10))

@@ -42,7 +42,7 @@ extension LogDiagnosis {
             let row = failure.row.map { FatalLine.all[$0] } ?? .unknown
             let wasServing = failure.runs.contains { runs[$0].served != nil || !runs[$0].hasStart }
             let isOver = hasRecovered(after: last, of: runs) || position > 0
-            let verb = isOver ? (wasServing ? "crashed" : "did not start") : wasServing ? "has ended" : "does not start"
+            let verb = isOver ? (wasServing ? "ended" : "did not start") : wasServing ? "has ended" : "does not start"
             var episodes = failure.runs.map { outage(after: $0, of: runs) }
             // The latest line is the one to act on.
             episodes[episodes.count - 1].worst = 1
@@ -53,7 +53,7 @@ extension LogDiagnosis {
                 figures: "Its process ended in this way \(Self.times(episodes.count))."
                     + (isOver ? " A later start got further." : ""),
                 now: isOver ? "nothing, if \(member.name) is healthy now: etcd-playbook health" : row.now,
-                later: row.later, isNote: isOver && !wasServing, isOver: isOver)
+                later: row.later, isNote: isOver && (!wasServing || row.cause == .removed), isOver: isOver)
         }
     }
 

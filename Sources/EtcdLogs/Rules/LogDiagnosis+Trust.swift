@@ -49,7 +49,7 @@ extension LogDiagnosis {
             troubles[troubles.count - 1].explainsOthers = false
         }
         for (names, links) in blaming(links.filter { $0.fault == .otherCluster }) {
-            guard !links.contains(where: { link in names.contains { isExplained(link.episode, on: $0) } }) else {
+            guard !troubles.contains(where: { $0.finding.cause == .ownCluster && $0.finding.members == names }) else {
                 continue
             }
             add(

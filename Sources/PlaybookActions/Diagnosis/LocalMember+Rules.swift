@@ -7,9 +7,9 @@ import SystemTools
 
 /// Why the member of this host does not come up. The rules are pure functions of what was read, in their order.
 extension LocalMember {
-    /// Whether the cluster lists it, by its id, its URL or its name.
+    /// Whether the cluster lists it by its id, its URL or its name, or has done so before it was removed.
     package func isListed(in view: ClusterView) -> Bool {
-        listed(in: view) != nil || view.members.contains { $0.name == name }
+        listed(in: view) != nil || log?.cluster == view.id || view.members.contains { $0.name == name }
     }
 
     var name: String { settings.name }
@@ -23,7 +23,12 @@ extension LocalMember {
     /// - Returns: nil if the member runs, and nothing on this host is wrong.
     package func finding(in view: ClusterView?) -> Finding? {
         // A member that serves has started, whatever its settings say.
-        if view.flatMap(listed)?.isHealthy == true { return ofRoom }
+        if let view, let own = listed(in: view), own.isHealthy {
+            // One that has moved still reaches the others, but they cannot reach it. A host name is never foreign.
+            let hasMoved = own.peerURLs.allSatisfy { (try? EtcdEndpoint($0).host).map(isForeignAddress) == true }
+            let moved = hasMoved && process != nil ? ofIdentity(view) : nil
+            return moved?.cause == .addressChanged ? moved : ofRoom
+        }
         if let early = ofHost { return early }
         if let view, let identity = ofIdentity(view) { return identity }
         if let data = ofData(view) { return data }

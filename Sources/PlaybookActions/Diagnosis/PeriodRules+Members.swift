@@ -47,11 +47,16 @@ extension PeriodRules {
     }
 
     func paused(_ member: MemberFigures) -> Finding? {
-        guard member.pausedShare > 0.2, !member.wasRestarted else { return nil }
+        // A CPU quota pauses it too briefly for the pings. Its heartbeats are late, although its syncs are quick.
+        let late = member.counted?[.lateHeartbeats] ?? 0
+        let isThrottled = late >= 6 && member.counted?.logSyncs?.over(milliseconds: 64) == 0 && !slowReaders.isEmpty
+        guard member.pausedShare > 0.2 || isThrottled, !member.wasRestarted else { return nil }
         return Finding(
             .paused, [member.name], "the process of \(member.name) is paused or starved\(asLeader(member))",
-            figures: "It did not respond for \(Amount.percent(member.pausedShare)) of the time, for up to "
-                + "\(Amount.time(member.longestPause)). A network that loses the packets of this host looks the same.",
+            figures: member.pausedShare <= 0.2
+                ? "\(Amount.whole(late)) of its heartbeats left late, although no sync took over 64ms."
+                : "It did not respond for \(Amount.percent(member.pausedShare)) of the time, for up to "
+                    + "\(Amount.time(member.longestPause)). A network that loses the packets of this host looks the same.",
             now: moveAway(member) ?? "look for a CPU limit, swapping or steal time on its host",
             later: "give \(member.name) processors and memory of its own, without a CPU limit or swap")
     }

@@ -64,6 +64,8 @@ extension PeriodRules {
             return fast < period.view.quorum || fast < responding.count(where: { !$0.view.isLearner })
                 ? [] : [finding(leader, base, "the majority of its followers", now: check)]
         }
+        // If the leader is slow only at times, a follower's fastest reads may have missed its good moments.
+        guard !leader.readsSlowly else { return [] }
         return open.compactMap { member in
             guard let trip = member.distance.map({ $0 - base }), trip > 0.03 else { return nil }
             return finding(member, trip, "the leader", now: check)

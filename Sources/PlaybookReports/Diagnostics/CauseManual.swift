@@ -38,7 +38,7 @@ extension Cause {
         case .manyLogins:
             "A member gets three logins a second, or has logged ten slow ones. Measured, it is a note unless the member is slow."
         case .paused:
-            "Calls that need only a member's process took over 100 ms for a fifth of the time, while this host ran. In logs: a heartbeat was 2 s late without a slow sync, a leader noticed its successor only after 3 s, or the others heard nothing from a member that logged nothing."
+            "Calls that need only a member's process took over 100 ms for a fifth of the time, while this host ran; or reads are slow, and six of the leader's heartbeats were late despite quick syncs. In logs: a heartbeat was 2 s late without a slow sync, a leader noticed its successor only after 3 s, or the others heard nothing from a member that logged nothing."
         case .slowDisk: "Half of a member's log syncs took over 16 ms, or half of its commits over 32 ms."
         case .diskStalls:
             "One sync took over 512 ms, three took over 128 ms, or none ended, while the process responded. In logs: a sync took over 1 s. Such a sync before the observation is a note."
