@@ -7,6 +7,7 @@ import shutil
 import statistics
 import subprocess
 import sys
+import textwrap
 import time
 import urllib.request
 
@@ -219,3 +220,60 @@ def bench_writes(table, options, folder):
         options.rounds, lambda: change(ours), options.go and (lambda: change([options.go, server.endpoint, "load", source])))
     table.add("an import that changes 100,000 keys", "s", left, right, theirs="clientv3, plain transactions")
     server.stop()
+
+
+# The three hosts work at the same time, as in a rebuild.
+RESTORE_SCRIPT = """
+    for n in 1 2 3; do
+        (scp -q /opt/files/backup.db 10.0.0.$n: && ssh 10.0.0.$n sudo bash -e <<END
+    systemctl stop etcd
+    /opt/files/etcdutl snapshot restore backup.db --data-dir /var/lib/etcd/default --name m$n --initial-cluster $1 \\
+        --initial-advertise-peer-urls https://10.0.0.$n:2380 --bump-revision 1000000000 --mark-compacted 2>/dev/null
+    chown -R etcd: /var/lib/etcd/default
+    systemctl start --no-block etcd
+    END
+        ) &
+    done
+    wait
+    for n in 1 2 3; do until curl -fs -m 1 --cacert $ETCDCTL_CACERT --cert $ETCDCTL_CERT --key $ETCDCTL_KEY \\
+        https://10.0.0.$n:2379/health; do sleep 0.1; done; done
+    """
+
+
+def bench_rebuild(table, options, folder):
+    """On the test hosts, from three empty disks until all members serve."""
+    if os.geteuid() != 0 or not shutil.which("debootstrap"):
+        return print("Left out: the rebuild, because the test hosts need root and debootstrap", file=sys.stderr)
+    root, files = os.path.dirname(PLAYBOOKS), f"{folder}/files"
+    server, lab = Server(folder), f"{root}/Tests/Hosts/lab.sh"
+    env = dict(server.env, LAB=f"{root}/.tools/hosts", FILES=files)
+    fill(server, options, folder)
+    shell(f"""
+        mkdir -m 755 {files}; cd {files}; etcdctl snapshot save backup.db; cp {options.command} etcd-playbook
+        cp $(which etcd etcdutl) $(ldd etcd-playbook | awk '$3 ~ /\\/swift\\// {{ print $3 }}') .""", env)
+    server.stop()
+    members = ",".join(f"m{n}=https://10.0.0.{n}:2380" for n in (1, 2, 3))
+
+    def timed(*command):
+        for host in "m1", "m2", "m3":
+            measure([lab, "exec", host, "sh", "-c", "systemctl kill -s KILL etcd; systemctl stop etcd; "
+                     "rm -rf /var/lib/etcd/default ~admin/backup.db; install /opt/files/etcd /usr/bin"], env)
+        os.sync()
+        result = measure([lab, "exec", "op", "env", "LD_LIBRARY_PATH=/opt/files", *command], env)[:2]
+        count = measure([lab, "exec", "op", "etcdctl", "get", "--prefix", "/objects/", "--limit=1", "-w", "json"], env)[2]
+        if json.loads(count)["count"] != OBJECTS:
+            sys.exit("the rebuilt cluster does not have all keys")
+        return result
+
+    try:
+        measure([lab, "up"], env)
+        left, right = rounds(
+            options.rounds,
+            lambda: timed(
+                "/opt/files/etcd-playbook", "do", "rebuild", "from=/opt/files/backup.db", f"initial-cluster={members}",
+                "gone=m0", "--confirm", "rebuild", "--", "ssh", "{host}", "sudo"),
+            lambda: timed("bash", "-c", textwrap.dedent(RESTORE_SCRIPT), "restore", members))
+    finally:
+        measure([lab, "down"], env)
+    size = os.path.getsize(f"{files}/backup.db") / 1e6
+    table.add(f"rebuild of 3 members from {size:.0f} MB, until all serve", "s", left, right, theirs="ssh, scp, etcdutl")
