@@ -261,7 +261,8 @@ def whole_cluster():
     """All members go back to a backup, whose data directories are written on the operator's host."""
     on("op", "etcdctl put /in-backup yes; etcd-playbook snapshot save backup.db; etcdctl put /after-backup yes")
     each("systemctl stop etcd; mv /var/lib/etcd/default /var/lib/etcd/before-restore")
-    on("op", block("recovery.md", "--all-members"))
+    # The database of etcd 3.5 can still list the members that the previous trial added as learners.
+    on("op", block("recovery.md", "--all-members").rstrip() + " --" + rebuilds.peers(*MEMBERS))
     for host in MEMBERS:
         on("op", f"tar -C restored/{host}.etcd -c . | ssh {host} 'D=/var/lib/etcd/default; sudo mkdir -m 700 $D && "
            "sudo tar -C $D -x && sudo chown -R etcd: $D && sudo systemctl start --no-block etcd'")

@@ -173,7 +173,7 @@ def rebuild_two_hosts_gone():
 
 @trial
 def rebuild_all_disks_gone():
-    """The backup is encrypted, and only the operator's host has its key."""
+    """The backup is encrypted, and only the operator's host has its key. The members come from the backup."""
     write_some()
     saved = acknowledged()
     on("op", "rm -f rebuild.key; age-keygen -o rebuild.key\n"
@@ -264,13 +264,13 @@ def rebuild_full_disk():
 def rebuild_wrong_path():
     """A script installs where etcd does not look, so that etcd starts an empty cluster."""
     saved, later = backup_between_writes()
-    write("op", "wrong.sh", block("recovery.md", "stop_etcd()").replace("/srv/etcd", "/var/lib/etcd"))
+    write("op", "wrong.sh", block("recovery.md", "stop_etcd()").replace("/data/etcd", "/var/lib/etcd"))
     refused("from=backup.db go-back=true script=wrong.sh", "no etcd uses /var/lib/etcd on its host")
     crash(*MEMBERS)
     each(f"rm -r {DATA}/member")
     expect(rebuild("from=backup.db script=wrong.sh", 1), "does not run with the new data in m1:/var/lib/etcd")
     each("! systemctl is-active etcd && rm -r /var/lib/etcd/member")
-    write("op", "right.sh", block("recovery.md", "stop_etcd()").replace("/srv/etcd", DATA))
+    write("op", "right.sh", block("recovery.md", "stop_etcd()").replace("/data/etcd", DATA))
     rebuild("from=backup.db script=right.sh go-back=true")
     judge(MEMBERS, saved, later)
 

@@ -138,7 +138,7 @@ struct Rebuild: Action {
     private func expectDead(_ view: ClusterView, isResumed: Bool) throws(StepFailure) {
         if view.hasQuorum, !goBack { throw .stillServes }
         if !view.hasQuorum, view.voters.count(where: \.isReachable) >= view.quorum, !evenIfRepairable, !isResumed {
-            throw .onlyCutOff(view.voters.filter(\.isReachable).map(\.name))
+            throw .onlyCutOff(view.voters.filter(\.isReachable).map(\.name).sorted())
         }
     }
 

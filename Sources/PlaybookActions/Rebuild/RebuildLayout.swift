@@ -43,8 +43,8 @@ struct RebuildLayout: Sendable {
             member.isLearner = seen.isLearner
             return member
         }
-        let old = (live ?? listed)?.filter { !$0.name.isEmpty }.sorted { $0.name < $1.name }
-        (voters, gone) = (old?.filter { !$0.isLearner }, cluster.isRehearsal ? [] : step.gone)
+        let old = (live ?? listed)?.sorted { $0.name < $1.name }
+        (voters, gone) = (old?.filter(\.mayVote), cluster.isRehearsal ? [] : step.gone)
         for member in view?.members ?? [] where member.isReachable {
             responding[member.name] = member.status?.revision ?? 0
         }
@@ -53,9 +53,10 @@ struct RebuildLayout: Sendable {
         if step.initialCluster.isEmpty || cluster.isRehearsal {
             // A backup of another cluster must not send commands to the hosts of that cluster.
             let known = Set(left.flatMap { $0.peerURLs + $0.clientURLs }.map(MemberCommand.host))
-            guard live != nil || cluster.endpoints.contains(where: { known.contains($0.host) }) else {
+            let isListed = cluster.endpoints.contains { known.contains($0.host) } && !left.contains { $0.name.isEmpty }
+            guard live != nil || isListed else {
                 throw .noRebuild(
-                    "no member responds, and no backup lists members at these endpoints, so the hosts are unknown",
+                    "no member responds, and no backup names all members at these endpoints, so the hosts are unknown",
                     help: "list the members of the new cluster, as in initial-cluster=m1=https://10.0.0.1:2380")
             }
             hosts = left.map { RebuildHost(name: $0.name, peerURLs: $0.peerURLs, isKept: !$0.isLearner) }
@@ -83,14 +84,17 @@ struct RebuildLayout: Sendable {
 
     /// Refuses if an old voter would neither be stopped nor is known to be gone.
     func expectAllKnown() throws(StepFailure) {
-        let open = (voters ?? []).filter { voter in
-            !gone.contains(voter.name) && !hosts.contains { $0.isHost(of: voter) }
-        }.map(\.name)
+        let voters = voters ?? []
+        var open = voters.filter { voter in !gone.contains(voter.name) && !hosts.contains { $0.isHost(of: voter) } }
+        // Names that the list does not have stand for the members whose names it lacks.
+        let spare = gone.count { name in !voters.contains { $0.name == name } }
+        if open.count(where: \.name.isEmpty) <= spare { open.removeAll(where: \.name.isEmpty) }
         guard !open.isEmpty else { return }
+        let words = open.map { $0.name.isEmpty ? "the member at \($0.peerURLs.first ?? "")" : $0.name }
         throw .noRebuild(
-            "the old cluster also has \(open.joined(separator: ", ")), which this run would not stop",
+            "the old cluster also has \(words.joined(separator: ", ")), which this run would not stop",
             help: "add them to initial-cluster; or make sure that they stay off, and set gone="
-                + (gone + open).joined(separator: ","))
+                + (gone + open.map { $0.name.isEmpty ? "NAME" : $0.name }).joined(separator: ","))
     }
 
     private mutating func addCommands(_ command: MemberCommand, isRehearsal: Bool) throws(StepFailure) {
@@ -139,4 +143,9 @@ struct RebuildLayout: Sendable {
                 + "the new cluster, but could serve old data to clients that still have their addresses"
         ]
     }
+}
+
+extension DatabaseMember {
+    /// Some releases of etcd 3.5 store neither the name nor the promotion of an added member in the database.
+    var mayVote: Bool { !isLearner || name.isEmpty }
 }

@@ -195,7 +195,7 @@ extension RebuildRun {
         if layout.voters == nil {
             disks = try await fetch(stored.map(\.0))
             guard let newest = disks?.max(by: { $0.isOlder(than: $1) }) else { throw .noDisk }
-            layout.voters = newest.summary.members.filter { !$0.isLearner && !$0.name.isEmpty }
+            layout.voters = newest.summary.members.filter(\.mayVote)
             try layout.expectAllKnown()
         }
         let quorum = (layout.voters?.count ?? 0) / 2 + 1

@@ -170,6 +170,21 @@ struct RebuildTests {
         }
     }
 
+    @Test("A member that the backup lists without a name may be a voter, so it is not left out silently")
+    func unnamedMember() async throws {
+        try await RebuildHosts.with(.one) { hosts in
+            let url = try hosts.cluster.freePeerURL()
+            try await hosts.client { _ = try await $0.memberAdd(peerURLs: [url], isLearner: true) }
+            try await hosts.put("saved")
+            try await hosts.save("b.db")
+            try await hosts.destroy()
+            (try await hosts.rebuild("from=b.db")).expect(3, "the hosts are unknown")
+            (try await hosts.rebuild("from=b.db", hosts.initialCluster)).expect(3, "also has the member at \(url)")
+            (try await hosts.rebuild("from=b.db", hosts.initialCluster, "gone=m2")).expect(0)
+            try await hosts.expectKeys(["saved"])
+        }
+    }
+
     @Test("A script that installs to the wrong path fails the run, and leaves no empty cluster")
     func wrongPath() async throws {
         try await RebuildHosts.with(.one) { hosts in
