@@ -17,7 +17,7 @@ import time
 from growth import bench_growth, bench_sizes
 from harness import (
     Server, Table, certificate, measure, milliseconds, playbook, put_steps, rounds, with_processor)
-from incidents import bench_changes, bench_incident, bench_remote
+from incidents import bench_changes, bench_incident, bench_logs, bench_remote
 from operators import (
     bench_backup, bench_contexts, bench_defragmentation, bench_forwarded, bench_rebuild, bench_writes)
 
@@ -185,7 +185,7 @@ def bench_files(table, options, folder):
 PARTS = {
     "backup": bench_backup, "incident": bench_incident, "changes": bench_changes, "remote": bench_remote,
     "defragmentation": bench_defragmentation, "contexts": bench_contexts, "writes": bench_writes,
-    "forwarded": bench_forwarded, "rebuild": bench_rebuild,
+    "forwarded": bench_forwarded, "logs": bench_logs, "rebuild": bench_rebuild,
     "client": bench_client, "streams": bench_streams, "playbook": bench_playbook, "members": bench_members,
     "snapshot": bench_snapshot, "keys": bench_keys, "files": bench_files, "growth": bench_growth, "sizes": bench_sizes,
 }
