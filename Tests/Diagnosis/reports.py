@@ -8,6 +8,8 @@ divides them: the rules were written with the logs of one half, and counted on t
     partly     the cause, but with other members or beside a wrong problem; or a vague finding about the culprit
     no cause   only symptoms
     wrong      a problem that is not there, and not the cause
+
+It fails if a report is wrong, a cure fails or loses a key, a half has too few exact, or the calm cluster has a finding.
 """
 
 import argparse
@@ -31,6 +33,7 @@ from hosts import LAB, MEMBERS, eventually, on
 from report_lab import DATA, LIVE, REPORTS, Lab, LeftOut, issue, serving, set_up, settings, start, stop, together
 
 GRADES = ["exact", "partly", "no cause", "wrong"]
+LEAST_EXACT = 12  # of the 15 of a half
 SHUFFLED = random.Random(67).sample(REPORTS, len(REPORTS))
 HALVES = {"writing": SHUFFLED[:15], "counting": SHUFFLED[15:]}
 COMMAND = re.compile(r"(?:^ *|: )((?:sudo )?(?:etcd-playbook (?:do|init|run)|etcdctl|systemctl|chown|chmod) .*)", re.M)
@@ -259,6 +262,8 @@ def main():
                 failed.append(name)
     for half, count in counts.items():
         print(f"{half}: " + ", ".join(f"{count[name]} {name}" for name in GRADES))
+        if count.total() == len(HALVES[half]) and count["exact"] < LEAST_EXACT:
+            failed.append(f"{half} (fewer than {LEAST_EXACT} exact)")
     if failed:
         sys.exit("Failed: " + " ".join(failed))
 

@@ -55,7 +55,7 @@ def flapping_port(lab):
         time.sleep(2)
 
 
-@report("kelda/kelda#323", "with lower term", "paused", "m1", over=True)
+@report("kelda/kelda#323", "heartbeat on time", "paused", "m1", over=True)
 def crowded_host(lab):
     """The leader lost its office whenever many containers kept its host busy."""
     end = lab.limit_processor("m1", 3, 1000, busy=True)
