@@ -11,6 +11,9 @@ struct RebuildProof: Sendable {
     let run: RebuildRun
     let proof: RebuildWork.Proof
 
+    /// How long an init system or a kubelet may take until etcd has opened its database.
+    private static let timeToStart = Duration.seconds(60)
+
     private var client: EtcdClient { run.performer.context.client }
     private var reader: ClusterReader { run.performer.reader }
     private var hosts: [RebuildHost] { run.seen.layout.kept }
@@ -110,6 +113,8 @@ struct RebuildProof: Sendable {
     /// An endpoint of each member, once all of them have a leader.
     private func awaitMembers(of cluster: RestoredCluster) async throws(StepFailure) -> [EtcdEndpoint] {
         let end = ContinuousClock.now + run.limit
+        // An etcd that fails to start never responds, so its host is asked from time to time.
+        var nextCheck = ContinuousClock.now + Self.timeToStart
         var (candidates, found) = (Set(client.endpoints), [UInt64: EtcdEndpoint]())
         if let model = client.endpoints.first, model.socketPath == nil {
             candidates.formUnion(hosts.map { EtcdEndpoint(usesTLS: model.usesTLS, host: $0.address, port: model.port) })
@@ -126,7 +131,9 @@ struct RebuildProof: Sendable {
             let missing = hosts.filter { found[cluster.id(of: $0.name) ?? 0] == nil }
             guard !missing.isEmpty else { return hosts.compactMap { found[cluster.id(of: $0.name) ?? 0] } }
             let isLate = ContinuousClock.now >= end
-            if await !withoutNewData(missing.filter { isLate || foreign.contains($0.address) }).isEmpty {
+            let isDue = isLate || ContinuousClock.now >= nextCheck
+            if isDue { nextCheck = .now + Self.timeToStart }
+            if await !withoutNewData(missing.filter { isDue || foreign.contains($0.address) }).isEmpty {
                 try await stop(await withoutNewData(missing))
             }
             let names = missing.map(\.name).joined(separator: ", ")
