@@ -10,7 +10,7 @@ extension RebuildTests {
     func random() async throws {
         try await RebuildHosts.with(.threeElecting) { hosts in
             var model: [String: String] = [:]
-            for seed in Repetitions.first(2, of: UInt64(1)...20) {
+            for seed in Repetitions.first(3, of: UInt64(1)...20) {
                 var random = SeededGenerator(seed: seed)
                 let members = hosts.cluster.members.shuffled(using: &random)
                 try await write(&model, &random, through: members[1], hosts)
