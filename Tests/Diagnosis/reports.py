@@ -29,8 +29,9 @@ from pathlib import Path
 
 import reports_slow  # noqa: F401
 import reports_start  # noqa: F401
-from hosts import LAB, MEMBERS, eventually, on
 from report_lab import DATA, LIVE, REPORTS, Lab, LeftOut, issue, serving, set_up, settings, start, stop, together
+
+from hosts import LAB, MEMBERS, eventually, on
 
 GRADES = ["exact", "partly", "no cause", "wrong"]
 LEAST_EXACT = 12  # of the 15 of a half

@@ -2,8 +2,9 @@
 
 import time
 
-from hosts import MEMBERS, on
 from report_lab import CLIENTS, issue, process, report, serving, shift_clock, start, through
+
+from hosts import MEMBERS, on
 
 DISK = "slow-disk disk-stalls"
 

@@ -2,7 +2,6 @@
 
 import time
 
-from hosts import MEMBERS, on
 from report_lab import (
     CLIENTS,
     DATA,
@@ -18,6 +17,8 @@ from report_lab import (
     stop,
     usual_certificate,
 )
+
+from hosts import MEMBERS, on
 
 
 def try_start(*hosts, seconds=4):

@@ -226,8 +226,9 @@ def night():
     """m3 cannot start, because root owns its data directory. Its host finds the journal, and op is given all logs."""
     on("m3", "systemctl stop etcd; chown root /var/lib/etcd/default; systemctl start etcd", 1)
     try:
-        expect(on("m3", "etcd-playbook diagnose", 1), "problem[permission-denied]: m3", "Read: journalctl -u etcd.service")
-        expect(on("op", block("diagnose.md", "night.log.gz\netcd-playbook"), 1), "problem[permission-denied]: m3", "Timeline")
+        found = "problem[permission-denied]: m3"
+        expect(on("m3", "etcd-playbook diagnose", 1), found, "Read: journalctl -u etcd.service")
+        expect(on("op", block("diagnose.md", "night.log.gz\netcd-playbook"), 1), found, "Timeline")
     finally:
         on("m3", "chown etcd /var/lib/etcd/default; systemctl reset-failed etcd; systemctl restart etcd")
     eventually("op", "etcdctl endpoint health")

@@ -174,7 +174,7 @@ struct LogLine {
     private static func safe(_ bytes: Bytes) -> String {
         let start = bytes.prefix(400).before("value:").before("Val:").before("password:").before("token:")
             .before("(hex)")
-        let text = start.text.replacing(/:\/\/[^\/\s]*@/, with: "://…@")
+        let text = start.contains("@") ? start.text.replacing(/:\/\/[^\/\s]*@/, with: "://…@") : start.text
         return start.count < bytes.count ? text + "…" : text
     }
 }
