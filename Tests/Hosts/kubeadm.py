@@ -89,7 +89,7 @@ def rebuild_kubeadm():
         set_up()
         server = on("m1", "systemctl show -P InvocationID pod-kube-apiserver")
         create("saved")
-        command = confirmed(block("kubernetes-restore.md", "go-back=true"))
+        command = confirmed(block("kubernetes-restore.md", "script=kubeadm from="))
         backup = re.search(r"from=(\S+)", command)[1]
         on("m1", f"{NODE} etcd-playbook snapshot save {backup} --context this-node")
         create("later")
