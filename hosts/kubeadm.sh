@@ -1,6 +1,6 @@
 #!/bin/bash
 # For etcd as a static pod of kubeadm. steps.sh calls these three functions.
-# shellcheck disable=SC2034 # steps.sh reads data and owner
+# shellcheck disable=SC2034 # steps.sh reads data, owner and peers
 manifest=/etc/kubernetes/manifests/etcd.yaml
 parked=/etc/kubernetes/etcd.yaml.stopped
 
@@ -15,7 +15,7 @@ locate() {
     volume=$(awk '/^  volumes:/ { on = 1 } on && $1 == "path:" { path = $2 } on && /name: etcd-data$/ { print path }' "$file")
     [[ -n $mount && -n $volume && $inside/ == "$mount"/* ]] ||
         fail "--data-dir in $file is not in the volume etcd-data; write your own script"
-    data=$volume${inside#"$mount"}
+    data=$volume${inside#"$mount"} peers=$(sed -nE 's/^\s*- --initial-advertise-peer-urls=//p' "$file")
     owner=$(awk '$1 == "runAsUser:" { user = $2 } $1 == "runAsGroup:" { group = $2 } END { print user + 0 ":" group + 0 }' "$file")
 }
 

@@ -2,7 +2,8 @@
 # The commands of the action rebuild on one host. The action sends this file to `bash -s -- COMMAND`, after the variables
 # cluster and stamp, and after a script such as systemd.sh, which defines:
 #
-#   locate       sets data to the data directory; optionally owner, and wal to a separate directory of the log
+#   locate       sets data to the data directory; optionally owner, wal to a separate directory of the log, and
+#                peers to the peer URLs in the settings of etcd
 #   stop_etcd    stops etcd, and waits for that
 #   start_etcd   starts etcd, without waiting until it serves
 #
@@ -32,6 +33,8 @@ check() {
     echo "directory $data"
     echo "free $((free))"
     echo "size $(stat -c %s "$data/member/snap/db" 2>/dev/null || echo 0)"
+    echo "peers $peers"
+    echo "rebuilt $(cat "$data/member/rebuilt-at" 2>/dev/null)"
     if is_running; then echo "running yes"; else echo "running no"; fi
 }
 
@@ -64,9 +67,10 @@ send() {
         [ "$(stat -c %s "$staged/$name")" = "$size" ] || fail "the transfer of $name was cut off"
     done
     [ "$name" = end ] || fail "the transfer was cut off"
+    echo "${stamp:?}" >"$staged/rebuilt-at"
     echo "$cluster" >"$staged/rebuilt-as"
     chown -R "${owner:-$(stat -c %u:%g "$data")}" "$staged"
-    sync "$staged"/{rebuilt-as,snap,wal,.}
+    sync "$staged"/{rebuilt-at,rebuilt-as,snap,wal,.}
     trap - EXIT
 }
 
@@ -107,7 +111,7 @@ install() {
     if [ -n "$wal" ]; then echo "log $wal/before-$stamp"; fi
 }
 
-data='' wal='' owner=''
+data='' wal='' owner='' peers=''
 locate </dev/null >&2
 [[ $data == /* ]] || fail "the settings of etcd have no absolute path of a data directory; set data-dir there"
 staged=$data/member.new

@@ -1,6 +1,6 @@
 #!/bin/bash
 # For etcd as a systemd unit. ETCD_UNIT selects another unit than etcd.service. steps.sh calls these three functions.
-# shellcheck disable=SC2034 # steps.sh reads data, wal and owner
+# shellcheck disable=SC2034 # steps.sh reads data, wal, owner and peers
 unit=${ETCD_UNIT:-etcd.service}
 
 # Prints the unit's environment variables as NAME=VALUE. Later lines take precedence, as in systemd.
@@ -41,6 +41,7 @@ locate() {
         fail "$unit sets force-new-cluster, which would remove the other members; remove that setting"
     fi
     data=$(setting data-dir) wal=$(setting wal-dir) owner=$(systemctl show -P User "$unit")
+    peers=$(setting initial-advertise-peer-urls),$(setting listen-peer-urls)
     owner=${owner:-root}:$(systemctl show -P Group "$unit")
 }
 

@@ -4,7 +4,7 @@ extension HostScript {
     static let kubeadm = #"""
         #!/bin/bash
         # For etcd as a static pod of kubeadm. steps.sh calls these three functions.
-        # shellcheck disable=SC2034 # steps.sh reads data and owner
+        # shellcheck disable=SC2034 # steps.sh reads data, owner and peers
         manifest=/etc/kubernetes/manifests/etcd.yaml
         parked=/etc/kubernetes/etcd.yaml.stopped
 
@@ -19,7 +19,7 @@ extension HostScript {
             volume=$(awk '/^  volumes:/ { on = 1 } on && $1 == "path:" { path = $2 } on && /name: etcd-data$/ { print path }' "$file")
             [[ -n $mount && -n $volume && $inside/ == "$mount"/* ]] ||
                 fail "--data-dir in $file is not in the volume etcd-data; write your own script"
-            data=$volume${inside#"$mount"}
+            data=$volume${inside#"$mount"} peers=$(sed -nE 's/^\s*- --initial-advertise-peer-urls=//p' "$file")
             owner=$(awk '$1 == "runAsUser:" { user = $2 } $1 == "runAsGroup:" { group = $2 } END { print user + 0 ":" group + 0 }' "$file")
         }
 
@@ -47,7 +47,8 @@ extension HostScript {
         # The commands of the action rebuild on one host. The action sends this file to `bash -s -- COMMAND`, after the variables
         # cluster and stamp, and after a script such as systemd.sh, which defines:
         #
-        #   locate       sets data to the data directory; optionally owner, and wal to a separate directory of the log
+        #   locate       sets data to the data directory; optionally owner, wal to a separate directory of the log, and
+        #                peers to the peer URLs in the settings of etcd
         #   stop_etcd    stops etcd, and waits for that
         #   start_etcd   starts etcd, without waiting until it serves
         #
@@ -77,6 +78,8 @@ extension HostScript {
             echo "directory $data"
             echo "free $((free))"
             echo "size $(stat -c %s "$data/member/snap/db" 2>/dev/null || echo 0)"
+            echo "peers $peers"
+            echo "rebuilt $(cat "$data/member/rebuilt-at" 2>/dev/null)"
             if is_running; then echo "running yes"; else echo "running no"; fi
         }
 
@@ -109,9 +112,10 @@ extension HostScript {
                 [ "$(stat -c %s "$staged/$name")" = "$size" ] || fail "the transfer of $name was cut off"
             done
             [ "$name" = end ] || fail "the transfer was cut off"
+            echo "${stamp:?}" >"$staged/rebuilt-at"
             echo "$cluster" >"$staged/rebuilt-as"
             chown -R "${owner:-$(stat -c %u:%g "$data")}" "$staged"
-            sync "$staged"/{rebuilt-as,snap,wal,.}
+            sync "$staged"/{rebuilt-at,rebuilt-as,snap,wal,.}
             trap - EXIT
         }
 
@@ -152,7 +156,7 @@ extension HostScript {
             if [ -n "$wal" ]; then echo "log $wal/before-$stamp"; fi
         }
 
-        data='' wal='' owner=''
+        data='' wal='' owner='' peers=''
         locate </dev/null >&2
         [[ $data == /* ]] || fail "the settings of etcd have no absolute path of a data directory; set data-dir there"
         staged=$data/member.new
@@ -170,7 +174,7 @@ extension HostScript {
     static let systemd = #"""
         #!/bin/bash
         # For etcd as a systemd unit. ETCD_UNIT selects another unit than etcd.service. steps.sh calls these three functions.
-        # shellcheck disable=SC2034 # steps.sh reads data, wal and owner
+        # shellcheck disable=SC2034 # steps.sh reads data, wal, owner and peers
         unit=${ETCD_UNIT:-etcd.service}
 
         # Prints the unit's environment variables as NAME=VALUE. Later lines take precedence, as in systemd.
@@ -211,6 +215,7 @@ extension HostScript {
                 fail "$unit sets force-new-cluster, which would remove the other members; remove that setting"
             fi
             data=$(setting data-dir) wal=$(setting wal-dir) owner=$(systemctl show -P User "$unit")
+            peers=$(setting initial-advertise-peer-urls),$(setting listen-peer-urls)
             owner=${owner:-root}:$(systemctl show -P Group "$unit")
         }
 

@@ -56,8 +56,11 @@ struct RebuildLayout: Sendable {
             let isListed = cluster.endpoints.contains { known.contains($0.host) } && !left.contains { $0.name.isEmpty }
             guard live != nil || isListed else {
                 throw .noRebuild(
-                    "no member responds, and no backup names all members at these endpoints, so the hosts are unknown",
-                    help: "list the members of the new cluster, as in initial-cluster=m1=https://10.0.0.1:2380")
+                    "no member responds"
+                        + (listed == nil ? "" : ", and the backup does not name all members at these endpoints")
+                        + ", so the hosts are unknown",
+                    help: "list the members of the new cluster, as in initial-cluster=m1=https://10.0.0.1:2380. If an "
+                        + "earlier rebuild was interrupted, run etcd-playbook resume instead")
             }
             hosts = left.map { RebuildHost(name: $0.name, peerURLs: $0.peerURLs, isKept: !$0.isLearner) }
         } else {

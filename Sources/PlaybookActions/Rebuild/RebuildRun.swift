@@ -101,7 +101,14 @@ struct RebuildRun: Sendable {
                 await host.run(phase.rawValue, script, within: limit, performer) { try await transfer(host, $0) }
             }
             // A copy changes nothing that etcd uses. The other commands can fail halfway.
-            if phase != .send, let failure = Self.failure(.unknown, replies) { throw failure }
+            if phase != .send, var failure = Self.failure(.unknown, replies) {
+                if Task.isCancelled { failure.message = "interrupted while the commands on the hosts were running" }
+                failure.help =
+                    phase == .stop
+                    ? "etcd may be stopped on all hosts. Resume to finish the rebuild, or start etcd to keep the old data"
+                    : "etcd may be stopped, and some hosts may have the new data. Resume to finish the rebuild"
+                throw failure
+            }
             return replies
         }
         if let failure = Self.failure(.failed, replies) { throw failure }
@@ -159,7 +166,10 @@ extension RebuildRun {
             if !layout.hasStopped { (failure.help, failure.next) = ("correct the cause, then run this again", .newRun) }
             throw failure
         }
-        guard !layout.hasStopped, !performer.reader.isRehearsal else { return checks }
+        guard !performer.reader.isRehearsal else { return checks }
+        try expectNoLaterRebuild(checks)
+        guard !layout.hasStopped else { return checks }
+        try expectOwnPeerURLs(checks)
         for (host, check) in zip(layout.hosts, checks)
         where host.isOld(in: layout) && layout.responding[host.name] != nil && !check.isRunning {
             throw .noRebuild(
@@ -175,6 +185,36 @@ extension RebuildRun {
         let disks = seen.serves ? [] : try await expectNoRepair(checks)
         if seen.backup == nil, disks.isEmpty { try await expectUsableDisk(checks) }
         return checks
+    }
+
+    /// The operator has confirmed the loss of the old cluster, and not that of one which was built since then.
+    private func expectNoLaterRebuild(_ checks: [RebuildHost.Reply]) throws(StepFailure) {
+        for (host, check) in zip(seen.layout.hosts, checks) {
+            // A stamp in the future is from a wrong clock, and must not block a new run.
+            guard let stamp = check.facts["rebuilt"], stamp > seen.script.stamp, stamp <= Timestamp.now().stamp else {
+                continue
+            }
+            throw .noRebuild(
+                "\(host.name) was rebuilt by another run, at \(stamp), after this run had begun",
+                help: "this run is obsolete. If you still need a rebuild, start a new one and read its plan")
+        }
+    }
+
+    /// With a typing error in a peer URL, the new members would never reach each other. A host can have several names, so
+    /// only the scheme and the port are compared.
+    private func expectOwnPeerURLs(_ checks: [RebuildHost.Reply]) throws(StepFailure) {
+        func form(_ url: String) -> String? {
+            url.wholeMatch(of: /(https?):\/\/.*(:[0-9]+)/).map { String($0.1 + $0.2) }
+        }
+        for (host, check) in zip(seen.layout.hosts, checks) where host.isKept && !step.initialCluster.isEmpty {
+            let own = (check.facts["peers"] ?? "").split(separator: ",").map(String.init)
+            guard let first = own.first, own.allSatisfy({ form($0) != nil }),
+                let wrong = host.peerURLs.first(where: { url in !own.contains { form($0) == form(url) } })
+            else { continue }
+            throw .noRebuild(
+                "initial-cluster gives \(host.name) the peer URL \(wrong), but etcd on its host is configured for \(first)",
+                help: "correct the scheme and the port in initial-cluster, or in the settings of etcd")
+        }
     }
 
     /// A member that still responds may have its data only in memory, so none is stopped before one disk was read.

@@ -214,6 +214,40 @@ struct RebuildTests {
         }
     }
 
+    @Test("resume does not replace a cluster that a later run has rebuilt")
+    func obsoleteRun() async throws {
+        try await RebuildHosts.with(.one) { hosts in
+            try await hosts.save("b.db")
+            let (script, runs) = (try hosts.folder.read("own.sh"), hosts.folder.file("state/etcd-playbook/runs"))
+            let earlier = Set((try? namesInFolder(runs)) ?? [])
+            try hosts.folder.write(script + "\nstop_etcd() { false; }", to: "own.sh")
+            (try await hosts.rebuild("from=b.db", "go-back=true")).expect(5, "start etcd to keep the old data")
+            let journal = try #require(try namesInFolder(runs).first { !earlier.contains($0) })
+            try hosts.folder.write(script, to: "own.sh")
+            // Runs are told apart by the second in which they began.
+            try await Task.sleep(for: .seconds(1))
+            (try await hosts.rebuild("from=b.db", "go-back=true")).expect(0)
+            try await hosts.put("precious")
+            let id = String(journal.prefix { $0 != "." })
+            (try await hosts.tool(["resume", id, "--confirm", "rebuild"])).expect(4, "was rebuilt by another run")
+            try await hosts.expectKeys(["precious"])
+        }
+    }
+
+    @Test("A peer URL with another scheme or port than the member's settings is refused")
+    func wrongPeerURL() async throws {
+        try await RebuildHosts.with(.one) { hosts in
+            try await hosts.save("b.db")
+            try await hosts.destroy()
+            let (script, url) = (try hosts.folder.read("own.sh"), hosts.cluster.members[0].peerURL)
+            try hosts.folder.write(script.replacing("locate() {", with: "locate() { peers=\(url);"), to: "own.sh")
+            let secure = hosts.initialCluster.replacing("http:", with: "https:")
+            (try await hosts.rebuild("from=b.db", secure)).expect(3, "is configured for \(url)")
+            try expectNoStop(hosts)
+            (try await hosts.rebuild("from=b.db", hosts.initialCluster)).expect(0)
+        }
+    }
+
     @Test("rehearse drills the shipped playbook on a copy, and reports the time of the recovery")
     func rehearsal() async throws {
         try await RebuildHosts.with(.one) { hosts in
