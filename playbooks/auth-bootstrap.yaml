@@ -3,8 +3,8 @@ version: 2
 name: auth-bootstrap
 description: Create roles and users, then enable authentication.
 
-# Run it as root from the start (--user root, or username and password in the cluster's settings). The login is not used
-# while authentication is off, so the same command works again afterwards.
+# Run it as root from the start (--user root, or username and password in the cluster's settings). The credentials are not
+# used while authentication is off, so the same command works again afterwards.
 
 steps:
   - id: health

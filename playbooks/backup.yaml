@@ -1,13 +1,13 @@
 # yaml-language-server: $schema=../schemas/playbook.schema.json
 version: 2
 name: backup
-description: Save a verified snapshot and keep the newest ones.
+description: Save a verified snapshot and delete old snapshots.
 
 inputs:
   folder:
     type: path
     default: backups
-    description: The folder that holds the snapshots, or s3://BUCKET/FOLDER.
+    description: The directory that holds the snapshots, or s3://BUCKET/PREFIX.
   keep:
     type: integer
     default: 8
@@ -16,7 +16,7 @@ inputs:
     type: list
     of: string
     default: []
-    description: The public keys of age, as in age1…, that can decrypt the snapshots; none for snapshots that are not encrypted.
+    description: The age public keys, such as age1…, that can decrypt the snapshots; none for snapshots that are not encrypted.
   notify:
     type: string
     default: ""

@@ -2,10 +2,10 @@
 # For the end of a restore; docs/kubernetes-restore.md describes the steps before it.
 #
 # After a restore, kubectl shows nodes and pods as ready because the snapshot says so. Only new writes prove that the
-# control plane works. Each of its programs renews a lease every few seconds, and this playbook waits for that.
+# control plane works. Each of its components renews a lease every few seconds, and this playbook waits for that.
 version: 2
 name: check-control-plane
-description: Check that the control plane of Kubernetes works with this etcd.
+description: Check that the Kubernetes control plane works with this etcd.
 
 inputs:
   prefix:
@@ -15,7 +15,7 @@ inputs:
   wait:
     type: duration
     default: 2m
-    description: How long to wait for each program.
+    description: How long to wait for each component.
 
 steps:
   - name: Every member is healthy

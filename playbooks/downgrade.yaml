@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schemas/playbook.schema.json
 version: 2
 name: downgrade
-description: Go back to an older release of etcd, one member at a time, the leader last.
+description: Go back to an older version of etcd, one member at a time, the leader last.
 
 # Without a command, the run tells you what to do for each member. If it ends early, resume it or run it again: members
 # that are done are skipped. See docs/upgrading.md.
@@ -10,16 +10,16 @@ inputs:
   to:
     type: string
     required: true
-    description: The previous minor version, such as 3.5, or an older release of the same one, such as 3.5.26.
+    description: The previous minor version, such as 3.5, or an older patch of the current version, such as 3.5.26.
   command:
     type: list
     of: string
     default: []
-    description: Installs the older release on {host}, and restarts etcd there. It needs --allow-command.
+    description: Installs the older version on {host}, and restarts etcd there. It needs --allow-command.
   backups:
     type: path
     default: backups
-    description: The folder for a snapshot before the first change.
+    description: The directory for a snapshot before the first change.
   member_timeout:
     type: duration
     default: 2h
@@ -45,7 +45,7 @@ steps:
     timeout: 30m
 
   - id: prepare
-    name: Let members of the older release join
+    name: Let members of the older version join
     action: downgrade
     needs: [backup]
     with: {enable: "${{ inputs.to }}"}
@@ -62,19 +62,19 @@ steps:
         with: {max-lag: 1000}
         retry: {attempts: 15, backoff: 2s, on: [failed, unreachable, timed-out]}
 
-      - name: Wait until the member runs the older release
+      - name: Wait until the member runs the older version
         action: pause
         when: len(inputs.command) == 0
         with:
           message: >-
             Install etcd ${{ steps.check.outputs.install }} on the host of ${{ member.name }} (${{ member.client_url }}),
-            which runs ${{ member.version }}. Remove flags that the older release does not know, then restart etcd there,
-            with the same data folder. From 3.5 to 3.4, add --next-cluster-version-compatible.
+            which runs ${{ member.version }}. Remove flags that the older version does not know, then restart etcd there,
+            with the same data directory. From 3.5 to 3.4, add --next-cluster-version-compatible.
           until: inputs.to in [member(member.id).version, member(member.id).minor_version] and member(member.id).healthy
           interval: 2s
         timeout: ${{ inputs.member_timeout }}
 
-      - name: Restart the member with the older release
+      - name: Restart the member with the older version
         action: restart
         when: len(inputs.command) > 0
         with:
@@ -96,7 +96,7 @@ steps:
     with: {max-lag: 1000}
     retry: {attempts: 15, backoff: 2s, on: [failed, unreachable, timed-out]}
 
-  - name: The whole cluster works as the older release
+  - name: The whole cluster runs the older version
     action: check-release
     needs: [healthy]
     with: {release: "${{ inputs.to }}"}

@@ -9,18 +9,18 @@ description: Weekly maintenance of the etcd of a Kubernetes control plane, as ro
 # There is no compaction step, because the API server compacts etcd every five minutes.
 #
 # A snapshot contains all Secrets of the cluster, unencrypted unless the API server encrypts them. Only its owner
-# can read the file; choose a folder that other users cannot access, or encrypt the snapshots.
+# can read the file; choose a directory that other users cannot access, or encrypt the snapshots.
 
 inputs:
   endpoints:
     type: list
     of: url
     required: false
-    description: The client URLs of the members; by default those of ETCDCTL_ENDPOINTS or of this node.
+    description: The client URLs of the members; by default from ETCDCTL_ENDPOINTS or from this node.
   pki:
     type: path
     default: /etc/kubernetes/pki/etcd
-    description: The folder with etcd's certificates, if endpoints is set.
+    description: The directory with etcd's certificates, if endpoints is set.
   voters:
     type: integer
     required: false
@@ -28,12 +28,12 @@ inputs:
   backups:
     type: path
     default: /var/backups/etcd
-    description: The folder that holds the snapshots, or s3://BUCKET/FOLDER with a folder for each node.
+    description: The directory that holds the snapshots, or s3://BUCKET/PREFIX with a prefix for each node.
   encrypt_for:
     type: list
     of: string
     default: []
-    description: The public keys of age, as in age1…, that can decrypt the snapshots; none by default.
+    description: The age public keys, such as age1…, that can decrypt the snapshots; none by default.
   keep:
     type: integer
     default: 8
@@ -46,7 +46,7 @@ inputs:
     type: size
     default: 3GiB
     # The kubelet restarts an etcd that does not respond for two minutes.
-    description: Skip members with more data than this, because they would be away for too long.
+    description: Skip members with more data than this, because they would be unavailable for too long.
   allow_downtime:
     type: boolean
     required: false

@@ -38,7 +38,7 @@ inputs:
     type: list
     of: string
     default: [ssh, "{host}", sudo]
-    description: Runs its further arguments as root on {host}.
+    description: Runs its remaining arguments as root on {host}.
 
 steps:
   # For an encrypted backup, add decrypt-with: {file: age.key}.

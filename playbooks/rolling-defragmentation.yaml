@@ -11,7 +11,7 @@ inputs:
   member_timeout:
     type: duration
     default: 3m
-    description: The time limit for one member.
+    description: The timeout for one member.
   notify:
     type: string
     default: ""

@@ -25,11 +25,11 @@ inputs:
   backup:
     type: path
     default: backups
-    description: The folder for a snapshot before the first change.
+    description: The directory for a snapshot before the first change.
 
 steps:
   - id: backup
-    name: Keep a snapshot of how it was
+    name: Take a snapshot first
     action: snapshot
     with: {to: "${{ inputs.backup }}/space-recovery-${{ run.stamp }}.db"}
     timeout: 10m

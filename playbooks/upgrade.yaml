@@ -10,16 +10,16 @@ inputs:
   to:
     type: string
     required: true
-    description: The release to upgrade to, such as 3.6 or 3.5.30.
+    description: The version to upgrade to, such as 3.6 or 3.5.30.
   command:
     type: list
     of: string
     default: []
-    description: Installs the new release on {host}, and restarts etcd there. It needs --allow-command.
+    description: Installs the new version on {host}, and restarts etcd there. It needs --allow-command.
   backups:
     type: path
     default: backups
-    description: The folder for a snapshot before the first change.
+    description: The directory for a snapshot before the first change.
   member_timeout:
     type: duration
     default: 2h
@@ -51,21 +51,21 @@ steps:
         with: {max-lag: 1000}
         retry: {attempts: 15, backoff: 2s, on: [failed, unreachable, timed-out]}
 
-      - name: Wait until the member runs the new release
+      - name: Wait until the member runs the new version
         action: pause
         when: len(inputs.command) == 0
         with:
           message: >-
             Install etcd ${{ steps.check.outputs.install }}, or a later ${{ steps.check.outputs.minor_version }} release, on
             the host of ${{ member.name }} (${{ member.client_url }}), which runs ${{ member.version }}. Then restart etcd
-            there, with the same data folder.
+            there, with the same data directory.
           until: >-
             member(member.id).version >= inputs.to and
             member(member.id).minor_version == steps.check.outputs.minor_version and member(member.id).healthy
           interval: 2s
         timeout: ${{ inputs.member_timeout }}
 
-      - name: Restart the member with the new release
+      - name: Restart the member with the new version
         action: restart
         when: len(inputs.command) > 0
         with:
@@ -87,7 +87,7 @@ steps:
     with: {max-lag: 1000}
     retry: {attempts: 15, backoff: 2s, on: [failed, unreachable, timed-out]}
 
-  - name: The whole cluster works as the new release
+  - name: The whole cluster runs the new version
     action: check-release
     needs: [health]
     with: {release: "${{ inputs.to }}"}

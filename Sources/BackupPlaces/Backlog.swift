@@ -60,8 +60,8 @@ actor Backlog {
             let secret = await FileThread.shared.run { try? file.read(from: range.lowerBound, count: range.count) }
             if let secret, let bytes = Sealing.open(secret[...], key: key, nonce: nonce) { return bytes }
             throw BackupProblem(
-                .place, "a part of the backup waited in \(UnnamedFile.folder), and cannot be read again",
-                advice: "check that disk, or set TMPDIR to another one")
+                .place, "part of the backup was buffered in \(UnnamedFile.folder) and cannot be read back",
+                advice: "check that disk, or set TMPDIR to another disk")
         }
     }
 

@@ -43,7 +43,7 @@ package enum BackupAddress: Sendable, Hashable, CustomStringConvertible {
         else { return nil }
         return
             "\(first) is on this host, at \(absolutePath("."))/\(first); for another host, write rclone:REMOTE:PATH, "
-            + "and for this one begin the path with ./"
+            + "and for a local file, begin the path with ./"
     }
 
     /// The name of the file in its place.
@@ -95,7 +95,7 @@ package enum BackupAddress: Sendable, Hashable, CustomStringConvertible {
         }
         if name.isEmpty || name.hasSuffix("/") { return "the address names no object; write s3://\(bucket)/NAME" }
         if name.contains("//") || name.split(separator: "/").contains(where: { $0 == "." || $0 == ".." }) {
-            return "the name \"\(name)\" has an empty part, \".\" or \"..\", which not every store accepts"
+            return "the name \"\(name)\" has an empty part, \".\" or \"..\", which some object storage services reject"
         }
         return name.utf8.count > 1_024 ? "the name is longer than 1,024 bytes" : nil
     }

@@ -212,7 +212,7 @@ extension BackupFolder {
     }
 
     /// Why a backup in a folder further down is not used.
-    package static let furtherDown = "is in a folder further down; to use it, name that folder"
+    package static let furtherDown = "is in a subdirectory; to use it, specify that directory"
 
     static func isNameOfSnapshot(_ name: String) -> Bool { name.contains(/\.db(\.(zst|gz|zip|age))*$/) }
 }

@@ -53,7 +53,7 @@ package struct BackupProblem: Error, Sendable, Equatable {
 
     /// A temporary copy cannot be written.
     init(temporary problem: FileProblem) {
-        self.init(.database(.unwritable), "\(problem)", advice: "set TMPDIR to a folder with more space")
+        self.init(.database(.unwritable), "\(problem)", advice: "set TMPDIR to a directory with more space")
     }
 
     /// A place that may work again later.

@@ -26,7 +26,7 @@ package struct BackupReader: Sendable {
         guard identities.isEmpty else { return }
         throw unusedKey
             ?? BackupProblem(
-                .configuration, "\(name) has no secret key of age", advice: "use the file that age-keygen wrote")
+                .configuration, "\(name) contains no age secret key", advice: "use the file that age-keygen wrote")
     }
 
     /// A single file as one of this host.
@@ -151,24 +151,24 @@ package struct BackupReader: Sendable {
         case .wrongKey where identities.isEmpty:
             BackupProblem(
                 .configuration, "\(name) is encrypted, and no key is given",
-                advice: "name the file with the secret key that age-keygen made: --decrypt-with FILE, "
+                advice: "pass the secret key file from age-keygen: --decrypt-with FILE, "
                     + "or in a playbook decrypt-with: FILE")
         case .wrongKey:
             BackupProblem(
                 .configuration,
-                "\(name) is encrypted for other keys than the given ones" + (unusedKey.map { "; \($0.message)" } ?? ""),
+                "\(name) is not encrypted for any of the given keys" + (unusedKey.map { "; \($0.message)" } ?? ""),
                 advice: unusedKey?.advice ?? "use the secret key that belongs to one of its recipients")
         case .foreignKey(let kind):
             BackupProblem(
-                .configuration, "\(name) is encrypted with \(kind.words), which only the program age can use",
+                .configuration, "\(name) is encrypted with \(kind.words), which only the age tool can use",
                 advice: kind.advice(decrypting: name))
         case .armor(let line):
             BackupProblem(
-                .damaged, "\(name) is damaged: line \(line) is not as age --armor writes it",
+                .damaged, "\(name) is corrupt: line \(line) is not valid age --armor output",
                 advice: "if the text was pasted, remove indentation and added lines; otherwise use another backup")
         case .damaged, .notEncrypted:
             BackupProblem(
-                .damaged, "\(name) is damaged: a part of it was changed, or its end is missing",
+                .damaged, "\(name) is corrupt: a part of it was changed, or its end is missing",
                 advice: "use another backup")
         }
     }

@@ -103,8 +103,14 @@ package struct BackupSeries: Sendable {
                 asked.count - surplus.count,
                 "with a higher revision than the cluster has: it was restored, or has lost data"
             ),
-            (found.count - own.count - unread, "of another cluster, or of this one before a restore"),
-            (unread, "that another program wrote, or that cannot be read, as a compressed one without room in TMPDIR"),
+            (found.count - own.count - unread, "from another cluster, or from this cluster before a restore"),
+            (
+                unread,
+                """
+                that another program wrote, or that cannot be read, for example because TMPDIR has no space to \
+                decompress it
+                """
+            ),
         ]
         var result: [Surplus] = []
         for file in alike.sorted(by: { $0.name < $1.name }) where surplus.contains("\(address(of: file.name))") {
@@ -119,7 +125,7 @@ package struct BackupSeries: Sendable {
 
     private static func notes(_ others: [(count: Int, reason: String)]) -> [String] {
         others.filter { $0.count > 0 }.map {
-            "retention leaves alone \(HumanValue.count($0.count, "file")) \($0.reason)"
+            "retention does not delete \(HumanValue.count($0.count, "file")) \($0.reason)"
         }
     }
 

@@ -27,7 +27,7 @@ extension ClusterObserver {
         let old = view.members.filter { $0.version.map { !ServerVersion.has(["3.4.31", "3.5.13"], $0) } ?? false }
         guard let version = old.first?.version, let line = TargetRelease(minorOf: version)?.line else { return nil }
         return
-            "the API server of Kubernetes cannot serve lists from its cache, because \(names(old)) runs etcd \(version): "
+            "the Kubernetes API server cannot serve lists from its cache, because \(names(old)) runs etcd \(version): "
             + "upgrade to \(ServerVersion.newest(of: line))"
     }
 
@@ -47,7 +47,7 @@ extension ClusterObserver {
         let share = Double(bytes) / Double(sample.keyValues.count) * Double(sample.count) / Double(used)
         guard share > 0.5 else { return nil }
         return
-            "\(sample.count) events of Kubernetes fill about \(min(Int(share * 100), 100))% of the database: shorten "
+            "\(sample.count) Kubernetes events fill about \(min(Int(share * 100), 100))% of the database: shorten "
             + "--event-ttl of the API server, or give them their own etcd with --etcd-servers-overrides"
     }
 

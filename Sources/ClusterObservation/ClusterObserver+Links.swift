@@ -140,6 +140,9 @@ extension ClusterView {
     package func slowerDisk(of member: MemberView) -> String? {
         guard let disk = member.disk, let own = leader?.disk, disk.isMuchSlower(than: own) else { return nil }
         func words(_ disk: DiskSpeed) -> String { "\(Int((disk.mean / .milliseconds(1)).rounded(.up)))ms" }
-        return "the disk of \(member.reference) takes \(words(disk)) for a sync, that of the leader \(words(own))"
+        return """
+            the disk of \(member.reference) takes \(words(disk)) per fsync, while the leader's disk takes \
+            \(words(own))
+            """
     }
 }

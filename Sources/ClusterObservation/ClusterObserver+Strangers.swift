@@ -41,13 +41,19 @@ extension ClusterObserver {
                 let known = try await client.peerURLs(knownAt: endpoint, options: .timeout(limit))
                 guard known.isDisjoint(with: others) else { return nil }
                 return
-                    "the member at \(url) belongs to another cluster: it was started with --initial-cluster-state new, "
-                    + "or with an old data folder; stop it, empty its data folder and start it with --initial-cluster-state existing"
+                    """
+                    the member at \(url) belongs to another cluster: it was started with --initial-cluster-state new, \
+                    or with an old data directory; stop it, empty its data directory and start it with \
+                    --initial-cluster-state existing
+                    """
             } catch {
                 guard error.outcome == .notSent, error.code != .tls else { continue }
                 return
-                    "nothing responds at \(url); if etcd exits there immediately, it was started before member-add, or its "
-                    + "data folder was not empty: empty it and start etcd again with --initial-cluster-state existing"
+                    """
+                    nothing responds at \(url); if etcd exits there immediately, it was started before member-add, or \
+                    its data directory was not empty: empty it and start etcd again with --initial-cluster-state \
+                    existing
+                    """
             }
         }
         return nil

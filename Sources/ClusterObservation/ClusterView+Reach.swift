@@ -31,7 +31,7 @@ extension ClusterView {
 
     /// How to reach members that are out of reach.
     package static let reachEachMember =
-        "give each member an endpoint of its own, for example one forwarded port for each, or run this on a host that "
+        "give each member its own endpoint, for example one forwarded port per member, or run this on a host that "
         + "reaches their client URLs"
 
     /// Gives such members their reason.
@@ -39,8 +39,8 @@ extension ClusterView {
         for (index, member) in members.enumerated() where isOutOfReach(member) {
             members[index].problem =
                 isConfinedToItsHost(member)
-                ? "it takes clients only from its own host"
-                : "this host has no way to its client URL \(member.clientURLs.joined(separator: ", "))"
+                ? "it accepts clients only from its own host"
+                : "this host cannot reach its client URL \(member.clientURLs.joined(separator: ", "))"
         }
     }
 }

@@ -44,8 +44,10 @@ extension ClusterView {
         if let reason = blind.first?.metricsGap {
             let quotas = blind.contains { $0.status?.dbQuota == nil } ? ", quotas" : ""
             gaps.append(
-                "the links\(quotas) and disks of \(blind.map { "\($0.reference)" }.joined(separator: ", ")) were not "
-                    + "checked, because /metrics cannot be read: \(reason)")
+                """
+                the peer connections\(quotas) and disks of \(blind.map { "\($0.reference)" }.joined(separator: ", ")) \
+                were not checked, because /metrics cannot be read: \(reason)
+                """)
         }
         if !knowsAlarms { gaps.append("alarms were not checked: the members do not show them to this user") }
         return gaps
@@ -56,7 +58,7 @@ extension ClusterView {
     /// The databases that may soon be full, although their members show no quota to this host.
     fileprivate var unknownQuotas: [String] {
         let known = members.compactMap(\.status?.dbQuota).filter { $0 > 0 }.min()
-        let (quota, whose) = (known ?? 2 << 30, known == nil ? "etcd's default" : "that of another member")
+        let (quota, whose) = (known ?? 2 << 30, known == nil ? "etcd's default" : "the quota of another member")
         return members.compactMap { member in
             guard let status = member.status, status.dbQuota == nil, status.dbSize >= quota / 5 * 4 else { return nil }
             return

@@ -93,13 +93,15 @@ package struct ClusterView: Sendable, Equatable {
 
     /// What to do if members accept connections and do not respond.
     package static let silentMembers =
-        "a member that starts without a quorum responds to no client: start the missing members. If they are gone for good, "
-        + "stop this member and restore from its data folder: etcd-playbook snapshot restore DATA-FOLDER "
-        + "--data-dir NEW-FOLDER --name m1 --initial-cluster m1=PEER-URL"
+        """
+        a member that starts without a quorum responds to no client: start the missing members. If they are gone for \
+        good, stop this member and restore from its data directory: etcd-playbook snapshot restore DATA-DIR --data-dir \
+        NEW-DIR --name m1 --initial-cluster m1=PEER-URL
+        """
 
     /// What to do about a cluster without space.
     package static let reclaimSpace =
-        "the playbook written by \"etcd-playbook init space-recovery\" reclaims space and disarms NOSPACE, also that of a "
+        "the playbook written by \"etcd-playbook init space-recovery\" reclaims space and disarms NOSPACE, even for a "
         + "removed member"
 
     /// What to do about a member that does not respond, while the others have quorum.

@@ -91,7 +91,7 @@ package struct TargetRelease: Sendable, Hashable, CustomStringConvertible {
 }
 
 extension TargetRelease: TextArgument {
-    package static let expected = "a release of etcd, such as 3.6 or 3.6.11"
+    package static let expected = "an etcd version, such as 3.6 or 3.6.11"
     package static let pattern: String? = "^[0-9]{1,4}(\\.[0-9]{1,4}){1,2}$"
     package static let placeholder = TargetRelease(major: 3, minor: 5, patch: nil)
 

@@ -49,7 +49,7 @@ extension MemberView {
 
 /// The token counts of the two releases cannot be compared.
 private let upgradeRejectsTokens =
-    "members of etcd 3.4 reject the logins of newer members until all members are upgraded"
+    "etcd 3.4 members reject auth tokens from newer members until all members are upgraded"
 
 extension MemberStatus {
     init(_ status: Status, latency: Duration) {
@@ -102,7 +102,7 @@ extension EtcdError {
     /// Why a member has not returned its status.
     package var reasonOfMember: String {
         code == .notCapable
-            ? "it rejects all calls, because it runs an older release than the one that the cluster works as" : message
+            ? "it rejects all calls, because its etcd version is older than the cluster version" : message
     }
 }
 

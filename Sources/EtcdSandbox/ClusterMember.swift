@@ -223,7 +223,7 @@ extension SandboxError {
     }
 
     fileprivate static func noMetrics(_ member: ClusterMember) -> SandboxError {
-        SandboxError(.unexpectedAnswer, "\(member.metricsURL)/metrics does not tell the member's id")
+        SandboxError(.unexpectedAnswer, "\(member.metricsURL)/metrics does not tell the member's ID")
     }
 }
 

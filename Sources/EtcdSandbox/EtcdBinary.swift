@@ -97,7 +97,7 @@ private func toolFolders() -> [String] {
 
 extension SandboxError {
     fileprivate static func noProgram(at path: String) -> SandboxError {
-        SandboxError(.binaryNotFound, "no etcd program at \(path)")
+        SandboxError(.binaryNotFound, "no etcd binary at \(path)")
     }
 
     fileprivate static let noSystemEtcd = SandboxError(

@@ -83,6 +83,6 @@ enum PlainHTTP {
 
 extension SandboxError {
     fileprivate static func noHTTP(_ port: UInt16) -> SandboxError {
-        SandboxError(.unexpectedAnswer, "127.0.0.1:\(port) answered something that is no HTTP")
+        SandboxError(.unexpectedAnswer, "127.0.0.1:\(port) sent a response that is not HTTP")
     }
 }

@@ -65,7 +65,7 @@ extension EtcdV2Client {
 
     private static func path(ofMember id: String) throws(EtcdError) -> String {
         guard !id.isEmpty, id.allSatisfy(\.isHexDigit) else {
-            throw .configuration("\"\(id)\" is not a member id; use the hexadecimal id that members() returns")
+            throw .configuration("\"\(id)\" is not a member ID; use the hexadecimal id that members() returns")
         }
         return "/v2/members/\(id)"
     }

@@ -115,7 +115,7 @@ struct V2Answer: Sendable {
     func decoded<Value: Decodable>(_ type: Value.Type = Value.self) throws(EtcdError) -> Value {
         do { return try JSONDecoder().decode(Value.self, from: Data(body)) } catch {
             throw EtcdError(
-                .protocolError, "the response is not one of the v2 API",
+                .protocolError, "the response does not come from the v2 API",
                 outcome: request.isChange ? .unknown : .refused, method: request.label, endpoint: endpoint,
                 endpoints: [endpoint], underlying: error)
         }

@@ -37,7 +37,7 @@ extension AWSSettings {
     private func allowedInstanceRole(for profile: Profile) throws(StoreError) -> Login {
         guard metadataDisabled == "true" else { return instanceRole }
         throw profile.problem(
-            "asks for the role of this machine, and AWS_EC2_METADATA_DISABLED forbids that", "unset that variable")
+            "requires the EC2 instance profile, and AWS_EC2_METADATA_DISABLED forbids that", "unset that variable")
     }
 
     /// A login that needs no other profile.
@@ -85,7 +85,7 @@ extension AWSSettings {
         default:
             throw profile.problem(
                 "has role_arn, and needs exactly one of source_profile and credential_source",
-                "name where the keys come from that may assume the role")
+                "specify the source of the credentials that may assume the role")
         }
     }
 
@@ -98,13 +98,16 @@ extension AWSSettings {
         // A profile can be its own source if it has keys.
         guard !earlier.contains(name), name != profile.name || source.keys != nil else {
             let circle = (earlier + [profile.name, name]).joined(separator: ", ")
-            throw profile.problem("leads in a circle: \(circle)", "end the chain of source_profile at one with keys")
+            throw profile.problem(
+                "is part of a cycle: \(circle)", "end the chain of source_profile at a profile with credentials")
         }
         if source.assumesRole, source.keys == nil {
             return try role(of: source, service, after: earlier + [profile.name])
         }
         guard let login = try ownLogin(of: source, service) else {
-            throw source.problem("is the source_profile of \"\(profile.name)\", and has no keys", "give it keys")
+            throw source.problem(
+                "is the source_profile of \"\(profile.name)\", and has no credentials",
+                "add credentials to that profile")
         }
         return login
     }
@@ -123,7 +126,7 @@ extension AWSSettings {
                 "write Environment, EcsContainer or Ec2InstanceMetadata")
         }
         guard let login else {
-            throw profile.problem("has the credential_source \(name), which has no keys", "set \(variables)")
+            throw profile.problem("has the credential_source \(name), which has no credentials", "set \(variables)")
         }
         return login
     }

@@ -78,7 +78,7 @@ package final class Bucket: Sendable {
     /// The size of an object, and what was stored with it.
     package func facts(of name: String) async throws(StoreError) -> Facts {
         let response: StoreResponse
-        let what = "reading the facts of \(name)"
+        let what = "reading the metadata of \(name)"
         do throws(StoreError) { response = try await send(what, .head, name) } catch {
             guard let status = error.status, status != 404, !error.isTemporary else { throw error }
             // The response to HEAD has no text that says why.
@@ -239,15 +239,15 @@ extension StoreError {
         case .tls, .tlsFile:
             self.init(
                 .configuration, message,
-                advice: "check the address, and set AWS_CA_BUNDLE to the CA certificate of the store")
+                advice: "check the address, and set AWS_CA_BUNDLE to the CA certificate of the object storage")
         case .deadlineExceeded:
             self.init(
-                .unreachable, "\(what): \(settings.endpoint) is silent or very slow",
-                advice: "check the store and the network, and try again", isTemporary: true)
+                .unreachable, "\(what): \(settings.endpoint) does not respond, or is very slow",
+                advice: "check the object storage and the network, and try again", isTemporary: true)
         case .invalidRequest, .tooLarge: self.init(.configuration, message)
         default:
             self.init(
-                .unreachable, message, advice: "check the address of the store and the network", isTemporary: true)
+                .unreachable, message, advice: "check the object storage endpoint and the network", isTemporary: true)
         }
     }
 }

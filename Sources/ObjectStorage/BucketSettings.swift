@@ -40,9 +40,12 @@ package struct BucketSettings: Sendable {
         self.authorities = authorities
         guard let origin = endpoint.map(HTTPOrigin.init(url:)) ?? .amazon("s3", in: region) else {
             throw StoreError(
-                .configuration, "\"\(endpoint ?? "")\" is not the address of an object store",
+                .configuration, "\"\(endpoint ?? "")\" is not the address of an object storage service",
                 advice:
-                    "write it as in https://minio.example:9000, without a path; a store below a path needs rclone:REMOTE:PATH"
+                    """
+                    write it as in https://minio.example:9000, without a path; an endpoint with a path needs \
+                    rclone:REMOTE:PATH
+                    """
             )
         }
         self.origin = origin

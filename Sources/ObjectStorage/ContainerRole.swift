@@ -21,7 +21,7 @@ package struct ContainerRole: Sendable, Equatable {
         guard let request = HTTPRequest(.get, url: url), request.origin.usesTLS || Self.isLocal(request.origin.host)
         else {
             throw StoreError(
-                .configuration, "\(name) is not an address that may give the keys of a container",
+                .configuration, "\(name) is not an allowed address for container credentials",
                 advice: "use https, or http with a loopback address or one of \(Self.agents.joined(separator: ", "))")
         }
         (origin, path) = (request.origin, request.path)
@@ -35,7 +35,7 @@ package struct ContainerRole: Sendable, Equatable {
         var request = HTTPRequest(.get, origin, path, fields: [HTTPField("accept", "application/json")])
         if let token { request.fields.append(HTTPField("authorization", token)) }
         let service = KeyService(
-            failure: "the keys of this container cannot be read",
+            failure: "the container credentials cannot be read",
             advice: "check the role of the task, or the pod identity of the service account")
         return try service.keys(in: .decoded(await service.send(request)))
     }

@@ -10,8 +10,9 @@ package struct InstanceRole: Sendable, Equatable {
     var needsToken: Bool
 
     private static let service = KeyService(
-        failure: "the role of this machine cannot be read",
-        advice: "give the machine a role, or set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY", tries: 1)
+        failure: "the EC2 instance profile cannot be read",
+        advice: "attach an instance profile to the machine, or set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
+        tries: 1)
 
     func keys() async throws(StoreError) -> IssuedKeys {
         guard let origin = HTTPOrigin(url: endpoint) else {

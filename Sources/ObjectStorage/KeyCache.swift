@@ -74,7 +74,7 @@ package final class KeyCache: Sendable {
             let (old, now) = (state.withLock { $0.issued }, now())
             guard error.kind != .cancelled, old.works(at: now) else { throw error }
             state.withLock { $0.renewal = old.renewal(after: now) }
-            warn("the keys for the bucket expire soon and were not renewed: \(error.message)")
+            warn("the credentials for the bucket expire soon and were not renewed: \(error.message)")
             return old.keys
         }
     }

@@ -23,7 +23,7 @@ package struct KeyProgram: Sendable, Equatable {
             let keys = IssuedKeys(document)
         else {
             throw problem(
-                "printed no valid keys",
+                "printed no valid credentials",
                 advice: "it must print JSON with \"Version\": 1, AccessKeyId and SecretAccessKey; "
                     + "an Expiration is written as in 2030-01-31T12:00:00Z")
         }

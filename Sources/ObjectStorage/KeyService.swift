@@ -31,7 +31,7 @@ struct KeyService {
     /// The keys in a response.
     func keys(in document: IssuedKeys.Document?) throws(StoreError) -> IssuedKeys {
         guard let keys = document.flatMap(IssuedKeys.init) else {
-            throw StoreError(.denied, "\(failure): the response has no valid keys", advice: advice)
+            throw StoreError(.denied, "\(failure): the response contains no valid credentials", advice: advice)
         }
         return keys
     }
@@ -83,5 +83,7 @@ extension HTTPRequest {
 }
 
 extension StoreError {
-    static var loginCancelled: StoreError { StoreError(.cancelled, "the login for the bucket was cancelled") }
+    static var loginCancelled: StoreError {
+        StoreError(.cancelled, "fetching the credentials for the bucket was cancelled")
+    }
 }

@@ -33,7 +33,7 @@ package struct ObjectListing {
             new.count == listed.count
         else { throw incomplete("the response is not a whole listing") }
         if let last = continuesAfter.take(), new.contains(where: { $0.name == last }) {
-            throw incomplete("the store sends the same page again")
+            throw incomplete("the server keeps sending the same page")
         }
         entries += new
         pages += 1
@@ -43,13 +43,15 @@ package struct ObjectListing {
         guard page.elements("IsTruncated").first?.unescaped == "true" else { return nil }
         guard pages < limits.pages else { throw tooLarge("\(limits.pages) pages") }
         guard let next = page.elements("NextContinuationToken").first?.unescaped, !next.isEmpty else {
-            guard let last = new.last else { throw incomplete("the store has more objects, and does not say where") }
+            guard let last = new.last else {
+                throw incomplete("the server reports more objects, but sends no continuation token")
+            }
             continuesAfter = last.name
             return nil
         }
         guard next != token else {
             throw StoreError(
-                .failed, "the listing of \(name) never ends: the store sends the same page again",
+                .failed, "the listing of \(name) never ends: the server keeps sending the same page",
                 advice: "check the endpoint, and that no proxy removes the query of a request")
         }
         return next
@@ -58,13 +60,13 @@ package struct ObjectListing {
     private func incomplete(_ reason: String) -> StoreError {
         StoreError(
             .failed, "the listing of \(name) is incomplete: \(reason)",
-            advice: "check the endpoint and any proxy in front of it, or name the object itself")
+            advice: "check the endpoint and any proxy in front of it, or specify the object itself")
     }
 
     private func tooLarge(_ limit: String) -> StoreError {
         StoreError(
             .failed, "the listing of \(name) exceeds the limit of \(limit)",
-            advice: "keep the backups below a prefix of their own, or delete old ones")
+            advice: "keep the backups under their own prefix, or delete old backups")
     }
 }
 

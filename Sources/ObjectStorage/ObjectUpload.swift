@@ -113,7 +113,7 @@ package final class ObjectUpload {
         let response = try await bucket.send(
             "beginning \(name)", .post, name, query: [("uploads", "")], fields: bucket.newObjectFields(metadata))
         guard let id = response.text(of: "UploadId") else {
-            throw StoreError(.failed, "beginning \(name): the store gave no upload id")
+            throw StoreError(.failed, "beginning \(name): the server returned no upload ID")
         }
         self.id = id
         return id

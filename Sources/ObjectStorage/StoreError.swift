@@ -59,15 +59,15 @@ extension StoreError {
         case "SignatureDoesNotMatch":
             self.init(
                 .denied, "\(place) does not accept the secret key of \(settings.keyID)",
-                advice: "check AWS_SECRET_ACCESS_KEY, and the keys of the profile")
+                advice: "check AWS_SECRET_ACCESS_KEY, and the credentials in the profile")
         case "InvalidAccessKeyId":
             self.init(
                 .denied, "\(place) does not know the access key \(settings.keyID)",
                 advice: "check AWS_ACCESS_KEY_ID, the profile and the endpoint")
         case "ExpiredToken", "TokenRefreshRequired", "InvalidToken":
             self.init(
-                .denied, "the temporary keys for \(place) have expired or are invalid",
-                advice: "get new ones, and set AWS_SESSION_TOKEN together with them")
+                .denied, "the temporary credentials for \(place) have expired or are invalid",
+                advice: "get new credentials, and set AWS_SESSION_TOKEN together with them")
         case "RequestTimeTooSkewed":
             let difference = response.seconds.map { "by \(abs($0 - now) / 60) minutes " } ?? ""
             self.init(
@@ -95,7 +95,7 @@ extension StoreError {
             self.init(
                 .denied, "\(what): \(place) denies this to the access key \(settings.keyID): \(response.errorText)",
                 advice: "allow it in the policy of the bucket or of the user; "
-                    + "without the right to list, a store also denies what does not exist")
+                    + "without the permission to list the bucket, a missing object is also reported as denied")
             isOfPolicy = response.status == 403
         case _ where response.status == 404: self.init(.missing, "\(what): there is no such object in \(place)")
         case _ where [408, 429, 500, 502, 503, 504].contains(response.status) || code == "RequestTimeout":

@@ -41,7 +41,7 @@ extension Starter {
                     needs: [add]
                     with:
                       message: |-
-                        Start etcd on the host of the new member, with an empty data folder.
+                        Start etcd on the host of the new member, with an empty data directory.
                         Add the TLS flags and other settings that the other members have:
 
                         ${{ steps.add.outputs.command }}
@@ -173,8 +173,8 @@ extension Starter {
                 name: auth-bootstrap
                 description: Create roles and users, then enable authentication.
 
-                # Run it as root from the start (--user root, or username and password in the cluster's settings). The login is not used
-                # while authentication is off, so the same command works again afterwards.
+                # Run it as root from the start (--user root, or username and password in the cluster's settings). The credentials are not
+                # used while authentication is off, so the same command works again afterwards.
 
                 steps:
                   - id: health
@@ -212,13 +212,13 @@ extension Starter {
                 # yaml-language-server: $schema=playbook.schema.json
                 version: 2
                 name: backup
-                description: Save a verified snapshot and keep the newest ones.
+                description: Save a verified snapshot and delete old snapshots.
 
                 inputs:
                   folder:
                     type: path
                     default: backups
-                    description: The folder that holds the snapshots, or s3://BUCKET/FOLDER.
+                    description: The directory that holds the snapshots, or s3://BUCKET/PREFIX.
                   keep:
                     type: integer
                     default: 8
@@ -227,7 +227,7 @@ extension Starter {
                     type: list
                     of: string
                     default: []
-                    description: The public keys of age, as in age1…, that can decrypt the snapshots; none for snapshots that are not encrypted.
+                    description: The age public keys, such as age1…, that can decrypt the snapshots; none for snapshots that are not encrypted.
                   notify:
                     type: string
                     default: ""
@@ -255,10 +255,10 @@ extension Starter {
                 # For the end of a restore; docs/kubernetes-restore.md describes the steps before it.
                 #
                 # After a restore, kubectl shows nodes and pods as ready because the snapshot says so. Only new writes prove that the
-                # control plane works. Each of its programs renews a lease every few seconds, and this playbook waits for that.
+                # control plane works. Each of its components renews a lease every few seconds, and this playbook waits for that.
                 version: 2
                 name: check-control-plane
-                description: Check that the control plane of Kubernetes works with this etcd.
+                description: Check that the Kubernetes control plane works with this etcd.
 
                 inputs:
                   prefix:
@@ -268,7 +268,7 @@ extension Starter {
                   wait:
                     type: duration
                     default: 2m
-                    description: How long to wait for each program.
+                    description: How long to wait for each component.
 
                 steps:
                   - name: Every member is healthy
@@ -307,7 +307,7 @@ extension Starter {
                 # yaml-language-server: $schema=playbook.schema.json
                 version: 2
                 name: downgrade
-                description: Go back to an older release of etcd, one member at a time, the leader last.
+                description: Go back to an older version of etcd, one member at a time, the leader last.
 
                 # Without a command, the run tells you what to do for each member. If it ends early, resume it or run it again: members
                 # that are done are skipped. See docs/upgrading.md.
@@ -316,16 +316,16 @@ extension Starter {
                   to:
                     type: string
                     required: true
-                    description: The previous minor version, such as 3.5, or an older release of the same one, such as 3.5.26.
+                    description: The previous minor version, such as 3.5, or an older patch of the current version, such as 3.5.26.
                   command:
                     type: list
                     of: string
                     default: []
-                    description: Installs the older release on {host}, and restarts etcd there. It needs --allow-command.
+                    description: Installs the older version on {host}, and restarts etcd there. It needs --allow-command.
                   backups:
                     type: path
                     default: backups
-                    description: The folder for a snapshot before the first change.
+                    description: The directory for a snapshot before the first change.
                   member_timeout:
                     type: duration
                     default: 2h
@@ -351,7 +351,7 @@ extension Starter {
                     timeout: 30m
 
                   - id: prepare
-                    name: Let members of the older release join
+                    name: Let members of the older version join
                     action: downgrade
                     needs: [backup]
                     with: {enable: "${{ inputs.to }}"}
@@ -368,19 +368,19 @@ extension Starter {
                         with: {max-lag: 1000}
                         retry: {attempts: 15, backoff: 2s, on: [failed, unreachable, timed-out]}
 
-                      - name: Wait until the member runs the older release
+                      - name: Wait until the member runs the older version
                         action: pause
                         when: len(inputs.command) == 0
                         with:
                           message: >-
                             Install etcd ${{ steps.check.outputs.install }} on the host of ${{ member.name }} (${{ member.client_url }}),
-                            which runs ${{ member.version }}. Remove flags that the older release does not know, then restart etcd there,
-                            with the same data folder. From 3.5 to 3.4, add --next-cluster-version-compatible.
+                            which runs ${{ member.version }}. Remove flags that the older version does not know, then restart etcd there,
+                            with the same data directory. From 3.5 to 3.4, add --next-cluster-version-compatible.
                           until: inputs.to in [member(member.id).version, member(member.id).minor_version] and member(member.id).healthy
                           interval: 2s
                         timeout: ${{ inputs.member_timeout }}
 
-                      - name: Restart the member with the older release
+                      - name: Restart the member with the older version
                         action: restart
                         when: len(inputs.command) > 0
                         with:
@@ -402,7 +402,7 @@ extension Starter {
                     with: {max-lag: 1000}
                     retry: {attempts: 15, backoff: 2s, on: [failed, unreachable, timed-out]}
 
-                  - name: The whole cluster works as the older release
+                  - name: The whole cluster runs the older version
                     action: check-release
                     needs: [healthy]
                     with: {release: "${{ inputs.to }}"}
@@ -461,18 +461,18 @@ extension Starter {
                 # There is no compaction step, because the API server compacts etcd every five minutes.
                 #
                 # A snapshot contains all Secrets of the cluster, unencrypted unless the API server encrypts them. Only its owner
-                # can read the file; choose a folder that other users cannot access, or encrypt the snapshots.
+                # can read the file; choose a directory that other users cannot access, or encrypt the snapshots.
 
                 inputs:
                   endpoints:
                     type: list
                     of: url
                     required: false
-                    description: The client URLs of the members; by default those of ETCDCTL_ENDPOINTS or of this node.
+                    description: The client URLs of the members; by default from ETCDCTL_ENDPOINTS or from this node.
                   pki:
                     type: path
                     default: /etc/kubernetes/pki/etcd
-                    description: The folder with etcd's certificates, if endpoints is set.
+                    description: The directory with etcd's certificates, if endpoints is set.
                   voters:
                     type: integer
                     required: false
@@ -480,12 +480,12 @@ extension Starter {
                   backups:
                     type: path
                     default: /var/backups/etcd
-                    description: The folder that holds the snapshots, or s3://BUCKET/FOLDER with a folder for each node.
+                    description: The directory that holds the snapshots, or s3://BUCKET/PREFIX with a prefix for each node.
                   encrypt_for:
                     type: list
                     of: string
                     default: []
-                    description: The public keys of age, as in age1…, that can decrypt the snapshots; none by default.
+                    description: The age public keys, such as age1…, that can decrypt the snapshots; none by default.
                   keep:
                     type: integer
                     default: 8
@@ -498,7 +498,7 @@ extension Starter {
                     type: size
                     default: 3GiB
                     # The kubelet restarts an etcd that does not respond for two minutes.
-                    description: Skip members with more data than this, because they would be away for too long.
+                    description: Skip members with more data than this, because they would be unavailable for too long.
                   allow_downtime:
                     type: boolean
                     required: false
@@ -605,7 +605,7 @@ extension Starter {
             name: "leave-v2",
             text: #"""
                 # yaml-language-server: $schema=playbook.schema.json
-                # For clusters that run etcd 3.4 or 3.5 with --enable-v2=true. docs/leaving-v2.md describes the whole way to 3.6.
+                # For clusters that run etcd 3.4 or 3.5 with --enable-v2=true. docs/upgrading.md has all steps to 3.6.
                 version: 2
                 name: leave-v2
                 description: Move all keys of the v2 API to v3, so that the cluster can be upgraded to etcd 3.6.
@@ -731,7 +731,7 @@ extension Starter {
                     type: list
                     of: string
                     default: [ssh, "{host}", sudo]
-                    description: Runs its further arguments as root on {host}.
+                    description: Runs its remaining arguments as root on {host}.
 
                 steps:
                   # For an encrypted backup, add decrypt-with: {file: age.key}.
@@ -770,7 +770,7 @@ extension Starter {
                   folder:
                     type: path
                     default: recovery
-                    description: The folder for the snapshot, and for the data of the new member.
+                    description: The directory for the snapshot, and for the data of the new member.
 
                 steps:
                   # The run ends here if the cluster still has a leader, because then no data is lost.
@@ -782,15 +782,15 @@ extension Starter {
                       message: This cluster has a leader. Use the playbook replace-member, which keeps it running.
 
                   - id: save
-                    name: Save the data of the member that has the newest
+                    name: Save the data of the most up-to-date member
                     action: snapshot
                     with:
                       to: ${{ inputs.folder }}/snapshot-${{ run.stamp }}.db
                     timeout: 30m
 
-                  # This writes the folder on this host. docs/quorum-lost.md says how to start the member with it.
+                  # This writes the directory on this host. docs/quorum-lost.md says how to start the member with it.
                   - id: restore
-                    name: Write the data folder of the new member
+                    name: Write the data directory of the new member
                     action: restore
                     needs: [save]
                     with:
@@ -807,7 +807,7 @@ extension Starter {
             name: "rehearse-backup",
             text: #"""
                 # yaml-language-server: $schema=playbook.schema.json
-                # Proves every night that the newest backup can be restored. It needs an etcd program, and no cluster:
+                # Proves every night that the newest backup can be restored. It needs an etcd binary, and no cluster:
                 #   etcd-playbook rehearse rehearse-backup.yaml --snapshot /var/backups/etcd
                 version: 2
                 name: rehearse-backup
@@ -1003,7 +1003,7 @@ extension Starter {
                   name:
                     type: string
                     required: true
-                    description: The name of the new member. It can be the name of the failed one.
+                    description: The name of the new member. It can be the name of the failed member.
                   peer_url:
                     type: url
                     required: true
@@ -1033,11 +1033,11 @@ extension Starter {
                   backups:
                     type: path
                     default: backups
-                    description: The folder for a snapshot before the first change.
+                    description: The directory for a snapshot before the first change.
 
                 steps:
                   - id: backup
-                    name: Keep a snapshot of how it was
+                    name: Take a snapshot first
                     action: snapshot
                     with: {to: "${{ inputs.backups }}/replace-member-${{ run.stamp }}.db"}
                     timeout: 10m
@@ -1075,7 +1075,7 @@ extension Starter {
                     needs: [add]
                     with:
                       message: |-
-                        Start etcd on the new machine, with an empty data folder.
+                        Start etcd on the new machine, with an empty data directory.
                         Add the TLS flags and other settings that the other members have:
 
                         ${{ steps.add.outputs.command }}
@@ -1117,7 +1117,7 @@ extension Starter {
                   member_timeout:
                     type: duration
                     default: 3m
-                    description: The time limit for one member.
+                    description: The timeout for one member.
                   notify:
                     type: string
                     default: ""
@@ -1178,11 +1178,11 @@ extension Starter {
                   backup:
                     type: path
                     default: backups
-                    description: The folder for a snapshot before the first change.
+                    description: The directory for a snapshot before the first change.
 
                 steps:
                   - id: backup
-                    name: Keep a snapshot of how it was
+                    name: Take a snapshot first
                     action: snapshot
                     with: {to: "${{ inputs.backup }}/space-recovery-${{ run.stamp }}.db"}
                     timeout: 10m
@@ -1244,16 +1244,16 @@ extension Starter {
                   to:
                     type: string
                     required: true
-                    description: The release to upgrade to, such as 3.6 or 3.5.30.
+                    description: The version to upgrade to, such as 3.6 or 3.5.30.
                   command:
                     type: list
                     of: string
                     default: []
-                    description: Installs the new release on {host}, and restarts etcd there. It needs --allow-command.
+                    description: Installs the new version on {host}, and restarts etcd there. It needs --allow-command.
                   backups:
                     type: path
                     default: backups
-                    description: The folder for a snapshot before the first change.
+                    description: The directory for a snapshot before the first change.
                   member_timeout:
                     type: duration
                     default: 2h
@@ -1285,21 +1285,21 @@ extension Starter {
                         with: {max-lag: 1000}
                         retry: {attempts: 15, backoff: 2s, on: [failed, unreachable, timed-out]}
 
-                      - name: Wait until the member runs the new release
+                      - name: Wait until the member runs the new version
                         action: pause
                         when: len(inputs.command) == 0
                         with:
                           message: >-
                             Install etcd ${{ steps.check.outputs.install }}, or a later ${{ steps.check.outputs.minor_version }} release, on
                             the host of ${{ member.name }} (${{ member.client_url }}), which runs ${{ member.version }}. Then restart etcd
-                            there, with the same data folder.
+                            there, with the same data directory.
                           until: >-
                             member(member.id).version >= inputs.to and
                             member(member.id).minor_version == steps.check.outputs.minor_version and member(member.id).healthy
                           interval: 2s
                         timeout: ${{ inputs.member_timeout }}
 
-                      - name: Restart the member with the new release
+                      - name: Restart the member with the new version
                         action: restart
                         when: len(inputs.command) > 0
                         with:
@@ -1321,7 +1321,7 @@ extension Starter {
                     with: {max-lag: 1000}
                     retry: {attempts: 15, backoff: 2s, on: [failed, unreachable, timed-out]}
 
-                  - name: The whole cluster works as the new release
+                  - name: The whole cluster runs the new version
                     action: check-release
                     needs: [health]
                     with: {release: "${{ inputs.to }}"}

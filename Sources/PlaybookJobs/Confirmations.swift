@@ -37,7 +37,7 @@ package struct Confirmations: Sendable {
     ) throws(SessionFailure) {
         guard !edits.isEmpty else { return }
         let problem =
-            "a step that can destroy something was edited after the run began, and resume would run it as it was: "
+            "a destructive step was edited after the run began, and resume would run it as it was: "
             + edits.joined(separator: "; ")
         if let terminal {
             terminal.say(VisibleText.of(problem))
@@ -68,7 +68,7 @@ private func nameQuestion(_ name: String, _ plan: Plan) -> String {
         plan.rebuilds
         ? "This replaces the cluster"
         : plan.strongestEffect == .destructive
-            ? "This cannot be undone" : "A step is unknown, and may make changes that cannot be undone"
+            ? "This is irreversible" : "A step is unknown, and may make irreversible changes"
     return "\(what). Type the playbook's name, \(VisibleText.of(name)), to apply this plan:"
 }
 
@@ -86,8 +86,8 @@ extension FailureRecord {
             plan.rebuilds
             ? "the plan replaces the cluster"
             : plan.strongestEffect == .destructive
-                ? "the plan has changes that cannot be undone"
-                : "a step is unknown, and may make changes that cannot be undone"
+                ? "the plan has irreversible changes"
+                : "a step is unknown, and may make irreversible changes"
         return FailureRecord(kind: "refused", message: what, help: "confirm it with --confirm \(name)", next: .confirm)
     }
 

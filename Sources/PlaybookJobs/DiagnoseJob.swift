@@ -162,7 +162,7 @@ package struct DiagnoseJob: Sendable {
                 return (try await StepFailure.observing(probe.view), nil)
             } catch {
                 if error.code == .notSupportedForLearner {
-                    throw StepFailure(error.kind, error.message, help: "name a voter in --endpoints")
+                    throw StepFailure(error.kind, error.message, help: "add a voter to --endpoints")
                 }
                 guard [.unreachable, .timedOut].contains(error.kind) else { throw error }
                 let help = error.code == .tls || settingsFile != nil ? error.help : Self.help
@@ -173,7 +173,10 @@ package struct DiagnoseJob: Sendable {
     }
 
     private static let help =
-        "check the endpoints; on the host of a member, name the file with its flags: etcd-playbook diagnose --etcd-config FILE"
+        """
+        check the endpoints; on the host of a member, pass its configuration file: etcd-playbook diagnose \
+        --etcd-config FILE
+        """
 
     private func observe(_ client: EtcdClient, _ view: ClusterView) async throws(StepFailure) -> DiagnosisRecord {
         let what =

@@ -54,7 +54,7 @@ extension Fleet {
         guard let path = paths.first(where: { !$0.contains(placeholder) }) else { return }
         throw SessionFailure(
             .usage, "several clusters cannot write the same file \(path)",
-            help: "write {context} in the path, where the name of each context belongs")
+            help: "write {context} in the path, to insert the name of each context")
     }
 
     /// Reserves the files that the run on one cluster will write, before it changes anything.

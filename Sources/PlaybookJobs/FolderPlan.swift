@@ -70,12 +70,12 @@ package struct FolderPlan: Sendable {
         let paths = options.reports.map(\.path) + [options.events, file?.path].compactMap(\.self)
         if let path = paths.first(where: { !$0.contains(Self.placeholder) }) {
             throw SessionFailure(
-                .usage, "the plans of a folder cannot all be written to \(path)",
-                help: "write \(Self.placeholder) in the path, where the name of each playbook belongs")
+                .usage, "the plans of a directory cannot all be written to \(path)",
+                help: "write \(Self.placeholder) in the path, to insert the name of each playbook")
         }
         guard [.text, .json, .markdown, .html, .github].contains(output.format) else {
             throw SessionFailure(
-                .usage, "the plans of a folder have no common report in the format \(output.format.rawValue)",
+                .usage, "the plans of a directory have no common report in the format \(output.format.rawValue)",
                 help: "write one for each playbook, with --report '\(output.format.rawValue)=\(Self.placeholder).xml'")
         }
         guard request.inputsPath != "-" else {

@@ -45,7 +45,7 @@ package struct JobState: Sendable {
         } catch {
             return .failure(
                 SessionFailure(
-                    .outputUnwritable, "the journal \(error)", help: "set another folder with --state-dir"))
+                    .outputUnwritable, "the journal \(error)", help: "set another directory with --state-dir"))
         }
     }
 

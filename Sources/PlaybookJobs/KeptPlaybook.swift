@@ -20,9 +20,12 @@ package struct KeptPlaybook {
             try writeFile(path, Array(text.utf8))
         } catch {
             throw SessionFailure(
-                .outputUnwritable, "the playbook \(error)", help: "set another folder with --state-dir")
+                .outputUnwritable, "the playbook \(error)", help: "set another directory with --state-dir")
         }
     }
+
+    /// Whether the path is of such a playbook.
+    static func isKept(_ path: String) -> Bool { path.contains(/\/runs\/[^\/]+-[0-9]{8}T[0-9]{6}Z-[0-9a-f]{4}\.yaml$/) }
 
     /// Deletes the playbook if its run has ended or never began.
     package func remove(after code: Int32) {

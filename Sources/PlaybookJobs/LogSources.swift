@@ -20,7 +20,7 @@ enum LogSources {
             throw StepFailure(
                 .configuration,
                 "\(mixed) mixes the lines of several members, and no prefix says which member wrote which",
-                help: "give each member's log as a file of its own, or use kubectl logs --prefix")
+                help: "pass each member's log as a separate file, or use kubectl logs --prefix")
         }
         return LogDiagnosis(reader, name: name)
     }
@@ -37,7 +37,7 @@ enum LogSources {
             }
         } catch {
             let help =
-                isFolder(error.path) ? "name each file in it with --log" : "check the path, or run this with sudo"
+                isFolder(error.path) ? "pass each file in it with --log" : "check the path, or run this with sudo"
             throw StepFailure(.configuration, error.description, help: help)
         }
         guard !Task.isCancelled else { throw StepFailure(.cancelled, "stopped while the logs were read") }

@@ -27,7 +27,7 @@ package struct PlanFile: Sendable {
         guard inputs.haveSecret(of: output.redactor) else { return }
         if !version.has(.keyInSavedPlan), !inputs.haveSecret(of: output.redactor.keepingAgeKeys) {
             return output.warn(
-                "an input holds a secret key of age, so \(path) will have it. Keep that file secret; "
+                "an input holds an age secret key, so \(path) will have it. Keep that file secret; "
                     + "version 2 of the language refuses to save it")
         }
         throw SessionFailure(

@@ -201,7 +201,7 @@ extension PlaybookJob {
 
 /// The time limit for releasing the lock if the process must end immediately.
 private let lastWait = Duration.seconds(1)
-private let stopping = "Stopping after the current call. Interrupt again to stop immediately."
+private let stopping = "Stopping at the next safe point. Interrupt again to stop immediately."
 
 /// What must be known about the current run if the process has to end immediately.
 final class OpenJournal: Sendable {

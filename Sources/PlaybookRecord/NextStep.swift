@@ -24,7 +24,11 @@ package struct NextStep: Sendable {
         }
         lines = ["To resume: \(typed ?? command)\(confirmation)"]
         if record.steps.contains(where: { $0.error?.next == .assume }) {
-            lines.append("Check the cluster first. Add --assume done if the change was applied, or --assume undone.")
+            lines.append(
+                """
+                Check the cluster first. Add --assume done if the change was applied, or --assume undone if it was \
+                not.
+                """)
         } else if record.error?.kind == Verdict.failed.rawValue, record.error == before?.error {
             lines.append("It has failed in the same way before. If you cannot fix the cause, run the playbook again.")
         }

@@ -75,10 +75,10 @@ package final class AtomicFile: Sendable {
     private static func makeFolder(_ folder: String, for path: String) throws(FileProblem) {
         var status = stat()
         guard stat(folder, &status) != 0 else { return }
-        guard errno == ENOENT else { throw FileProblem(path, "its folder cannot be read", errno) }
+        guard errno == ENOENT else { throw FileProblem(path, "its directory cannot be read", errno) }
         if folder.contains("/") { try makeFolder(Self.folder(of: folder), for: path) }
         guard mkdir(folder, 0o700) == 0 || errno == EEXIST else {
-            throw FileProblem(path, "its folder cannot be created", errno)
+            throw FileProblem(path, "its directory cannot be created", errno)
         }
     }
 
@@ -133,20 +133,20 @@ package final class AtomicFile: Sendable {
     /// Checks whether a file can be created at `path`, without changing anything.
     package static func check(_ path: String, replacing: Bool) throws(FileProblem) {
         guard !path.isEmpty, !path.utf8.contains(0) else { throw FileProblem(path, "is not a path") }
-        guard !path.hasSuffix("/") else { throw FileProblem(path, "is a folder, but must be a file") }
+        guard !path.hasSuffix("/") else { throw FileProblem(path, "is a directory, but must be a file") }
         var status = stat()
         guard lstat(path, &status) == 0 else {
             guard errno == ENOENT else { throw FileProblem(path, "cannot be read", errno) }
             guard access(folder(of: path), W_OK | X_OK) == 0 else {
-                throw FileProblem(path, "cannot be created in its folder", errno)
+                throw FileProblem(path, "cannot be created in its directory", errno)
             }
             return
         }
         switch status.st_mode & S_IFMT {
         case S_IFREG where replacing: return
         case S_IFREG: throw FileProblem(path, "already exists and is not overwritten")
-        case S_IFDIR: throw FileProblem(path, "is a folder")
-        case S_IFLNK: throw FileProblem(path, "is a link, and links are not followed")
+        case S_IFDIR: throw FileProblem(path, "is a directory")
+        case S_IFLNK: throw FileProblem(path, "is a symlink, and symlinks are not followed")
         default: throw FileProblem(path, "is not a regular file")
         }
     }
@@ -196,11 +196,11 @@ package final class AtomicFile: Sendable {
 
     private static func sync(folder: String, for path: String) throws(FileProblem) {
         let descriptor = Glibc.open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-        guard descriptor >= 0 else { throw FileProblem(path, "its folder cannot be opened", errno) }
+        guard descriptor >= 0 else { throw FileProblem(path, "its directory cannot be opened", errno) }
         defer { Glibc.close(descriptor) }
         // Some file systems cannot sync a folder and report an error; the file itself is synced.
         guard fsync(descriptor) == 0 || errno == EINVAL else {
-            throw FileProblem(path, "its folder cannot be synced", errno)
+            throw FileProblem(path, "its directory cannot be synced", errno)
         }
     }
 
@@ -241,7 +241,7 @@ package struct FileProblem: Error, Sendable, Hashable, CustomStringConvertible {
     }
 
     package var description: String {
-        let name = path.isEmpty ? "an empty text" : path
+        let name = path.isEmpty ? "an empty string" : path
         return code == 0 ? "\(name) \(what)" : "\(name) \(what): \(String(cString: strerror(code)))"
     }
 }

@@ -65,7 +65,7 @@ package enum YAMLFile {
     private static func refuse(_ status: stat, limit: Int) throws(UnreadableFile) {
         switch status.st_mode & S_IFMT {
         case S_IFREG: break
-        case S_IFDIR: throw UnreadableFile(.notAFile, "it is a folder")
+        case S_IFDIR: throw UnreadableFile(.notAFile, "it is a directory")
         case S_IFIFO: throw UnreadableFile(.notAFile, "it is a pipe; use - to read standard input")
         default: throw UnreadableFile(.notAFile, "it is not a regular file")
         }
@@ -115,7 +115,7 @@ package struct UnreadableFile: Error, Hashable {
         switch number {
         case ENOENT, ENOTDIR: return UnreadableFile(.missing, "no such file")
         case EACCES, EPERM: return UnreadableFile(.unreadable, "permission denied")
-        case EISDIR: return UnreadableFile(.notAFile, "it is a folder")
+        case EISDIR: return UnreadableFile(.notAFile, "it is a directory")
         default: return unsafe UnreadableFile(.unreadable, String(cString: strerror(number)))
         }
     }

@@ -180,7 +180,8 @@ struct EtcdPlaybookCommand: AsyncParsableCommand {
         let dashes: Set<Character> = ["‒", "–", "—", "―", "−"]
         guard let option = arguments.first(where: { $0.first.map(dashes.contains) == true }) else { return nil }
         let name = option.drop { $0 == "-" || dashes.contains($0) }
-        return ValidationError("\"\(option)\" begins with a long dash, options with two short ones; write --\(name)")
+        return ValidationError(
+            "\"\(option)\" begins with a long dash, but options begin with two hyphens; write --\(name)")
     }
 
     /// The subcommand that the first argument selects, if it accepts all the others; nil otherwise.

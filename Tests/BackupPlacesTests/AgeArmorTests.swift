@@ -81,7 +81,7 @@ struct AgeArmorTests {
             ("-----BEGIN OPENSSH PRIVATE KEY-----\nAAAA", "an SSH key", "age -d -i 'my key'"),
             ("# one\n\nAGE-SECRET-KEY-PQ-1QQQQ", "line 3 of my key has a post-quantum key", "age 1.3"),
             ("AGE-PLUGIN-YUBIKEY-1QQQQ", "a plugin", "age -d -i 'my key'"),
-            (String(secret.dropLast()), "typing error", "74 characters"), (recipient, "no secret key", "age-keygen"),
+            (String(secret.dropLast()), "typo", "74 characters"), (recipient, "no age secret key", "age-keygen"),
         ])
     func keyFiles(text: String, message: String, advice: String) throws {
         let error = try #require(#expect(throws: BackupProblem.self) { try Self.reader(text) })
@@ -104,7 +104,7 @@ struct AgeArmorTests {
         arguments: [
             ("# created: today\n\(secret)", "this is a secret key"), ("ssh-ed25519 AAAA", "an SSH key"),
             ("age1pq1qqqqqqqq", "post-quantum"), ("age1yubikey1qqqqqqqq", "plugin"),
-            (recipient.replacing("l", with: "1"), "is not a public key"),
+            (recipient.replacing("l", with: "1"), "is not an age public key"),
         ])
     func recipients(text: String, message: String) throws {
         let problem = try #require(AgeRecipient.problem(with: text))

@@ -63,7 +63,7 @@ struct LoginTests {
         for name in ["a", "b"] { try await bucket.put(name, [1]) }
         #expect(server.requests.map { $0.fields["authorization"]?.contains("=key1/") } == [true, false, false])
         #expect(try await ObjectDownload(Bucket(try await setting.settings(variables)), "a").next() == [1])
-        #expect(setting.warnings.map { $0.contains("testkey of the profile is used instead") } == [true, true])
+        #expect(setting.warnings.map { $0.contains("testkey is used instead") } == [true, true])
     }
 
     @Test("Settings for other hosts of Amazon get a warning, unless an endpoint is set")
@@ -186,7 +186,7 @@ struct LoginTests {
             ("role_arn = r\nweb_identity_token_file = HOME/token", "role r cannot be assumed.*Expired: [*]{3} is old"),
             ("web_identity_token_file = HOME/token", "no role"),
             ("credential_process = sh -c 'echo hidden; echo hidden >&2; exit 3'", "exit code 3"),
-            ("credential_process = echo hidden", "printed no valid keys"),
+            ("credential_process = echo hidden", "printed no valid credentials"),
             ("credential_process = yes hidden", "printed too much"),
             ("credential_process = HOME/nosuch hidden", "cannot be started"),
             ("credential_process = echo 'hidden", "check its quotes"),

@@ -96,7 +96,7 @@ struct FollowerTests {
                 let histories = try await trial.place()?.histories
                 return histories?.count == 2 && histories?.last?.spans.last?.revisions.upperBound == revision
             }
-            #expect(trial.news.contains { $0.contains("other changes at revision") })
+            #expect(trial.news.contains { $0.contains("changes at revision") })
         }
     }
 

@@ -220,7 +220,7 @@ extension Command {
                         try TestCluster.current.endpoints[0],
                     ], folder: app.folder.path)
                 try await eventually("the first snapshot is stored") {
-                    try await app.folder.run("snapshot", "list", "place").output.contains(" moment ")
+                    try await app.folder.run("snapshot", "list", "place").output.contains("restorable ")
                 }
                 let before = try await app.delete("") - 1
                 for value in ["default", "other"] { try await app.put("a", value) }
@@ -279,7 +279,7 @@ extension Command {
                     (try await run("undelete", "--prefix", "/app/", "--from", "nightly"))
                         .expect(0, "/app/settings/a", "Candidate: --from nightly/etcd-20260101T000000Z.db")
                     (try await run("undelete", "--prefix", "/app/", "--since", "2"))
-                        .expect(0, "--since 2 reaches only back to revision")
+                        .expect(0, "--since 2 only reaches back to revision")
                 }
             }
         }

@@ -74,18 +74,18 @@ extension Command {
             try await save("old/etcd-20200101T000000Z.db")
             try await save("old/new/etcd-20200102T000000Z.db")
             let words = "old/new/etcd-20200102T000000Z.db"
-            (try await folder.run("snapshot", "status", "old", "--quiet")).expect(0, "is passed over", words)
+            (try await folder.run("snapshot", "status", "old", "--quiet")).expect(0, "is skipped", words)
             (try await folder.run("snapshot", "status", "old", "--format", "json"))
-                .expect(0, "is passed over", #""doubts": []"#)
+                .expect(0, "is skipped", #""doubts": []"#)
             for command in ["list", "verify"] { (try await folder.run("snapshot", command, "old")).expect(0, words) }
             try folder.write("BZh91AY&SY", to: "old/etcd-20200103T000000Z.db.bz2")
             (try await folder.shell("cd old; ln -s new/*.db link.db")).expect(0)
             (try await folder.run("snapshot", "status", "old"))
-                .expect(0, "bzip2 -dk old/etcd-20200103T000000Z.db.bz2", "old/link.db is a link")
+                .expect(0, "bzip2 -dk old/etcd-20200103T000000Z.db.bz2", "old/link.db is a symlink")
             try await save("old/etcd-20200105T000000Z.db")
-            #expect(try await !folder.run("snapshot", "status", "old").errors.contains("passed over"))
+            #expect(try await !folder.run("snapshot", "status", "old").errors.contains("skipped"))
             (try await folder.run("snapshot", "status", "old", "--at", "2020-01-04T00:00:00Z"))
-                .expect(78, "the last one before that moment is old/etcd-20200101T000000Z.db")
+                .expect(78, "the last snapshot before that point is old/etcd-20200101T000000Z.db")
         }
 
         @Test("An archive is read, or named with the command that unpacks it")

@@ -35,7 +35,7 @@ extension Command {
             environment["ETCDCTL_ENDPOINTS"] = try TestCluster.current.endpoints.joined(separator: ",")
             let plan = try await folder.run(
                 ["snapshot", "save", "s3://backups/a.db", "--dry-run"], environment: environment)
-            plan.expect(0, "of the profile is used instead")
+            plan.expect(0, " is used instead")
         }
 
         @Test("An encrypted snapshot is stored, checked, restored and rotated")
@@ -65,7 +65,7 @@ extension Command {
             let closed = try await run("snapshot", "status", address)
             closed.expect(78, "is encrypted, and no key is given")
             let status = try await run("snapshot", "status", address, "--decrypt-with", "age.key")
-            status.expect(0, "digest good")
+            status.expect(0, "checksum OK")
             (try await run("snapshot", "verify", "s3://backups/", "--decrypt-with", "age.key")).expect(0, "1 file")
             let restored = try await run(
                 "snapshot", "restore", address, "--decrypt-with", "age.key", "--data-dir", "restored")

@@ -59,7 +59,7 @@ extension Command {
                 "both", "  - action: put\n    with: \(key)\n  - action: delete\n    with: {prefix: unforeseen/}")
             let before = try await revision(endpoints)
             (try await folder.run(["run", "both.yaml", "--yes"] + flags)).expect(
-                4, "this change cannot be undone, was not in the plan", "--confirm both")
+                4, "this change is irreversible, was not in the plan", "--confirm both")
             #expect(try await revision(endpoints) == before + 1 + lockWrites)
             (try await folder.run(["run", "both.yaml", "--confirm", "both"] + flags)).expect(0)
             #expect(try await revision(endpoints) == before + 2 + 2 * lockWrites)
@@ -79,7 +79,7 @@ extension Command {
                 """)
             let ended = try await folder.run(["run", "check.yaml", "--yes"] + flags)
             ended.expect(1, "error: not finished within 300ms", "1 of 2 steps succeeded")
-            #expect(!ended.description.contains("told to stop"))
+            #expect(!ended.description.contains("interrupted"))
             try folder.playbook(
                 "open",
                 """
@@ -147,7 +147,7 @@ extension Command {
             (try await folder.run(["plan", "look.yaml"], environment: shell)).expect(0)
             try folder.write("endpoints: [\"\(try endpoints[0])\"]\ninsecure-transport: true\n", to: "cluster.conf")
             (try await folder.run("plan", "look.yaml", "--cluster", "cluster.conf")).expect(0)
-            (try await folder.run("health", environment: shell)).expect(0, "Health: good")
+            (try await folder.run("health", environment: shell)).expect(0, "Health: OK")
         }
 
         @Test("A playbook from standard input is confirmed at the terminal of the command; without one, it runs")

@@ -57,9 +57,9 @@ extension Command {
             let endpoints = try TestCluster.of(.v34).endpoints[0]
             let endpointsToo = ["ETCDCTL_ENDPOINTS": endpoints]
             (try await run("plan", "put.yaml", environment: endpointsToo)).expect(
-                0, version(.v34), "ETCDCTL_ENDPOINTS is used, and not the current context new")
+                0, version(.v34), "ETCDCTL_ENDPOINTS takes precedence over the current context new")
             (try await run("health", "--context", "new", environment: endpointsToo)).expect(
-                0, "the context new is used, and not ETCDCTL_ENDPOINTS")
+                0, "the context new takes precedence over ETCDCTL_ENDPOINTS")
             (try await run("plan", "put.yaml", "--endpoints", endpoints)).expect(0, version(.v34))
             (try await run("health")).expect(0)
         }
@@ -118,7 +118,7 @@ extension Command {
                 "run", "put.yaml", "--yes", "--context", "old,new", "--parallel", parallel, "--report",
                 "json={context}.json")
             ended.expect(
-                0, parallel == "1" ? "Context new" : "new: [1/1] put", "2 of 2 good", "old done 1 step",
+                0, parallel == "1" ? "Context new" : "new: [1/1] put", "2 of 2 OK", "old done 1 step",
                 "new done 1 step")
             #expect(folder.names.contains("old.json") && folder.names.contains("new.json"))
             for release in [EtcdRelease.v34, .v35] {

@@ -47,7 +47,7 @@ extension Command {
                         environment: variables.merging(["ETCDCTL_PASSWORD": "Zq4-rT9x"]) { $1 })
                     #expect((ended.code == 0) == isSent, "\(command) \(variables): \(ended)")
                     #expect("\(ended)".contains("is not used") != isSent, "\(command) \(variables): \(ended)")
-                    if ended.code == 77 { ended.expect(77, "help: the login from --user is not used") }
+                    if ended.code == 77 { ended.expect(77, "help: the credentials from --user is not used") }
                 }
                 // The operator has named one of two endpoints.
                 let both = "cluster: {endpoints: [\"\(own)\", \"\(own.replacing("127.0.0.1", with: "localhost"))\"]}\n"
@@ -234,7 +234,7 @@ extension Command {
             (try await folder.shell("head -c 9000 backups/monday.db >backups/tuesday.db.part")).expect(0)
             (try await folder.run("snapshot", "verify", "backups")).expect(0, "monday.db")
             (try await folder.shell("mv backups/tuesday.db.part backups/tuesday.db")).expect(0)
-            (try await folder.run("snapshot", "verify", "backups")).expect(1, "tuesday.db is damaged")
+            (try await folder.run("snapshot", "verify", "backups")).expect(1, "tuesday.db is corrupt")
         }
 
         @Test("The backup of a Kubernetes cluster of three is restored as one member, or one host after the other")

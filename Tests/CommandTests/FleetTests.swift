@@ -46,7 +46,7 @@ extension Command {
                 try await run(
                     command, "--parallel", "1", "--report", "json=\(command)-{context}", "--report", "json=all"
                 )
-                .expect(0, "2 of 2 good")
+                .expect(0, "2 of 2 OK")
                 let reports = try ["\(command)-a", "\(command)-b", "all"].map(folder.read)
                 #expect(reports.map { $0.contains("\"clusters\"") } == [false, false, true])
                 #expect(try await JSONSchemaCheck.problems(in: reports, against: "report.schema.json") == [])

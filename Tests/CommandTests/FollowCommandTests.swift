@@ -16,7 +16,7 @@ extension Command.Snapshots {
                 "follow.prom",
             ], folder: folder.path)
         try await eventually("the first snapshot is stored") {
-            try await folder.run("snapshot", "list", "place").output.contains(" moment ")
+            try await folder.run("snapshot", "list", "place").output.contains("restorable ")
         }
         let (written, deleted) = try await withEtcdClient(TestCluster.current.clientConfiguration) { client in
             let written = try await client.put(PutRequest(key: "followed/a", value: "precious")).header.revision
@@ -49,10 +49,10 @@ extension Command.Snapshots {
             3, "place has no such key")
         (try await folder.run("snapshot", "restore", "place", "--revision", "\(written)", "--data-dir", "new")).expect(
             0, "Restored 1 member")
-        (try await folder.run("snapshot", "verify", "place")).expect(0, "good place:", "1 file, all good")
+        (try await folder.run("snapshot", "verify", "place")).expect(0, "OK place:", "1 file, all OK")
         // A backup next to it is checked, too.
         try folder.write("no database", to: "place/nightly.db")
-        (try await folder.run("snapshot", "verify", "place")).expect(1, "good place:", "nightly.db", "1 of 2 files BAD")
+        (try await folder.run("snapshot", "verify", "place")).expect(1, "OK place:", "nightly.db", "1 of 2 files BAD")
         try FileManager.default.removeItem(atPath: folder.file("place/nightly.db"))
         (try await folder.run("snapshot", "verify", "place", "--revision", "\(written)")).expect(
             0, "revision \(written)")
@@ -65,7 +65,7 @@ extension Command.Snapshots {
             1, "is not stored in place")
         let second = try await folder.run(
             "follow", "--to", "place", "--endpoints", endpoint, "--state-dir", "state")
-        second.expect(3, "another process on this host follows a cluster")
+        second.expect(3, "another follow process on this host writes")
         follower.signal(SIGTERM)
         #expect(await follower.wait()?.code == 0, "\(follower.errors)")
         #expect(try folder.read("follow.prom").contains("etcd_playbook_follow_stored_until_timestamp_seconds{place="))

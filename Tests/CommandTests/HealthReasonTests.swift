@@ -11,7 +11,7 @@ extension Command {
             let options = ClusterOptions.three(.v35)
             try await withEtcdCluster(options) { cluster in
                 let flags = ["health", "--endpoints", cluster.endpoints[0]]
-                (try await folder.run(flags)).expect(0, "Health: good")
+                (try await folder.run(flags)).expect(0, "Health: OK")
                 for member in cluster.members.dropFirst() { await member.kill() }
                 try await eventually("the member has noticed") {
                     let run = try await folder.run(flags)
@@ -22,7 +22,7 @@ extension Command {
                 try await eventually("the member accepts connections") {
                     try await folder.run(flags).output.contains("quorum")
                 }
-                (try await folder.run(flags)).expect(69, "no quorum", "etcd-playbook snapshot restore DATA-FOLDER")
+                (try await folder.run(flags)).expect(69, "no quorum", "etcd-playbook snapshot restore DATA-DIR")
             }
         }
     }

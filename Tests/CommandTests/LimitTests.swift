@@ -84,7 +84,7 @@ extension Command {
             let variables =
                 "AWS_ACCESS_KEY_ID=a AWS_SECRET_ACCESS_KEY=b AWS_ENDPOINT_URL=http://127.0.0.1:\(store.port)"
             let ended = try await capped("snapshot list s3://backups/etcd/", with: variables)
-            ended.expect(1, "never ends: the store sends the same page again")
+            ended.expect(1, "never ends: the server keeps sending the same page")
         }
     }
 }

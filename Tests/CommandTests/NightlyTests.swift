@@ -84,7 +84,7 @@ struct NightlyTests {
             try await withEtcdClient(cluster.clientConfiguration) { client in
                 _ = try await client.put(PutRequest(key: "/etcd-playbook/lock", value: "somebody else"))
             }
-        case .backupsNotWritable: try folder.write("not a folder", to: "backups")
+        case .backupsNotWritable: try folder.write("not a directory", to: "backups")
         case .loginRefused:
             try await withEtcdClient(cluster.clientConfiguration) { client in
                 try await client.userAdd("root", password: "r00t")

@@ -79,7 +79,7 @@ extension Command {
                 let ended = try await folder.run(flags)
                 ended.expect(
                     0, "the quota of m1", "is 64MiB", "--quota-backend-bytes=8589934592",
-                    "200 events of Kubernetes fill about")
+                    "200 Kubernetes events fill about")
                 // Since 3.4.31 and 3.5.13, etcd reports the progress of watches as Kubernetes needs it.
                 let release = EtcdRelease.v34.version
                 let isOld = release < "3.4.31" || ("3.5.0"..<"3.5.13").contains(release)

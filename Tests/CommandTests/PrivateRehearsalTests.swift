@@ -58,7 +58,7 @@ extension Command {
             // The folders of the copy and of its journal.
             try #require(Self.names(in: folder.file("it's tmp")).count == 3, "\(command.errors)")
             await command.kill()
-            try await eventually("the folders are gone") { Self.names(in: folder.file("it's tmp")) == ["other"] }
+            try await eventually("the directorys are gone") { Self.names(in: folder.file("it's tmp")) == ["other"] }
             try await eventually("no process is left") {
                 !Self.names(in: "/proc").contains { Self.text("/proc/\($0)/cmdline").contains(folder.path) }
             }

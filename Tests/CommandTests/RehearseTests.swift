@@ -59,7 +59,7 @@ extension Command {
             (try await folder.run(command)).expect(0, "from backups/new.db", "Rehearsal: done")
 
             try Data(bytes.dropLast(5000)).write(to: URL(filePath: folder.file("backups/new.db")))
-            (try await folder.run(command)).expect(1, "backups/new.db is damaged")
+            (try await folder.run(command)).expect(1, "backups/new.db is corrupt")
         }
 
         private static func stamp(hoursAgo hours: Int64) -> String {

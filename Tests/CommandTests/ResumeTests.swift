@@ -256,7 +256,7 @@ extension Command {
                         with: {key: slow/always, value: x, always: true}
                 """)
             let stopped = try await folder.run(["run", "slow.yaml", "--yes", "--max-duration", "1ms"] + (try flags))
-            stopped.expect(4, "time limit of 1ms", "To resume: etcd-playbook resume")
+            stopped.expect(4, "timeout of 1ms", "To resume: etcd-playbook resume")
             #expect(try await client { try await $0.get(GetRequest(.prefix("slow/"))).keyValues.isEmpty })
             (try await folder.run(["resume", "--max-duration", "1h"] + (try flags))).expect(0)
             let keys = try await client { try await $0.get(GetRequest(.prefix("slow/"))).keyValues }
@@ -367,7 +367,7 @@ extension Command {
                 environment: ["RESUMED_PASSWORD": secret])
             #expect(try !folder.read("state/runs/\(try journals[0])").contains(secret))
             (try await folder.run(["resume"] + (try flags))).expect(
-                66, "cannot change to the folder", "start a new run")
+                66, "cannot change to the directory", "start a new run")
         }
 
         @Test("A secret is in no journal, and is looked up anew")

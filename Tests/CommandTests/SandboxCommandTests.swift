@@ -44,7 +44,7 @@ struct SandboxCommandTests {
         let run = try await BuiltCommand.run(
             ["sandbox", "--tls", "--members", "1", "--", "sh", "-c", line, BuiltCommand.path, playbook],
             folder: folder.path)
-        #expect(run.outputText.contains("Health: good") && run.outputText.contains("Run: done"), "\(run.errorText)")
+        #expect(run.outputText.contains("Health: OK") && run.outputText.contains("Run: done"), "\(run.errorText)")
         // The last look has no certificate to show.
         #expect(run.status == .exited(69), "\(run.outputText)\(run.errorText)")
         #expect(run.outputText.contains("https://127.0.0.1:"))
@@ -85,6 +85,6 @@ struct SandboxCommandTests {
     func missingProgram() async throws {
         let run = try await BuiltCommand.run(["sandbox", "--etcd", "/nowhere/etcd"])
         #expect(run.status != .exited(0))
-        #expect(run.errorText.contains("no etcd program at /nowhere/etcd"))
+        #expect(run.errorText.contains("no etcd binary at /nowhere/etcd"))
     }
 }

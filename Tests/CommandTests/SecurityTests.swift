@@ -101,7 +101,7 @@ extension Command {
             let text = try folder.read("reviewed.plan")
             try folder.write(text.replacing("\"valueDigests\"", with: "\"others\""), to: "old.plan")
             (try await folder.run(["run", "--dry-run", "old.plan"] + flags)).expect(
-                0, "an earlier release saved this plan")
+                0, "an earlier version of this tool saved this plan")
             try folder.write(
                 text.replacing("\"settings\": []", with: "\"settings\": [{\"name\": \"a\", \"text\": \"b\"}]"),
                 to: "changed.plan")
@@ -116,7 +116,7 @@ extension Command {
             try folder.playbook("status", cluster: "cluster: {endpoints: [\"\(other)\"]}\n", Steps.status)
             let login = ["ETCDCTL_PASSWORD": "Readers-Pa55word", "ETCDCTL_ENDPOINTS": own]
             let dropped = try await folder.run("plan", "status.yaml", "--user", "reader", environment: login)
-            dropped.expect(0, "the login from --user is not used")
+            dropped.expect(0, "the credentials from --user is not used")
             let same = login.merging(["ETCDCTL_ENDPOINTS": other]) { $1 }
             let used = try await folder.run("plan", "status.yaml", "--user", "reader", environment: same)
             #expect(!"\(used)".contains("is not used"), "\(used)")
@@ -138,7 +138,7 @@ extension Command {
                 ["run", "key.yaml", "--yes", "--allow-command"] + flags,
                 environment: ["AWS_SESSION_TOKEN": "Long-Token-0123"])
             if version == 1 {
-                ended.expect(0, "gets the keys of a store: AWS_SESSION_TOKEN; with version: 2, it does not")
+                ended.expect(0, "receives S3 credentials: AWS_SESSION_TOKEN; with version: 2, it does not")
             } else {
                 ended.expect(78, "it does not get AWS_SESSION_TOKEN")
             }
@@ -230,7 +230,7 @@ extension Command {
             let ended = try await folder.run(
                 "run", "users.yaml", "--yes", "--report", "prometheus=users.prom", "--state-dir", "state",
                 environment: ["WORD": "users"])
-            ended.expect(0, "is not removed from output; choose a long random one", "users.yaml")
+            ended.expect(0, "is not removed from output; choose a long random value", "users.yaml")
             #expect(!"\(ended)".contains("***"), "\(ended)")
             #expect(try folder.read("users.prom").contains("playbook=\"users\""))
         }

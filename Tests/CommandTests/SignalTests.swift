@@ -59,7 +59,7 @@ extension Command {
                 """)
             let run = try await waiting.start()
             run.signal(SIGINT)
-            try await eventually("it stops") { run.status != nil || run.errors.contains("Stopping after") }
+            try await eventually("it stops") { run.status != nil || run.errors.contains("Stopping at the next") }
             try await client(waiting.letGo)
             #expect(await run.wait()?.code == 130, "\(run.errors)")
             #expect(try await client(waiting.keys) == ["cleanup/first", waiting.go, "cleanup/second"])

@@ -61,7 +61,7 @@ extension Command {
         func status() async throws {
             try await save("a.db")
             let ended = try await folder.run("snapshot", "status", "a.db")
-            ended.expect(0, "digest good, SHA-256", "cluster version", "never compacted", "auth disabled; 0 users")
+            ended.expect(0, "checksum OK, SHA-256", "cluster version", "never compacted", "auth disabled; 0 users")
             let json = try await folder.run("snapshot", "status", "a.db", "--format", "json")
             json.expect(0, "\"kind\": \"snapshot\"", "\"digest\": \"good\"")
             #expect(try await JSONSchemaCheck.problems(in: [json.output], against: "report.schema.json") == [])
@@ -74,7 +74,7 @@ extension Command {
             bytes[bytes.count - 1] ^= 1
             try write(bytes, to: "a.db")
             (try await folder.run("snapshot", "status", "a.db")).expect(
-                1, "digest BAD", "error: a.db does not match the digest at its end", "use another snapshot")
+                1, "checksum BAD", "error: a.db does not match the checksum at its end", "use another snapshot")
             let json = try await folder.run("snapshot", "status", "a.db", "--format", "json")
             json.expect(1, "\"verdict\": \"failed\"")
             #expect(try await JSONSchemaCheck.problems(in: [json.output], against: "report.schema.json") == [])
@@ -84,12 +84,12 @@ extension Command {
         func verify() async throws {
             try await save("backups/monday.db")
             (try await folder.run("snapshot", "verify", "backups")).expect(
-                0, "good backups/monday.db: ", "Verify: 1 file, all good.")
+                0, "OK backups/monday.db: ", "Verify: 1 file, all OK.")
 
             try write(Array(try bytes(of: "backups/monday.db").dropLast(5000)), to: "backups/tuesday.db")
             try folder.write("not a snapshot", to: "backups/notes.txt")
             (try await folder.run("snapshot", "verify", "backups")).expect(
-                1, "good backups/monday.db", "BAD backups/tuesday.db is damaged: its end is missing",
+                1, "OK backups/monday.db", "BAD backups/tuesday.db is corrupt: its end is missing",
                 "Verify: 1 of 2 files BAD.")
             let json = try await folder.run("snapshot", "verify", "backups", "--format", "json")
             json.expect(1, "\"kind\": \"snapshot-checks\"")
@@ -101,7 +101,7 @@ extension Command {
             try await save("backups/etcd-snapshot-1798086000")
             try folder.write("not a snapshot", to: "backups/notes.txt")
             (try await folder.run("snapshot", "verify", "backups")).expect(
-                0, "good backups/etcd-snapshot-1798086000: ", "Verify: 1 file, all good.")
+                0, "OK backups/etcd-snapshot-1798086000: ", "Verify: 1 file, all OK.")
             let flags = ["--data-dir", "new", "--format", "json", "--bump-revision", "auto", "--without-auth"]
             (try await folder.run(["snapshot", "restore", "backups/etcd-snapshot-1798086000"] + flags)).expect(
                 0, "\"token\": \"restored-")

@@ -101,7 +101,7 @@ extension Command.Snapshots {
 
             let missing = try await folder.run(
                 ["undelete", prefix + "session", prefix + "never", "-w", "json"] + flags)
-            missing.expect(1, "did not come back: \(prefix)never", #""exitCode": 1"#)
+            missing.expect(1, "not restored: \(prefix)never", #""exitCode": 1"#)
             try await folder.run(["resume"] + flags.dropLast()).expect(1, "has no step left")
             #expect(try await client.get(GetRequest(key: prefix + "session")).count == 1)
             try await client.delete(DeleteRequest(.prefix(prefix)))

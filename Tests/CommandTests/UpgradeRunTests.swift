@@ -108,7 +108,7 @@ extension ShippedPlaybookRunTests {
     @Test("check-upgrade refuses wrong input, and says why a cluster cannot be checked")
     func wrongInput() async throws {
         let text = try await BuiltCommand.run(["check-upgrade", "--to", "latest"])
-        #expect(text.status == .exited(64) && text.errorText.contains("is not a release of etcd"), "\(text.errorText)")
+        #expect(text.status == .exited(64) && text.errorText.contains("is not an etcd version"), "\(text.errorText)")
         let closed = try ClosedPort()
         let gone = try await BuiltCommand.run(
             ["check-upgrade", "--to", "3.6", "--endpoints", closed.url])

@@ -28,7 +28,7 @@ extension SandboxTests {
             let left = try #require(clusterFolder(ofParent: parent.pid))
             let pids = members(of: parent)
             await parent.kill()
-            try await eventually("no member writes into the folder") { !pids.contains(where: processExists) }
+            try await eventually("no member writes into the directory") { !pids.contains(where: processExists) }
             #expect(fileExists(left))
             let later = try await BuiltCommand.run(
                 ["sandbox", "--members", "1", "--", "sh", "-c", "test -e '\(left)'"],

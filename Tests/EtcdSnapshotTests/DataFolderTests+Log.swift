@@ -91,7 +91,7 @@ extension DataFoldersOnClusters {
                 #expect(foundKeys == keys || place + new.count > lastWrites, "seed \(seed), byte \(place)")
                 continue
             }
-            #expect(damage.contains("\(log.file) is damaged") && found.notes.first == damage, "seed \(seed)")
+            #expect(damage.contains("\(log.file) is corrupt") && found.notes.first == damage, "seed \(seed)")
             #expect(!found.notes.contains { $0.contains("power failure") }, "seed \(seed)")
         }
     }
@@ -116,7 +116,7 @@ extension DataFoldersOnClusters {
             bytes.replaceSubrange(middle..., with: [UInt8](repeating: 0, count: 3 << 20))
             for _ in 0..<20 { bytes += later }
         }
-        #expect(zeroed.damage?.contains("damaged at byte \(middle),") == true)
+        #expect(zeroed.damage?.contains("corrupt at byte \(middle),") == true)
     }
 
     @Test("A file that ends before the next one begins is damaged")
@@ -130,7 +130,7 @@ extension DataFoldersOnClusters {
         #expect(split.0 == whole && split.keys == keys)
         for (end, reserved) in [(lost, 0), (lost, 4096), (lost + 12, 0), (cut - 12, 4096)] {
             let (found, _) = try log.read(reserved: reserved) { $0.removeSubrange(end...) }
-            #expect(found.damage?.contains("\(log.file) is damaged") == true && found.requests > 0)
+            #expect(found.damage?.contains("\(log.file) is corrupt") == true && found.requests > 0)
         }
     }
 
@@ -190,6 +190,6 @@ extension DataFoldersOnClusters {
         var keys: [String] = []
         try database.forEachKey { keys.append(String(decoding: $0.key, as: UTF8.self)) }
         #expect(keys.sorted() == [isPermitted ? "app/new" : "app/key", "secret"])
-        #expect(database.log?.notes.map { $0.contains("Older releases carried it out") } == (isPermitted ? [] : [true]))
+        #expect(database.log?.notes.map { $0.contains("Older versions applied it") } == (isPermitted ? [] : [true]))
     }
 }

@@ -35,7 +35,7 @@ def set_up():
     for host in ["op", *MEMBERS]:
         on(host, "echo /opt/files/lib >/etc/ld.so.conf.d/swift.conf; ldconfig; cd /opt/files\n"
            + block("installing.md", "apt install"))
-    expect(on("op", block("connecting.md", "ETCDCTL_CACERT=")), "Health: good")
+    expect(on("op", block("connecting.md", "ETCDCTL_CACERT=")), "Health: OK")
     on("op", "etcdctl put /app/key value")
     on("op", block("backups.md", "etcd-playbook@backup.timer"))
     on("op", "systemctl is-active etcd-playbook@backup.timer")
@@ -214,8 +214,8 @@ def forwarded_port():
     tool = "ETCDCTL_ENDPOINTS=https://127.0.0.1:12379 etcd-playbook"
     try:
         eventually("op", f"{tool} do put key=/forwarded value=yes")
-        expect(on("op", f"{tool} do check-health"), "was not checked further")
-        expect(on("op", f"{tool} do defragment min-reclaim=0B", 3), "this host cannot reach", "one forwarded port for")
+        expect(on("op", f"{tool} do check-health"), "could not be checked directly")
+        expect(on("op", f"{tool} do defragment min-reclaim=0B", 3), "this host cannot reach", "one forwarded port per")
     finally:
         on("op", "ip rule delete table 7; ip link delete void; systemctl stop forward")
     expect(on("op", "etcdctl get /forwarded"), "yes")

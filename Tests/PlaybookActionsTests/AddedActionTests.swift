@@ -13,7 +13,7 @@ extension OnRealClusters {
         func everywhere() async throws {
             let actions = Catalog.withTrials.declarations
             #expect(PlaybookSchema.render(actions).contains("\"trial\""))
-            let page = try #require(ActionManual(actions).page(of: "trial"))
+            let page = try #require(ActionManual(jobs: [("All", actions)]).page(of: "trial"))
             #expect(page.contains("How often to fail first.") && page.contains("How often it was tried."))
             let text = "version: 1\nname: t\nsteps:\n  - {action: trial, with: {book: a, mark: b, failures: many}}\n"
             let findings = PlaybookChecker(actions: actions).check(Array(text.utf8), name: "t.yaml").findings

@@ -48,7 +48,7 @@ struct BalancersOnClusters {
                 let session = PlaybookSession(client: client, catalog: .all)
                 let health = try await session.run("- action: check-health")
                 #expect(health.verdict == .done, "\(health.problems)")
-                #expect(health.steps[0].notes.count { $0.contains("was not checked further") } == 2)
+                #expect(health.steps[0].notes.count { $0.contains("could not be checked directly") } == 2)
                 let work = try await session.run("- {action: defragment, with: {min-reclaim: 0B}}")
                 #expect(
                     work.verdict == .refused && work.problems.contains("this host cannot reach"), "\(work.problems)")

@@ -52,7 +52,7 @@ struct MembershipPredictionTests {
         }
         #expect(try certainty("to: m3") == .will)
         let chosen = try certainty("")
-        #expect(chosen == .may("another voter may be healthier at run time"))
+        #expect(chosen == .may("the new leader is chosen again at run time"))
         view.members[2].status = nil
         #expect(try certainty("") == .will)
     }

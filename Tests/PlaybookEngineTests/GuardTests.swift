@@ -93,7 +93,7 @@ struct GuardTests {
             testDescription: "remove the member that CORRUPT names", change: .memberRemove(m3),
             view: Fixture.cluster(voters: 3, alarms: [corrupt])),
         Case(
-            testDescription: "remove another member than CORRUPT names", change: .memberRemove(m1),
+            testDescription: "remove a member other than CORRUPT names", change: .memberRemove(m1),
             view: Fixture.cluster(voters: 3, alarms: [corrupt]), overrides: [.removalOfHealthy],
             refusedBy: "no-corruption"),
         Case(

@@ -323,7 +323,7 @@ struct OtherClustersTests {
     @Test(
         "What cannot be used is said",
         arguments: [
-            ("{endpoints: ['http://10.0.0.1:2379'], username: u, password: {env: OLD}}", true, "--cluster fixes"),
+            ("{endpoints: ['http://10.0.0.1:2379'], username: u, password: {env: OLD}}", true, "--cluster restricts"),
             ("{dial-timeout: 2s}", false, "no endpoints"),
             ("{endpoints: ['http://10.0.0.1:2379'], username: u, password: {env: NONE}}", false, "NONE"),
             ("{file: /nowhere/cluster.yaml}", false, "cannot be read"),

@@ -92,7 +92,7 @@ import Testing
         let plan = try ConnectionPlan(flags: ConnectionSettings(), clusterFile: nil, environment(), Redactor())
         #expect(plan.warnings.isEmpty)
         let failure = #expect(throws: SessionFailure.self) { try self.plan("this-node", environment()) }
-        #expect(failure?.failure.message == "no etcd of Kubernetes was found on this host")
+        #expect(failure?.failure.message == "no Kubernetes etcd member was found on this host")
     }
 
     @Test(

@@ -210,7 +210,7 @@ struct ArgumentTests {
             ("least: 3\nmost: 1\npurpose: ${{ run.id }}", ["EP0211 2:7 most is less than least"]),
             (
                 "least: 3\nmost: 1\npurpose: true",
-                ["EP0209 3:10 expected text, but true is a boolean", "EP0211 2:7 most is less than least"]
+                ["EP0209 3:10 expected a string, but true is a boolean", "EP0211 2:7 most is less than least"]
             ),
             ("least: ${{ len(run.id) }}\nmost: -1\npurpose: a", []),
             ("least: x\nmost: -1", ["EP0203 1:8 \"x\" is not an integer"]),

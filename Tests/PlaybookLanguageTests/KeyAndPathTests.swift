@@ -131,8 +131,8 @@ struct PathArgumentTests {
         arguments: [
             ("a-$(date +%F).db", "$(date +%F)", "write ${{ run.stamp }} for the time of the run"),
             ("a-`date`.db", "`date`", "write ${{ run.stamp }} for the time of the run"),
-            ("$HOME/a", "$HOME", "write ~ for the home folder"),
-            ("${HOME}/a", "${HOME}", "write ~ for the home folder"),
+            ("$HOME/a", "$HOME", "write ~ for the home directory"),
+            ("${HOME}/a", "${HOME}", "write ~ for the home directory"),
             ("${{ inputs.folder }}/$NAME", "$NAME", "declare the input name, and write ${{ inputs.name }}"),
             ("a/$(hostname)", "$(hostname)", "declare an input for the value, and write ${{ inputs.NAME }}"),
             ("${DIR:-b}/a", "${DIR:-b}", "declare the input dir, and write ${{ inputs.dir }}"),

@@ -164,10 +164,10 @@ struct MessageTests {
             "expect-error: true", "4:42-4:46 expected a mapping, found a single value"),
         Case(
             "tags: [true]",
-            "4:35-4:39 expected text, but true is a boolean: if you mean the word, write \"true\" in quotes"),
+            "4:35-4:39 expected a string, but true is a boolean: if you mean the word, write \"true\" in quotes"),
         Case(
             "as: {username: root, password: {env: true}}",
-            "4:65-4:69 expected text, but true is a boolean: if you mean the word, write \"true\" in quotes"),
+            "4:65-4:69 expected a string, but true is a boolean: if you mean the word, write \"true\" in quotes"),
         Case("when: inputs.fast", "4:41-4:45 \"inputs\" has no \"fast\": declare it: inputs: {fast: {type: string}}"),
     ]
 

@@ -32,7 +32,7 @@ struct WrittenKeyFileTests {
     @Test(
         "What could mean two things is an error with its place",
         arguments: [
-            ("a:", "1:1: \"a\" has no value; write \"\" for an empty text"), ("a: ~", "1:1: \"a\" has no value"),
+            ("a:", "1:1: \"a\" has no value; write \"\" for an empty string"), ("a: ~", "1:1: \"a\" has no value"),
             ("a: null", "1:1: \"a\" has no value"), ("x: {a: {}}", "1:8: \"a\" has no keys"),
             ("a: [b]", "1:4: a value must be text, not a list"), ("key: a\nvalue: b", "1:1: this is a single pair"),
             ("'': a", "1:1: the key must not be empty"), ("a: 1\na: 2", "2:1"),

@@ -36,7 +36,7 @@ import Testing
     @Test("A playbook from standard input is named by no file, and what fails before any step is one error")
     func whole() {
         var record = SampleRecords.run(
-            [], verdict: .unreachable, error: FailureRecord(kind: "unreachable", message: "no member answers"))
+            [], verdict: .unreachable, error: FailureRecord(kind: "unreachable", message: "no member responds"))
         record.playbook.path = "<stdin>"
         let text = GitHubReport.render(record)
         #expect(text.hasPrefix("::error title=rolling::no member answers\n"))

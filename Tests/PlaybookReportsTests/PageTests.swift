@@ -79,9 +79,9 @@ import Testing
     @Test("The result is the last line of a text, and the first of Markdown and HTML")
     func result() {
         let page = Page(HealthRecord(verdict: .done, cluster: "1a", healthy: true))
-        #expect(page.text().hasSuffix("\nHealth: good; 0 of 0 members healthy; no alarm.\n"))
+        #expect(page.text().hasSuffix("\nHealth: OK; 0 of 0 members healthy; no alarm.\n"))
         #expect(
-            page.markdown.hasPrefix("## ✅ Cluster 1a\n\n**Health: good; 0 of 0 members healthy; no alarm.**\n"))
+            page.markdown.hasPrefix("## ✅ Cluster 1a\n\n**Health: OK; 0 of 0 members healthy; no alarm.**\n"))
         #expect(page.html.contains("<p class=\"verdict good\"><span class=\"pill\">good</span> 0 of 0 members"))
     }
 
@@ -94,7 +94,8 @@ import Testing
             }
             return Page(MomentsRecord(place: "b", histories: [], backups: backups))
         }
-        #expect(page([0, 1, 2, 3, 4]).text().hasSuffix("5 snapshots; the newest state is of 1970-01-05 00:00 UTC.\n"))
+        #expect(
+            page([0, 1, 2, 3, 4]).text().hasSuffix("5 snapshots; the latest restore point is 1970-01-05 00:00 UTC.\n"))
         let missed = page([0, 1, 2, 4, 5])
         #expect(missed.text().hasSuffix(" UTC; 1 gap.\n"))
         #expect(missed.html.contains("class=\"gone\" title=\"1970-01-03 00:00\" style=\"left:40.00%;width:40.00%\""))

@@ -155,10 +155,10 @@ import Testing
             .map { $0.split(separator: " ", maxSplits: 3).last ?? "" }
         #expect(
             texts == [
-                "When the last run ended.", "When a run last ended with success; 0 where none has yet.",
+                "When the last run ended.", "When a run last succeeded; 0 if no run has succeeded yet.",
                 "The exit code of the last run.", "How long the last run took.",
-                "How many steps of the last run did not end well.", "The size of the last snapshot that was taken.",
-                "What a member gave back to its file system in the last run.",
+                "How many steps of the last run did not succeed.", "The size of the last snapshot that was taken.",
+                "Bytes that a member returned to its file system in the last run.",
             ])
     }
 

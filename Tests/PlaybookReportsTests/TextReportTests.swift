@@ -38,7 +38,7 @@ import Testing
                 -  3. Disarm  alarm-disarm  skipped
                       because: "false" is false
 
-                Quorum holds while m2 is defragmented: 2 of 3 voters available, none to spare.
+                Quorum holds while m2 is defragmented: 2 of 3 voters available, failure tolerance 0.
                 Plan: m2 and m1 are unavailable in turn, for 1s to 7s each; 1 step skipped.
 
                 """)
@@ -229,7 +229,7 @@ import Testing
         }
         #expect(words(.auth(.user("orders")), "a user").contains("+ user orders\n"))
         #expect(words(.auth(.user("app")), "a user without a password").contains("+ user app: without a password\n"))
-        #expect(words(.auth(.role("app")), "a role without permissions").contains("+ role app: without permissions\n"))
+        #expect(words(.auth(.role("app")), "a role without permissions").contains("+ role app\n"))
     }
 
     @Test("The last line of a plan says what changes, which members are unavailable, and for how long")
@@ -245,10 +245,10 @@ import Testing
             Effect("f", .file(path: "b.db", source: nil), after: "1MiB"), kind: .file, outcome: .planned)
         #expect(summary([]) == "Plan: no change to the cluster.")
         #expect(summary([file]) == "Plan: no change to the cluster; writes 1 file.")
-        #expect(summary([final]) == "Plan: 1 change that cannot be undone.")
+        #expect(summary([final]) == "Plan: 1 irreversible change.")
         #expect(
             summary([SampleRecords.put(.planned), final, blocked])
-                == "Plan: 2 changes, 1 of which cannot be undone; m2 is unavailable for 1s to 7s.")
+                == "Plan: 2 changes, 1 of them irreversible; m2 is unavailable for 1s to 7s.")
     }
 
     @Test(

@@ -42,7 +42,7 @@ package enum ForeignKey: Sendable, Equatable {
         case .passphrase: "a passphrase"
         case .ssh: "an SSH key"
         case .postQuantum: "a post-quantum key"
-        case .plugin: "a key of a plugin"
+        case .plugin: "a plugin key"
         }
     }
 
@@ -71,15 +71,15 @@ extension AgeRecipient {
         guard AgeRecipient(text) == nil else { return nil }
         if AgeSecrets.occur(in: text) || text.contains("PRIVATE KEY-----") {
             return (
-                "this is a secret key, and encryption needs the public one",
+                "this is a secret key, and encryption needs the public key",
                 "keep the secret key away from this host; age-keygen -y KEY_FILE prints its public key"
             )
         }
         guard let kind = ForeignKey(recipient: text) else {
-            return ("\"\(text)\" is not a public key of age", "age-keygen prints it as age1…")
+            return ("\"\(text)\" is not an age public key", "age-keygen prints it as age1…")
         }
         return (
-            "only the program age can encrypt for \(kind.words)",
+            "only the age tool can encrypt for \(kind.words)",
             "use a key from age-keygen without options, or write a plain file and encrypt it with \(kind.program):\n"
                 + "age -r 'PUBLIC_KEY' -o FILE.age FILE"
         )

@@ -35,19 +35,19 @@ struct AgeKeyFile {
         let path = path ?? "KEY_FILE"
         if isEncrypted {
             return BackupProblem(
-                .configuration, "\(name) is itself encrypted, and only the program age can ask for its passphrase",
+                .configuration, "\(name) is itself encrypted, and only the age tool can ask for its passphrase",
                 advice: "decrypt it, use plain.key instead, and delete that afterwards:\n"
                     + "(umask 077; age -d -o plain.key \(CommandWords.quoted(path)))")
         }
         guard let other else { return nil }
         if let kind = other.kind {
             return BackupProblem(
-                .configuration, "line \(other.line) of \(name) has \(kind.words), which only the program age can use",
+                .configuration, "line \(other.line) of \(name) has \(kind.words), which only the age tool can use",
                 advice: kind.advice(decrypting: nil, with: path))
         }
         guard other.isMistyped else { return nil }
         return BackupProblem(
-            .configuration, "the secret key in line \(other.line) of \(name) has a typing error",
-            advice: "compare it with the original; it has 74 characters, alone in one line")
+            .configuration, "the secret key in line \(other.line) of \(name) has a typo",
+            advice: "compare it with the original; it has 74 characters, on a line of its own")
     }
 }

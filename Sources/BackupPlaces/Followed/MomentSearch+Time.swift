@@ -41,7 +41,7 @@ extension MomentSearch {
             let other = chosen.revisions.lowerBound
             chosen = first
             chosen.doubt = Doubt(
-                "a clock has jumped, or those of two followers differ: \(time) can also be --revision \(other)")
+                "a clock has jumped, or the clocks of two follow hosts differ: \(time) can also be --revision \(other)")
         }
         let others = Set(certain.map(\.lineage)).sorted().filter {
             $0 != chosen.lineage && !lineages[$0].overlaps(lineages[chosen.lineage])

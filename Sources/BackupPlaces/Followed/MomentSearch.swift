@@ -38,7 +38,7 @@ package struct MomentSearch: Sendable {
     package func find(_ moment: Moment) async throws(BackupProblem) -> [StoredMoment] {
         guard let newest = newest() else {
             throw BackupProblem(
-                .place, "\(place.address) has no snapshot, so no moment can be restored",
+                .place, "\(place.address) has no snapshot, so nothing can be restored",
                 advice: "wait until etcd-playbook follow has stored one, or look in a copy of the backup")
         }
         switch moment {
@@ -52,7 +52,7 @@ package struct MomentSearch: Sendable {
     func ways(to revision: Int64, at time: Timestamp, in index: Int, _ doubts: [Doubt]) -> [StoredMoment] {
         let lineage = lineages[index]
         let others = lineages.indices.filter { $0 != index && lineages[$0].overlaps(lineage) }.map { other in
-            Doubt("another cluster was followed to this destination at the same time; \(alternative(other))")
+            Doubt("another cluster was backed up to this destination at the same time; \(alternative(other))")
         }
         return lineage.histories.filter { $0.has(revision) }.sorted { $0.ended > $1.ended }.map { history in
             StoredMoment(
@@ -65,7 +65,7 @@ package struct MomentSearch: Sendable {
     func alternative(_ index: Int) -> String {
         let lineage = lineages[index]
         let cluster = lineage.cluster.map { "cluster \(String($0, radix: 16)), " } ?? ""
-        return "for that one (\(cluster)until \(lineage.ended), revision \(lineage.lastRevision)), name "
+        return "for that backup (\(cluster)until \(lineage.ended), revision \(lineage.lastRevision)), specify "
             + "\((lineage.newest?.history ?? lineage.histories[0]).address)"
     }
 
@@ -110,8 +110,11 @@ package struct MomentSearch: Sendable {
             next.map { "the changes of \(HumanValue.revisions((reached + 1)...($0.first - 1))) are missing" }
         }
         return Doubt(
-            "\(history.address) goes on until \(history.ended), revision \(history.lastRevision), but these later changes "
-                + "cannot be restored: \(cause ?? "their snapshot is missing"). Look for the files in a copy of the backup",
+            """
+            \(history.address) continues until \(history.ended), revision \(history.lastRevision), but these later \
+            changes cannot be restored: \(cause ?? "their snapshot is missing"). Look for the files in a copy of the \
+            backup
+            """,
             isLoss: true)
     }
 

@@ -68,8 +68,8 @@ extension BackupReader {
             [.place, .missing].contains(problem.kind) ? .place : .damaged,
             "revision \(revision) cannot be restored: \(problem.message)\(end)",
             advice:
-                "use \(reached.map { "--revision \($0), or " } ?? "")a moment after the next snapshot, or name the file "
-                + "of a snapshot: etcd-playbook snapshot list shows them")
+                "use \(reached.map { "--revision \($0), or " } ?? "")a time after the next snapshot, or specify"
+                + " a snapshot file: etcd-playbook snapshot list shows them")
     }
 
     private func restore(
@@ -120,7 +120,7 @@ extension BackupReader {
         return try await blocking(base.address, named: file.path) { () throws(SnapshotError) in
             let database = try EtcdDatabase(path: file.path)
             guard case .good = try database.readDigest() else {
-                throw SnapshotError(.damaged, "\(file.path) is damaged: its digest does not match", advice: "")
+                throw SnapshotError(.damaged, "\(file.path) is corrupt: its checksum does not match", advice: "")
             }
             return (database, try database.newestRevision())
         }
@@ -128,7 +128,8 @@ extension BackupReader {
 
     private static func expect(_ content: ChangeSegment, as segment: FollowedPlace.Segment) throws(Obstacle) {
         guard content.first != segment.first || content.last != segment.last else { return }
-        let problem = "\(segment.address) has revisions \(content.first) to \(content.last), and not those of its name"
+        let problem =
+            "\(segment.address) has revisions \(content.first) to \(content.last), which does not match its name"
         var obstacle = Obstacle(BackupProblem(.damaged, problem), segment.address)
         obstacle.usable = (content.first, content.last)
         throw obstacle

@@ -37,7 +37,10 @@ struct FolderPlace: Place {
             } else if isFolder(folder + name) {
                 if enters(below + name) { try add(top, below: below + name + "/", enters, to: &listing) }
             } else if below.isEmpty, BackupFolder.isNameOfSnapshot(name), leadsAway(folder + name, from: path) {
-                listing.gaps.append("\(folder + name) is a link to another folder, and is left out; to use it, name it")
+                listing.gaps.append(
+                    """
+                    \(folder + name) is a symlink to another directory and is ignored; to use it, specify it directly
+                    """)
             }
         }
     }

@@ -37,9 +37,9 @@ package struct StoreChoices: Sendable {
         let (endpoint, knownRegion) = (endpoint ?? found.endpoint, region ?? found.region)
         guard let keyCache = try await keyCache(found, region: knownRegion) else {
             throw StoreError(
-                .configuration, "there are no keys for the bucket \(name)",
+                .configuration, "there are no credentials for the bucket \(name)",
                 advice: "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE; "
-                    + "for the role of this machine, set AWS_EC2_METADATA_DISABLED=false")
+                    + "to use the EC2 instance profile, set AWS_EC2_METADATA_DISABLED=false")
         }
         guard let region = knownRegion ?? (endpoint == nil ? nil : "us-east-1") else {
             throw StoreError(
@@ -54,7 +54,10 @@ package struct StoreChoices: Sendable {
         if keys == nil, !usesInstanceRole, let own = found.keys, keyCache.login != .keys(own) {
             settings.spareKeys = SpareKeys(own) { [self] in
                 warnOnce(
-                    "\(name) denies a request to the role or program of the profile; the access key \(own.id) of the profile is used instead"
+                    """
+                    \(name) denies access to the profile's role or credential_process; the profile's access key \
+                    \(own.id) is used instead
+                    """
                 )
             }
         }
@@ -85,7 +88,7 @@ package struct StoreChoices: Sendable {
         } catch {
             // Earlier releases used only these keys, and jobs rely on that.
             guard error.kind != .cancelled, let keys = found.keys else { throw error }
-            warnOnce("\(error.message); the access key \(keys.id) of the profile is used instead")
+            warnOnce("\(error.message); the profile's access key \(keys.id) is used instead")
             return KeyCache(keys)
         }
     }

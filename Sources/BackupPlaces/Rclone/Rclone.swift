@@ -70,7 +70,7 @@ struct Rclone: Sendable {
                 await command.process.terminate()
                 throw BackupProblem(
                     .place, "the listing of \(command.subject) exceeds the limit of 1 GiB",
-                    advice: "keep the backups in a folder of their own")
+                    advice: "keep the backups in their own directory")
             }
             bytes += piece
         }
@@ -96,8 +96,8 @@ struct Rclone: Sendable {
         } catch {
             guard error.isMissing else { throw BackupProblem(error) }
             throw BackupProblem(
-                .configuration, "\(subject) needs the program rclone, which is not on PATH",
-                advice: "install it, as with apt install rclone, and define the remote with rclone config")
+                .configuration, "\(subject) needs rclone, which is not on PATH",
+                advice: "install it, for example with apt install rclone, and define the remote with rclone config")
         }
     }
 
@@ -108,7 +108,7 @@ struct Rclone: Sendable {
         if errors.contains("Failed to save config") {
             warn(
                 "rclone cannot save what it has learnt about \"\(remote)\", and each start waits while it tries; "
-                    + "set RCLONE_CONFIG to a file in a folder that this user can write")
+                    + "set RCLONE_CONFIG to a file in a directory that this user can write")
         }
         switch status {
         case .exited(0): return true
@@ -141,7 +141,7 @@ struct Rclone: Sendable {
             "login incorrect",
             "invalidaccesskeyid", "signaturedoesnotmatch", "authenticationfailed", "invalid_grant")
         {
-            return BackupProblem(.denied, words, advice: "check the login of the remote and its rights; \(look)")
+            return BackupProblem(.denied, words, advice: "check the remote's credentials and permissions; \(look)")
         }
         // SFTP has no words for a full disk.
         let advice = says("ssh_fx_failure") ? "check the free space there, or " : "try again, or "

@@ -78,7 +78,7 @@ final class RclonePlace: Place {
         guard let text = try await rclone.output(["lsjson", "--stat", "--no-mimetype"], name) else { return nil }
         guard let entry = try? JSONDecoder().decode(Entry.self, from: Data(text)) else {
             throw BackupProblem(
-                .configuration, "what rclone says about \(rclone.address(name)) cannot be read",
+                .configuration, "the output of rclone for \(rclone.address(name)) cannot be parsed",
                 advice: "install rclone 1.57 or later")
         }
         let modified = entry.time.flatMap { Timestamp(reading: $0.replacing(/\.[0-9]+/, with: "")) }
@@ -142,13 +142,13 @@ final class RclonePlace: Place {
     private func missing(_ name: String) -> BackupProblem {
         BackupProblem(
             .missing, "\(rclone.address(name)) does not exist",
-            advice: "etcd-playbook snapshot list shows the backups of a folder")
+            advice: "etcd-playbook snapshot list shows the backups of a directory")
     }
 
     func unwritten(_ name: String) -> BackupProblem {
         BackupProblem(
             .place, "rclone has not stored all of \(rclone.address(name))",
-            advice: "check that the folder or bucket exists, and try again")
+            advice: "check that the directory or bucket exists, and try again")
     }
 
     static func parts(_ path: String) -> (folder: String, name: Substring) {

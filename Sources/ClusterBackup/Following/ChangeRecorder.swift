@@ -39,7 +39,7 @@ package struct ChangeRecorder: Sendable {
         let digest = ChangeSegment.digest(update.revision, changes)
         guard isConfirmed || update.revision == segment.last && digest == self.digest else {
             throw EtcdError(
-                .otherCluster, "the cluster has other changes at revision \(segment.last) than before",
+                .otherCluster, "the cluster's changes at revision \(segment.last) differ from the changes seen earlier",
                 outcome: .refused)
         }
         // Every revision has a change. Old servers leave some out for a slow reader.
@@ -61,7 +61,7 @@ package struct ChangeRecorder: Sendable {
     /// - Throws: `otherCluster` if it is not the one that is followed, and `watchCancelled` if the watch is silent.
     mutating func take(_ look: ClusterLook, asked: Timestamp, answered: Timestamp) throws(EtcdError) {
         guard look.cluster == segment.cluster else {
-            throw EtcdError(.otherCluster, "the cluster has another id than before", outcome: .refused)
+            throw EtcdError(.otherCluster, "the cluster ID has changed", outcome: .refused)
         }
         guard look.revision >= segment.last else {
             throw EtcdError(

@@ -57,8 +57,11 @@ extension Follower {
         switch board.change({ $0.delay.news(at: settings.now(), interval: settings.interval) }) {
         case .behind(let delay):
             report(
-                "\(place) is behind: changes of the last \(delay.components.seconds) seconds are not there yet, and "
-                    + "would be lost with this host and the cluster; check the line to it, or use a nearer destination",
+                """
+                \(place) is behind: changes of the last \(delay.components.seconds) seconds are not there yet, and \
+                would be lost with this host and the cluster; check the network connection to it, or use a nearer \
+                destination
+                """,
                 true)
         case .caughtUp: report("\(place) has caught up", false)
         case nil: break
@@ -150,7 +153,11 @@ extension Follower {
     /// The server keeps the changes in the meantime, as long as it does not compact them.
     private func waitForRoom() async {
         guard status.waiting > settings.limit else { return }
-        report("\(HumanValue.size(settings.limit)) wait for \(place); no more changes are read until it has them", true)
+        report(
+            """
+            \(HumanValue.size(settings.limit)) are waiting to be uploaded to \(place); no more changes are read until \
+            that succeeds
+            """, true)
         while status.waiting > settings.limit, !Task.isCancelled { try? await Task.sleep(for: .seconds(1)) }
     }
 

@@ -34,7 +34,7 @@ extension Follower {
             // Keys that may only write cannot look for the files, and must still store new ones.
             let known = board.value
             if !known.mayNotRead {
-                report("\(error.message); files that get lost there are not noticed", known.listed != nil)
+                report("\(error.message); missing files there will not be detected", known.listed != nil)
             }
             board.change { $0.mayNotRead = true }
             // Revoked keys are denied in the same way. Only a new snapshot shows that there is something to restore.
@@ -64,7 +64,7 @@ extension Follower {
             return (surplus.count, try await places.delete(all: surplus))
         }
         if locked > 0 {
-            report("the store still locks \(HumanValue.count(locked, "older file")), so they remain", false)
+            report("object lock still protects \(HumanValue.count(locked, "older file")), so they remain", false)
         }
         return surplus > locked
     }
@@ -91,7 +91,7 @@ extension Follower {
         let now = settings.now()
         var problem: String?
         if base.recipients != recipients {
-            problem = "the keys to encrypt for are other ones than before"
+            problem = "the encryption recipients have changed"
         } else if try await places.of(place).size(of: place.appending(base.name).name)?.bytes != base.bytes {
             problem = "\(place) no longer has the snapshot \(base.name)"
         } else if Self.isHourOver(since: board.value.listed, now) {
@@ -122,7 +122,7 @@ extension Follower {
             guard let look = try? await cluster.look(countingKeys: false), let now = folder.state,
                 now.history == state.history,
                 now.contradiction(in: look) == nil, board.value.isConfirmed
-            else { throw StepFailure(.failed, "the cluster was not followed when the snapshot had arrived") }
+            else { throw StepFailure(.failed, "the change stream was interrupted when the snapshot arrived") }
         }
         let bytes = try await offer.send(download) { report($0, true) }
         let base = FollowerState.Base(name: name, bytes: bytes, recipients: recipients)

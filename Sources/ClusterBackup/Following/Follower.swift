@@ -103,14 +103,16 @@ package struct Follower: Sendable {
                 var recorder = try await connect()
                 do {
                     try await cluster.watch(from: recorder.start) { next in
-                        if trouble.end() { report("the cluster is followed again", false) }
+                        if trouble.end() { report("receiving changes from the cluster again", false) }
                         try await record(next, &recorder)
                     }
                 } catch { try await end(&recorder, after: error) }
             } catch {
                 if Task.isCancelled { return }
                 let reason = (error as? EtcdError).map { StepFailure(reading: $0).message } ?? "\(error)"
-                if trouble.isNew(reason) { report("the cluster cannot be followed at the moment: \(reason)", true) }
+                if trouble.isNew(reason) {
+                    report("cannot receive changes from the cluster right now: \(reason)", true)
+                }
                 try? await Task.sleep(for: .seconds(1))
             }
         }
@@ -149,7 +151,10 @@ package struct Follower: Sendable {
                 if trouble.isNew(error.message) {
                     let advice = error.advice.isEmpty ? "" : "; \(error.advice)"
                     report(
-                        "changes wait on this host, because they cannot be written to \(place): \(error.message)\(advice)",
+                        """
+                        changes are buffered on this host, because they cannot be written to \(place): \
+                        \(error.message)\(advice)
+                        """,
                         true)
                 }
                 try? await Task.sleep(for: .seconds(5))
@@ -202,7 +207,7 @@ package struct Follower: Sendable {
             }
             return false
         }
-        if board.change({ $0[keyPath: trouble].end() }) { report("\(place) is kept up again", false) }
+        if board.change({ $0[keyPath: trouble].end() }) { report("maintenance of \(place) works again", false) }
         return true
     }
 }

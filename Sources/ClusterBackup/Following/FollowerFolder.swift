@@ -38,7 +38,7 @@ package final class FollowerFolder: Sendable {
         do throws(FileProblem) {
             // An atomic file creates the folders above it, too.
             try await AtomicFile.createWithFolder(path + "/.probe", replacing: true).discard()
-        } catch { throw StepFailure(.file, "\(error)", help: "choose another folder with --state-dir") }
+        } catch { throw StepFailure(.file, "\(error)", help: "choose another directory with --state-dir") }
         let lock = Glibc.open(path + "/lock", O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0o600)
         guard lock >= 0 else {
             throw StepFailure(
@@ -47,8 +47,8 @@ package final class FollowerFolder: Sendable {
         guard flock(lock, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK else {
             close(lock)
             throw StepFailure(
-                .refused, "another process on this host follows a cluster to \(place)",
-                help: "stop it first, or name another destination or another --state-dir")
+                .refused, "another follow process on this host writes to \(place)",
+                help: "stop it first, or use another destination or another --state-dir")
         }
         return await FollowerFolder(.file(path), places, lock: lock)
     }

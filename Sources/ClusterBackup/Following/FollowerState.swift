@@ -51,7 +51,7 @@ struct FollowerState: Codable, Sendable {
 
     /// Why the cluster cannot be the one of this history; nil if it can.
     func contradiction(in look: ClusterLook) -> String? {
-        guard cluster == String(look.cluster, radix: 16) else { return "the cluster has another id than before" }
+        guard cluster == String(look.cluster, radix: 16) else { return "the cluster ID has changed" }
         return look.revision < revision
             ? "the revision of the cluster went back from \(revision) to \(look.revision)" : nil
     }

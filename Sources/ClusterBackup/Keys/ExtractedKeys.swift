@@ -225,7 +225,7 @@ private final class Digester: Sendable {
 extension SnapshotError {
     fileprivate static func needingRoom<Value>(_ work: () throws(FileProblem) -> Value) throws(SnapshotError) -> Value {
         do throws(FileProblem) { return try work() } catch {
-            throw SnapshotError(.unwritable, "\(error)", advice: "set TMPDIR to a folder with more space")
+            throw SnapshotError(.unwritable, "\(error)", advice: "set TMPDIR to a directory with more space")
         }
     }
 }

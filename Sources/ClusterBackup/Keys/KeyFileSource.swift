@@ -115,7 +115,7 @@ package struct KeyFileSource: Sendable {
     private static func files(in folder: String, depth: Int = 0) throws(StepFailure) -> [String] {
         guard depth < 32, let all = try? namesInFolder(folder) else {
             throw StepFailure(
-                .file, "the folder \(folder) cannot be read", help: depth < 32 ? nil : "remove links to it")
+                .file, "the directory \(folder) cannot be read", help: depth < 32 ? nil : "remove links to it")
         }
         let names = all.filter { !$0.hasPrefix(".") && !$0.lowercased().hasSuffix(".md") }
         var files: [String] = []
@@ -129,7 +129,10 @@ package struct KeyFileSource: Sendable {
                 throw StepFailure(
                     .file, "\(path) is not a file of keys",
                     help:
-                        "its name must end in \(KeyFile.endings.joined(separator: ", ")); move other files out of the folder"
+                        """
+                        its name must end in \(KeyFile.endings.joined(separator: ", ")); move other files out of the \
+                        directory
+                        """
                 )
             }
         }

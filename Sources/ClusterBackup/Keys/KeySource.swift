@@ -54,7 +54,7 @@ package struct KeySource: Sendable {
             if let other = pairs.indices.first(where: { !pairs.key(at: $0).starts(with: prefix) }) {
                 throw StepFailure(
                     .failed,
-                    "\(file.from) contains \(KeyText(pairs[other].key)), which is not below \(KeyText(prefix))",
+                    "\(file.from) contains \(KeyText(pairs[other].key)), which is not under \(KeyText(prefix))",
                     help: "write complete keys in the file, or set add-prefix, or another prefix")
             }
             // A file is read in several parts only if it is sorted.

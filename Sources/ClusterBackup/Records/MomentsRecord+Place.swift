@@ -17,7 +17,8 @@ extension MomentsRecord {
             guard facts != nil || !identity.members.isEmpty else {
                 if folder != nil { continue }
                 throw BackupProblem(
-                    .missing, "\(source.name) does not exist", advice: "name the folder or the bucket with the backups")
+                    .missing, "\(source.name) does not exist",
+                    advice: "specify the directory or the bucket with the backups")
             }
             backups.append(
                 Snapshot(

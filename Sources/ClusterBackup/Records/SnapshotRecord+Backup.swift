@@ -18,9 +18,12 @@ extension SnapshotRecord {
         guard let log else { return (record, nil) }
         record.notes = record.notes?.filter { $0 != log }
         let advice =
-            "use the data folder of another member, or a snapshot; snapshot restore takes what is left of this one"
+            """
+            use the data directory of another member, or a snapshot; snapshot restore can salvage the readable part of \
+            this database
+            """
         return (
-            record, BackupProblem(.database(.damaged), "\(backup.name) is damaged. \(log.dropLast())", advice: advice)
+            record, BackupProblem(.database(.damaged), "\(backup.name) is corrupt. \(log.dropLast())", advice: advice)
         )
     }
 

@@ -151,8 +151,10 @@ extension LostKeysSearch {
             var failure = error
             failure.message = "permission denied: searching the cluster's history needs permission to read all keys"
             failure.help =
-                "use a user who may read all keys; or name the state with --revision, or a snapshot with --from, "
-                + "so that only the chosen keys are read"
+                """
+                use a user who may read all keys; or specify a point in time with --revision, or a snapshot with \
+                --from, so that only the chosen keys are read
+                """
             throw failure
         }
         var stretch = stored.flatMap { $0.history.first == history.first ? $0 : nil } ?? .init(history: history)
@@ -229,7 +231,7 @@ extension LostKeysSearch {
         var (found, states): ([LossSource.Stretch], [(LossSource.State, Bool)]) = ([], [])
         for (index, lineage) in lineages.enumerated() {
             if let own, own != index, lineage.overlaps(lineages[own]) {
-                display.warn("\(lineage.histories[0].address) is left out: it is of another cluster")
+                display.warn("\(lineage.histories[0].address) is ignored: it belongs to another cluster")
                 continue
             }
             let spans = lineage.histories.flatMap { history in

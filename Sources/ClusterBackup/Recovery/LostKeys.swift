@@ -32,9 +32,9 @@ package struct LostKey: Sendable {
             case .later: "created after the proposed revision"
             case .exists: "exists; add --overwrite"
             case .lock: "a released lock or election"
-            case .endedLease: "its lease has ended; name the key to get it without one"
-            case .fleeting: "Kubernetes makes it by itself"
-            case .notStored: "no snapshot leads to its value"
+            case .endedLease: "its lease has ended; specify the key to restore it without a lease"
+            case .fleeting: "Kubernetes recreates it automatically"
+            case .notStored: "no snapshot contains its value"
             case .wasEnding: "its deletion began before the history; use --from"
             }
         }
@@ -171,13 +171,19 @@ package struct LostKeys: Sendable {
             let more = keys.count > limit ? ", and \(keys.count - limit) more, which --limit shows" : ""
             let since =
                 next.times.map { "\($0.lowerBound)" } ?? (next.origin.isState ? next.notBefore?.description : nil)
-            let advice = reason == .earlier ? "; --since \(since ?? "\(next.loss.revision)") adds the next ones" : ""
+            let advice =
+                reason == .earlier ? "; --since \(since ?? "\(next.loss.revision)") adds the earlier deletions" : ""
             return
                 "left out (\(reason.words)\(advice)): \(keys.prefix(limit).map(\.name).joined(separator: ", "))\(more)"
         }
         return lines
             + (omitted > 0
-                ? ["\(omitted) changes were not looked at, because too many keys changed; choose with --prefix"] : [])
+                ? [
+                    """
+                    \(omitted) changes were not examined, because too many keys changed; narrow the search with \
+                    --prefix
+                    """
+                ] : [])
     }
 }
 

@@ -47,10 +47,13 @@ extension LostKeysSearch {
         }
         let list = "etcd-playbook snapshot list \(from.name) shows all"
         throw StepFailure(
-            .configuration, "\(from.name) is not a continuous backup, and none of its snapshots is of that moment",
+            .configuration,
+            "\(from.name) is not a continuous backup, and none of its snapshots was taken at that point",
             help: before.map { snapshot in
-                "to use the last one before it\(snapshot.time.map { ", of \($0)," } ?? "") name it alone: "
-                    + "--from \(snapshot.origin.backup ?? from.name); \(list)"
+                """
+                to use the last snapshot before that point\(snapshot.time.map { ", of \($0)," } ?? "") specify only \
+                that file: --from \(snapshot.origin.backup ?? from.name); \(list)
+                """
             } ?? "none is known to be earlier, so look for an older backup; \(list)")
     }
 
@@ -71,12 +74,12 @@ extension LostKeysSearch {
             if error.code == .compacted {
                 throw StepFailure(
                     .failed, "the cluster no longer has revision \(revision): it was compacted",
-                    help: "name a backup with --from")
+                    help: "pass a backup with --from")
             }
             guard error.code == .futureRevision else { throw error }
             throw StepFailure(
                 .failed, "the cluster has not reached revision \(revision)",
-                help: "check the number; if it is of a backup, name that with --from")
+                help: "check the number; if it refers to a backup, pass that backup with --from")
         }
     }
 }

@@ -16,7 +16,7 @@ extension LostKeysSearch {
         if Accident(losses: burst, history: stretch.history).isOnlyFinishedWork {
             found.doubts.append(
                 "the last deletions look like the normal work of an application. If the accident was earlier, "
-                    + "choose its state with --revision or --from")
+                    + "select the state before it with --revision or --from")
         }
         let later = entries.indices.filter { index in
             let entry = entries[index]
@@ -41,7 +41,7 @@ extension LostKeysSearch {
         if !older.isEmpty {
             found.doubts.append(
                 "written after revision \(revision), and restored without that write: \(Self.names(older)). "
-                    + "For the last value of a key, name it")
+                    + "To restore the last value of a key, specify that key")
         }
     }
 
@@ -55,8 +55,8 @@ extension LostKeysSearch {
         let doubtful = entries.filter { finished.contains($0.loss.key) && !$0.loss.exists }
         if !doubtful.isEmpty {
             found.doubts.append(
-                "--since also brings back keys that an application may have deleted on purpose: \(Self.names(doubtful)). "
-                    + "For the keys of one moment, use --revision instead")
+                "--since also restores keys that an application may have deleted on purpose: \(Self.names(doubtful)). "
+                    + "To restore a single point in time, use --revision instead")
         }
         guard overwrites, let origin = stretch.origin(before: since), let revision = origin.revision else { return }
         let later = chosen.filter { entries[$0].loss.revision > revision }

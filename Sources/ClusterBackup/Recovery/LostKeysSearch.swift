@@ -73,8 +73,10 @@ package struct LostKeysSearch: Sendable {
         }
         if case .revision(let revision)? = since, from == nil, let first = found.first, revision < first, first > 2 {
             found.doubts.append(
-                "--since \(revision) reaches only back to revision \(first), because the earlier ones are compacted or "
-                    + "too far back. For those, name a backup with --from")
+                """
+                --since \(revision) only reaches back to revision \(first), because earlier revisions are compacted or \
+                too far back. For older revisions, pass a backup with --from
+                """)
         }
         var seen: Set<[UInt8]> = []
         let usable = Set(found.entries.filter(\.isAvailable).map(\.loss.key))

@@ -56,8 +56,10 @@ struct BackupCandidates {
                     continue
                 }
                 gaps.append(
-                    "\(first.path) is not compared with an earlier backup: the \(Self.patience) files before it are of "
-                        + "other clusters, or cannot be read; give each cluster a folder of its own")
+                    """
+                    \(first.path) is not compared with an earlier backup: the \(Self.patience) files before it belong \
+                    to other clusters, or cannot be read; give each cluster its own directory
+                    """)
             }
             let hasOthers = earlier.allSatisfy(\.members.isEmpty) && !found.rivals.isEmpty
             return OpenedBackup.Choice(
@@ -79,7 +81,7 @@ struct BackupCandidates {
         let others = own.filter { $0.path != choice.path && !left.contains($0.path) }.map {
             (
                 path: $0.path, taken: $0.taken,
-                reason: "does not have a later revision of this cluster; to use it, name it"
+                reason: "does not have a later revision of this cluster; to use it, specify its path"
             )
         }
         // A job writes several files, and a copy gives them dates that differ a little.
@@ -87,7 +89,10 @@ struct BackupCandidates {
         return newer.max { $0.taken < $1.taken }.map { file in
             let more = newer.count > 1 ? " (and \(newer.count - 1) more)" : ""
             return
-                "a newer file is passed over\(more): \(file.path), of \(Timestamp(milliseconds: file.taken)), \(file.reason)"
+                """
+                a newer file is skipped\(more): \(file.path), of \(Timestamp(milliseconds: file.taken)), \
+                \(file.reason)
+                """
         }
     }
 

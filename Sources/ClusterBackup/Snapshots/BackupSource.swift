@@ -25,13 +25,14 @@ package struct BackupSource: Sendable {
         }
         if let folder, folder.isEmpty, let file = folder.aside.max(by: { $0.address.name < $1.address.name }) {
             throw BackupProblem(
-                .missing, "\(name) has no snapshot that is read as it is", advice: "\(file.address) \(file.reason)")
+                .missing, "\(name) contains no snapshot that can be read directly",
+                advice: "\(file.address) \(file.reason)")
         }
         guard folder?.isEmpty != true else {
             throw BackupProblem(
                 .missing, "\(name) has no file whose name ends in .db, and no other snapshot",
                 advice:
-                    "name a snapshot, the folder with the snapshots, the data folder of a member, or a continuous backup"
+                    "specify a snapshot, a directory of snapshots, a member's data directory, or a continuous backup"
             )
         }
         return folder
@@ -41,8 +42,8 @@ package struct BackupSource: Sendable {
     private func withoutMoments(_ backups: [BackupAddress]) async throws(BackupProblem) -> BackupProblem {
         guard backups.count > 1 else {
             return BackupProblem(
-                .configuration, "\(name) is not a continuous backup, so it has only one moment",
-                advice: "name the destination of etcd-playbook follow, or omit the time and the revision")
+                .configuration, "\(name) is not a continuous backup, so it contains only one point in time",
+                advice: "specify the destination of etcd-playbook follow, or omit the time and the revision")
         }
         let before = try await reader.places.identities(of: backups).filter { backup in
             switch moment {
@@ -52,12 +53,15 @@ package struct BackupSource: Sendable {
             }
         }.max { $0.taken < $1.taken }
         let closest = before.map {
-            "the last one before that moment is \($0.path), of \(Timestamp(milliseconds: $0.taken)); "
+            "the last snapshot before that point is \($0.path), taken at \(Timestamp(milliseconds: $0.taken)); "
         }
         return BackupProblem(
-            .configuration, "\(name) is not a continuous backup, so it has only the moments of its snapshots",
+            .configuration, "\(name) is not a continuous backup, so only its snapshots can be restored",
             advice:
-                "name one of them instead of a time or revision: \(closest ?? "")etcd-playbook snapshot list \(name) shows all"
+                """
+                specify a snapshot instead of a time or revision: \(closest ?? "")etcd-playbook snapshot list \(name) \
+                shows all
+                """
         )
     }
 }
@@ -90,7 +94,10 @@ struct NewestBackups {
         let chosen = backups[index]
         var doubts = rivals.map {
             Doubt(
-                "the folder also has backups of another cluster, or of this one before a restore; the newest is \($0.path)"
+                """
+                the directory also has backups from another cluster, or from this cluster before a restore; the newest \
+                is \($0.path)
+                """
             )
         }
         if let before = backups[(index + 1)...].first(where: { !$0.members.isEmpty }), !chosen.members.isEmpty,
@@ -98,8 +105,10 @@ struct NewestBackups {
         {
             doubts.append(
                 Doubt(
-                    "the earlier backup \(before.path) has a higher revision, \(before.revision): the cluster was restored "
-                        + "since, or started empty. To use that backup, name it"))
+                    """
+                    the earlier backup \(before.path) has a higher revision, \(before.revision): the cluster was \
+                    restored since, or started empty. To use that backup, specify its path
+                    """))
         }
         return doubts
     }

@@ -132,11 +132,11 @@ extension OpenedBackup {
             throw StepFailure(
                 .file,
                 "\(UnnamedFile.folder) has \(HumanValue.size(room)) free, and the database of \(name) needs \(HumanValue.size(size))",
-                help: "set TMPDIR to a folder with more space")
+                help: "set TMPDIR to a directory with more space")
         }
         let file: UnnamedFile
         do throws(FileProblem) { file = try UnnamedFile() } catch {
-            throw StepFailure(.file, "\(error)", help: "set TMPDIR to a folder that can be written")
+            throw StepFailure(.file, "\(error)", help: "set TMPDIR to a directory that can be written")
         }
         var received: Int64 = 0
         try await cluster.database(of: endpoint) { piece in

@@ -122,8 +122,11 @@ package final class OpenedBackup: Sendable {
         }
         if let count = choice?.moment?.guessedLeases, count > 0 {
             data.notes.append(
-                "The time to live of \(HumanValue.count(count, "lease")) is not known, because it ended before follow "
-                    + "could ask. The guess is \(LaterChanges.guessedDuration)s: then its keys are deleted, unless a client keeps it alive."
+                """
+                The time to live of \(HumanValue.count(count, "lease")) is not known, because it ended before follow \
+                could read it. It is assumed to be \(LaterChanges.guessedDuration)s; after that, its keys are deleted, \
+                unless a client keeps it alive.
+                """
             )
         }
         return data
@@ -176,8 +179,10 @@ extension SnapshotError {
     /// The digest at the end of a snapshot does not match.
     package static func badDigest(_ name: String) -> SnapshotError {
         SnapshotError(
-            .damaged, "\(name) does not match the digest at its end: it was changed or damaged after it was saved",
-            advice: "use another snapshot, or take a new one; if there is none, restore what is left of this one with "
-                + "etcd-playbook snapshot restore --salvage")
+            .damaged, "\(name) does not match the checksum at its end: it was changed or corrupted after it was saved",
+            advice: """
+                use another snapshot, or take a new snapshot. If there is no other, restore the readable part of this \
+                file with etcd-playbook snapshot restore --salvage
+                """)
     }
 }

@@ -38,12 +38,12 @@ package struct SnapshotDownload: Sendable {
             if let saved = try await attempt(client, endpoint, source, givesWay: true, progress) { return saved }
             places.warn(
                 "\(source) stopped answering, as in a defragmentation, while its snapshot waited for \(address); the "
-                    + "snapshot was ended, and is taken again")
+                    + "snapshot was cancelled and is being retried")
             _ = await SnapshotPace.isSilent(client, endpoint, for: .seconds(600))
         }
         // No member is defragmented so often. This one stalls for another reason, and still needs its backup.
         guard let saved = try await attempt(client, endpoint, source, givesWay: false, progress) else {
-            throw StepFailure(.failed, "the snapshot of \(source) was ended", help: "run the step again")
+            throw StepFailure(.failed, "the snapshot of \(source) was cancelled", help: "run the step again")
         }
         return saved
     }
@@ -144,7 +144,7 @@ package struct SnapshotDownload: Sendable {
         }
         guard let digest = check.finish() else {
             throw StepFailure(
-                .failed, "the snapshot of \(source) is corrupt: its digest does not match the data",
+                .failed, "the snapshot of \(source) is corrupt: its checksum does not match the data",
                 help: "no file was written; run the step again, or choose another member")
         }
         return digest

@@ -79,7 +79,7 @@ extension EtcdClient {
 extension EtcdError {
     fileprivate static func strangePage(_ path: String, _ status: Int, _ endpoint: EtcdEndpoint) -> EtcdError {
         EtcdError(
-            .protocolError, "the page (HTTP \(status)) is not one of etcd's", outcome: .refused,
+            .protocolError, "the page (HTTP \(status)) does not come from etcd", outcome: .refused,
             method: "GET \(path)", endpoint: endpoint, endpoints: [endpoint])
     }
 }

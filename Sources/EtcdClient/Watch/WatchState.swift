@@ -166,7 +166,10 @@ extension WatchEvent {
 extension EtcdError {
     fileprivate static func otherHistory(at revision: Int64) -> EtcdError {
         EtcdError(
-            .otherCluster, "the cluster has other changes at revision \(revision) than before, as after a restore",
+            .otherCluster,
+            """
+            the cluster's changes at revision \(revision) differ from the changes seen earlier, as after a restore
+            """,
             outcome: .refused, method: "watch"
         ).ofRead
     }

@@ -33,7 +33,7 @@ extension LogReader {
                     throw FileProblem(path, "is compressed, and the library for that is missing; decompress it first")
                 }
                 guard let step = current.decompress(rest, to: &output) else {
-                    if !rest.isEmpty { problem = "it is damaged" }
+                    if !rest.isEmpty { problem = "it is corrupt" }
                     break
                 }
                 take(output[..<step.written])

@@ -64,14 +64,15 @@ struct FatalLine: Sendable {
         FatalLine(
             .diskFull, ["no space left on device", "disk quota exceeded"], "its disk is full",
             now: "free space on that file system, and start the member. Delete nothing in member/wal or member/snap",
-            later: "give etcd a file system of its own"),
+            later: "give etcd a dedicated file system"),
         FatalLine(
             .outOfMemory, ["cannot allocate memory", "out of memory"], "it cannot get enough memory",
-            now: "raise its memory limit, or free memory on its host", later: "allow more memory than its database has"),
+            now: "raise its memory limit, or free memory on its host",
+            later: "set the memory limit higher than the database size"),
         FatalLine(
             .portTaken, ["address already in use"], "another program listens on one of its ports",
             now: "find that program with ss -ltnp on its host, and stop it or give the member another port",
-            later: "keep that program from starting on this host"),
+            later: "prevent that program from starting on this host"),
         FatalLine(
             .addressChanged, ["cannot assign requested address"],
             "its host does not have an address that it listens on",
@@ -86,7 +87,10 @@ struct FatalLine: Sendable {
             later: "stop etcd on a host when its member is removed, and never add it again with its old data"),
         FatalLine(
             .dataLost, ["has already been bootstrapped", "is out of range [lastIndex"],
-            "it has less data than the cluster has sent to it: its data directory is new, or was set back",
+            """
+            it has less data than the cluster has sent to it: its data directory is new, or was reverted to an older \
+            state
+            """,
             now: "check that the right volume is mounted. Otherwise " + onItsHost,
             later: "keep the data directory on a persistent disk, and never revert the disk of a single member"),
         FatalLine(
@@ -105,19 +109,19 @@ struct FatalLine: Sendable {
                 "unexpected EOF", "illegal tag", "illegal wireType",
             ], "its database or its write-ahead log is corrupt", now: onItsHost, later: "check the disk of its host"),
         FatalLine(
-            .corrupt, ["data inconsistency", "checkInitialHashKV"], "its data differs from that of the other members",
+            .corrupt, ["data inconsistency", "checkInitialHashKV"], "its data differs from the other members' data",
             now: onItsHost, later: "check its disk, and upgrade etcd if it is older than 3.5.6"),
         FatalLine(
             .missingFile, ["no such file or directory", "No such file or directory"],
             "a file that it needs does not exist",
-            now: "put the file of the quoted line there, or correct its path in the member's settings",
+            now: "restore the file that the quoted line mentions, or correct its path in the member's settings",
             later: "back up the certificates and settings of the members"),
         FatalLine(
             .peerCertificate, certificateWords, "its peer certificate or its key cannot be used",
             now: "check that --peer-cert-file and --peer-key-file belong together, and are in PEM format",
             later: "replace a certificate and its key in one step"),
         FatalLine(
-            .clientCertificate, certificateWords, "its certificate for clients or its key cannot be used",
+            .clientCertificate, certificateWords, "its server certificate or its key cannot be used",
             now: "check that --cert-file and --key-file belong together, and are in PEM format",
             later: "replace a certificate and its key in one step"),
         FatalLine(
@@ -125,7 +129,7 @@ struct FatalLine: Sendable {
             [
                 "member count is unequal", "unmatched member", "error validating peerURLs", "from --initial-cluster",
                 "couldn't find local name", "--initial-cluster has",
-            ], "its --initial-cluster does not fit the member list or its own URLs",
+            ], "its --initial-cluster does not match the member list or its own URLs",
             now: "compare --initial-cluster with etcd-playbook health. A new member must be added before it is started",
             later: "start a new member with the variables that member-add prints"),
         FatalLine(
@@ -141,16 +145,17 @@ struct FatalLine: Sendable {
             [
                 "flag provided but not defined", "flag needs an argument", "invalid value", "invalid boolean value",
                 "verify flags", "verifying flags", "conflicting environment variable",
-            ], "it rejects its settings", now: "correct the flag or variable of the quoted line, and start the member",
+            ], "it rejects its settings",
+            now: "correct the flag or environment variable in the quoted line, and start the member",
             later: "before an upgrade, run etcd-playbook check-upgrade"),
         FatalLine(
             .failedStart,
             [
                 "cannot be downgraded", "invalid downgrade", "incompatible with current running cluster",
                 "validate schema", "illegal v2store content",
-            ], "its version of etcd does not fit its data or the cluster",
+            ], "its etcd version is incompatible with its data or the cluster",
             now: "start it with the version of etcd that it ran before. Keep the data directory as it is",
-            later: "change the version by one minor release at a time, and run etcd-playbook check-upgrade first"),
+            later: "change the version by one minor version at a time, and run etcd-playbook check-upgrade first"),
         FatalLine(
             .failedStart, ["too many open files"], "it has reached its limit of open files",
             now: "raise LimitNOFILE in its systemd unit, and start it", later: "monitor process_open_fds"),

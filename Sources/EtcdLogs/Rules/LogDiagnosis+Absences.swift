@@ -39,7 +39,7 @@ extension LogDiagnosis {
                 .noLink, names, links.map(\.episode),
                 names.count == 1
                     ? "\(names[0]) and the other members could not reach each other"
-                    : "the links between \(HumanValue.list(names)) were broken",
+                    : "the peer connections between \(HumanValue.list(names)) were broken",
                 figures: Self.complaints(links)
                     + (isRefused
                         ? " Connections were refused while it ran." : " Connections timed out or had no route.")
@@ -56,7 +56,7 @@ extension LogDiagnosis {
                 .paused, [name], links.map(\.episode), "\(name) was frozen, or its host was",
                 figures: "Its connections stayed open, nothing arrived from it, and it logged nothing meanwhile.",
                 now: Self.afterPause,
-                later: "give \(name) processors and memory of its own", isOver: areRestored(links))
+                later: "give \(name) dedicated CPUs and memory", isOver: areRestored(links))
         }
         addAbsent(down)
     }
@@ -118,7 +118,7 @@ extension LogDiagnosis {
                 "\(name) \(wasStopped ? "was stopped" : "did not run")"
                     + (isCostly ? ", and the cluster had no quorum" : ""),
                 figures: wasStopped
-                    ? "It got a signal, and shut down." : Self.complaints(down.filter { $0.peer == name }),
+                    ? "It received a signal and shut down." : Self.complaints(down.filter { $0.peer == name }),
                 now: isOver == true
                     ? "nothing, if it is healthy now: etcd-playbook health"
                     : "start it. If it does not come up, run on its host: sudo etcd-playbook diagnose",

@@ -75,7 +75,7 @@ extension LogDiagnosis {
                 figures: "The OOM killer ended it \(Self.times(ranOut.count))."
                     + (reads ? " Clients read very large ranges at that time." : ""),
                 now: "raise its memory limit (MemoryMax of the systemd unit, or the limit of the pod), and start it",
-                later: "allow more memory than its database has, and let clients read large ranges in pages",
+                later: "set the memory limit higher than the database size, and let clients read large ranges in pages",
                 isOver: isOver)
         }
         add(
@@ -85,7 +85,7 @@ extension LogDiagnosis {
             now:
                 "look for the OOM killer with journalctl -k, or for OOMKilled with kubectl describe pod. If it was that, "
                 + "raise the memory limit",
-            later: "stop members with SIGTERM, and allow more memory than the database has",
+            later: "stop members with SIGTERM, and set the memory limit higher than the database size",
             isNote: killed.count == 1 && isOver, isOver: isOver)
     }
 
@@ -105,7 +105,7 @@ extension LogDiagnosis {
         add(
             .restartLoop, [member.name], looping.map { outage(after: $0, of: runs) },
             "\(member.name) was stopped from outside, again and again",
-            figures: "It got a signal to stop \(Self.times(looping.count)), about "
+            figures: "It received a stop signal \(Self.times(looping.count)), about "
                 + "\(HumanValue.duration(lives[lives.count / 2])) after its start.",
             now:
                 "find what stops it: a liveness probe (kubectl describe pod), the start timeout of its systemd unit, or "
@@ -136,7 +136,7 @@ extension LogDiagnosis {
             .diskFull, [name], member.episodes[.fullDisk].filter { !isExplained($0, on: name) },
             "the disk of \(name) was full", figures: "It could not write a file.",
             now: "free space on that file system. Delete nothing in member/wal or member/snap",
-            later: "give etcd a file system of its own")
+            later: "give etcd a dedicated file system")
     }
 
     static func times(_ count: Int) -> String { count == 1 ? "once" : "\(count) times" }

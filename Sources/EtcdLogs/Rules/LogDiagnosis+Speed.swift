@@ -21,7 +21,7 @@ extension LogDiagnosis {
                 now:
                     "find what else used that disk or volume at that time, such as a backup, and check its IOPS limit. "
                     + "etcd-playbook diagnose measures whether it is still slow",
-                later: "give \(name) a faster disk, or one that it does not share")
+                later: "give \(name) a faster or dedicated disk")
         }
         // Every request is slow while the leader's disk stalls, the large ones too.
         let stalls = troubles.filter { [.diskStalls, .maintenance].contains($0.finding.cause) }.flatMap(\.episodes)
@@ -42,7 +42,10 @@ extension LogDiagnosis {
             add(
                 .manyLogins, [name], logins, "clients logged in to \(name) so often that the logins were slow",
                 figures:
-                    "\(Self.total(logins)) logins were slow, up to \(Self.longest(logins)). Each one costs a password hash.",
+                    """
+                    \(Self.total(logins)) logins were slow, up to \(Self.longest(logins)). Each login costs a password \
+                    hash.
+                    """,
                 now: "find the client that logs in for each request, and stop it",
                 later: "let clients keep their connection and token, or use client certificates")
         }
@@ -55,10 +58,12 @@ extension LogDiagnosis {
             add(
                 .paused, [member.name], late, "the process of the leader \(member.name) was paused or starved",
                 figures:
-                    "\(HumanValue.count(Self.total(late), "heartbeat")) left late, by up to \(Self.longest(late)), and no sync "
-                    + "took over 1s.",
+                    """
+                    \(HumanValue.count(Self.total(late), "heartbeat")) left late, by up to \(Self.longest(late)), and \
+                    no fsync took over 1s.
+                    """,
                 now: Self.afterPause,
-                later: "give \(member.name) processors and memory of its own, without a CPU limit or swap")
+                later: "give \(member.name) dedicated CPUs and memory, without a CPU limit or swap")
         }
     }
 
@@ -84,7 +89,7 @@ extension LogDiagnosis {
                 .paused, [member.name], missed, "the leader \(member.name) was frozen, or its host was",
                 figures: "The others elected a new leader, and it noticed nothing for up to "
                     + "\(HumanValue.duration(missed.map(\.seconds).max() ?? 0)) after that.",
-                now: Self.afterPause, later: "give \(member.name) processors and memory of its own")
+                now: Self.afterPause, later: "give \(member.name) dedicated CPUs and memory")
         }
     }
 
@@ -97,8 +102,8 @@ extension LogDiagnosis {
         let expiries = members.flatMap { $0.episodes[.slowExpiry] }.filter { $0.count >= 20 && !isExplained($0) }
         add(
             .leasePerWrite, [], expiries, "very many leases expired at the same time",
-            figures: "\(Self.total(expiries)) revocations were slow or failed. Each one is a write of its own.",
-            now: "etcd-playbook do lease-list shows the leases; stop the client that takes them",
+            figures: "\(Self.total(expiries)) revocations were slow or failed. Each revocation is a separate write.",
+            now: "etcd-playbook do lease-list shows the leases; stop the client that creates them",
             later: "let that client use one lease for many keys")
         for member in members {
             func during(_ sign: Sign, atLeast count: Int) -> [Episode] {
@@ -133,7 +138,7 @@ extension LogDiagnosis {
                 figures: delays.joined(separator: " ") + " etcd "
                     + "logs a sync only if it takes over 1s, so the log cannot tell a slow disk from a CPU limit.",
                 now: "while it happens, etcd-playbook diagnose --for 1m measures both",
-                later: "give \(member.name) a fast disk and processors of its own, without a CPU limit")
+                later: "give \(member.name) a fast disk and dedicated CPUs, without a CPU limit")
         }
     }
 }

@@ -88,8 +88,8 @@ extension LogDiagnosis {
         }.map(\.name)
         add(
             .notFound, names, unexplained, "the cluster was in trouble, and the logs do not say why",
-            figures: "A disk under 1s for each sync, a CPU limit and packet loss leave no line of their own.",
-            now: "while it happens, etcd-playbook diagnose --for 5m measures disks, pauses and links",
+            figures: "An fsync latency under 1s, a CPU limit and packet loss do not appear in the log.",
+            now: "while it happens, etcd-playbook diagnose --for 5m measures disks, pauses and peer connections",
             later: "compare this time with the metrics of the members' hosts and disks")
         for index in troubles.indices {
             // Each symptom stands under the first finding of its time.

@@ -54,7 +54,7 @@ extension LogDiagnosis {
             }
             add(
                 .ownCluster, names, links.map(\.episode),
-                "\(HumanValue.list(names)) had another cluster ID than the members that were contacted",
+                "\(HumanValue.list(names)) had a different cluster ID than the members that were contacted",
                 figures: Self.complaints(links), now: FatalLine.onItsHost,
                 later: "never start a member that joins with --initial-cluster-state new, or with old data")
         }
@@ -141,7 +141,7 @@ extension LogDiagnosis {
         add(
             .clockDrift, names, links.map(\.episode),
             names.count == 1
-                ? "the clock of \(names[0]) differs from that of the other members"
+                ? "the clock of \(names[0]) differs from the other members' clocks"
                 : "the clocks of \(HumanValue.list(names)) differ",
             figures: figures,
             now: "compare the clocks with timedatectl on each host, and start time synchronisation where it is off",

@@ -55,7 +55,7 @@ package struct Archive: Sendable, Hashable {
     /// Why it is not read.
     func refusal(_ path: String) -> SnapshotError {
         var error = SnapshotError(
-            .unreadable, "\(path) \(words(about: path))", advice: "then name the snapshot that was in it")
+            .unreadable, "\(path) \(words(about: path))", advice: "then specify the snapshot that it contained")
         error.archive = self
         return error
     }

@@ -90,9 +90,11 @@ final class BoltFile: Sendable {
 
     private static func damage(_ path: String, _ what: String) -> SnapshotError {
         SnapshotError(
-            .damaged, "\(path) is damaged: \(what)",
-            advice: "use another snapshot, or take a new one; if there is none, restore what is left of this one with "
-                + "etcd-playbook snapshot restore --salvage")
+            .damaged, "\(path) is corrupt: \(what)",
+            advice: """
+                use another snapshot, or take a new snapshot. If there is no other, restore the readable part of this \
+                file with etcd-playbook snapshot restore --salvage
+                """)
     }
 
     private static func facts(_ descriptor: Int32, _ path: String) throws(SnapshotError) -> stat {
@@ -136,7 +138,7 @@ final class BoltFile: Sendable {
     private static func meta(_ descriptor: Int32, _ path: String, _ size: Int) throws(SnapshotError) -> BoltMeta {
         guard let newest = try newestMeta(descriptor, path, size) else {
             throw SnapshotError(
-                .damaged, "\(path) is not an etcd database, or its first pages are damaged",
+                .damaged, "\(path) is not an etcd database, or its first pages are corrupt",
                 advice: "use a snapshot file, or the member/snap/db of a stopped member")
         }
         guard newest.pageCount <= UInt64(size / newest.pageSize) else {

@@ -115,7 +115,7 @@ struct CompressedFile {
     private func limit(ofDatabase start: ArraySlice<UInt8>) throws(SnapshotError) -> Int {
         guard let first = start.withUnsafeBytes({ BoltMeta($0) }) else {
             throw SnapshotError(
-                .damaged, "\(path) is compressed, but has no etcd database, or a damaged one",
+                .damaged, "\(path) is compressed, but has no etcd database, or a corrupt database",
                 advice: "use a snapshot file")
         }
         let second = start.dropFirst(first.pageSize).withUnsafeBytes { BoltMeta($0) }
@@ -152,11 +152,11 @@ struct CompressedFile {
     private func noRoom(_ folder: String, _ code: Int32) -> SnapshotError {
         SnapshotError(
             .unwritable, "\(path) is compressed, and cannot be decompressed to \(folder): \(systemMessage(code))",
-            advice: "set TMPDIR to a folder with more space")
+            advice: "set TMPDIR to a directory with more space")
     }
 
     private func damage(_ what: String) -> SnapshotError {
-        SnapshotError(.damaged, "\(path) is damaged: \(what)", advice: "use another snapshot, or take a new one")
+        SnapshotError(.damaged, "\(path) is corrupt: \(what)", advice: "use another snapshot, or take a new snapshot")
     }
 
     // MARK: Streams

@@ -129,6 +129,6 @@ extension SnapshotError {
     static func cannotWrite(_ path: String, _ code: Int32) -> SnapshotError {
         SnapshotError(
             .unwritable, "\(path) cannot be written: \(systemMessage(code))",
-            advice: "check the permissions of its folder, and the free space")
+            advice: "check the permissions of its directory, and the free space")
     }
 }

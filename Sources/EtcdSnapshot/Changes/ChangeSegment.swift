@@ -172,14 +172,14 @@ package struct ChangeSegment: Sendable {
     /// - Parameter name: the file, for messages.
     package init(_ bytes: [UInt8], name: String) throws(SnapshotError) {
         let damage = SnapshotError(
-            .damaged, "\(name) is damaged, so its changes cannot be read",
+            .damaged, "\(name) is corrupt, so its changes cannot be read",
             advice: Self.adviceIfDamaged)
         let content = bytes.dropLast(SHA256Hasher.digestLength)
         let digest = Array(bytes[content.endIndex...])
         guard content.starts(with: "etcdlog".utf8), digest == SHA256Hasher.hash(Array(content)) else { throw damage }
         guard content.starts(with: Self.magic.utf8) || content.starts(with: Self.firstMagic.utf8) else {
             throw SnapshotError(
-                .unreadable, "\(name) was written by a later release", advice: "use that release of etcd-playbook")
+                .unreadable, "\(name) was written by a newer version", advice: "use that version of etcd-playbook")
         }
         var place = Self.magic.utf8.count
         func number() throws(SnapshotError) -> UInt64 {
@@ -222,7 +222,7 @@ package struct ChangeSegment: Sendable {
 
     /// What to do if a segment cannot be read.
     package static let adviceIfDamaged =
-        "choose a moment before it, or after the next snapshot: etcd-playbook snapshot list shows them"
+        "choose a point in time before it, or after the next snapshot: etcd-playbook snapshot list shows them"
 
     /// Whether each change has its bytes.
     private var isWhole: Bool {

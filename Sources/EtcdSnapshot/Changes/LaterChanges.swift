@@ -78,7 +78,7 @@ package final class LaterChanges: Sendable {
         let needed = state.withLock(\.needed)
         guard needed > start else { return }
         throw SnapshotError(
-            .damaged, "the changes of revision \(needed) are missing", advice: "choose an earlier moment")
+            .damaged, "the changes of revision \(needed) are missing", advice: "choose an earlier point in time")
     }
 
     /// Throws unless the result has the number of keys that follows from each count of etcd.
@@ -176,7 +176,7 @@ extension EtcdDatabase {
 
     private var otherPast: SnapshotError {
         SnapshotError(
-            .damaged, "the changes after \(path) do not fit its keys, so they are of another cluster",
+            .damaged, "the changes after \(path) do not match its keys, so they belong to another cluster",
             advice: "use another snapshot")
     }
 
@@ -211,6 +211,6 @@ extension EtcdDatabase {
 
 extension SnapshotError {
     fileprivate static func noRoom(_ problem: FileProblem) -> SnapshotError {
-        SnapshotError(.unwritable, "\(problem)", advice: "set TMPDIR to a folder with more space")
+        SnapshotError(.unwritable, "\(problem)", advice: "set TMPDIR to a directory with more space")
     }
 }

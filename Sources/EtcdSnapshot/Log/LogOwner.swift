@@ -17,6 +17,6 @@ package struct LogOwner: Sendable, Equatable {
     package init?(folder: String) throws(SnapshotError) {
         guard isFolder(folder), let log = try RaftLog(folder: folder, after: .max) else { return nil }
         self.init(member: log.member, cluster: log.cluster, isEmpty: log.isEmpty && log.end == .complete)
-        if case .damaged(let file, let place) = log.end { damage = "\(file) is damaged at byte \(place)" }
+        if case .damaged(let file, let place) = log.end { damage = "\(file) is corrupt at byte \(place)" }
     }
 }

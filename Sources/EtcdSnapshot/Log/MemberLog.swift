@@ -60,7 +60,7 @@ package struct MemberLog: Sendable, Hashable {
                     + "the newer writes are missing.")
         case .damaged(let file, let place):
             let sentence =
-                "The write-ahead log file \(file) is damaged at byte \(place), and the writes after that place are "
+                "The write-ahead log file \(file) is corrupt at byte \(place), and the writes after that position are "
                 + "missing unless the database has them."
             damage = sentence
             notes.insert(sentence, at: 0)
@@ -78,12 +78,17 @@ package struct MemberLog: Sendable, Hashable {
     }
 
     private static let refusedNested =
-        "The write-ahead log has a nested transaction for which its user had no permission. It is left out, because etcd "
-        + "refuses it since 3.4.42, 3.5.28 and 3.6.9. Older releases carried it out: then its changes are missing."
+        """
+        The write-ahead log has a nested transaction for which its user had no permission. It is left out, because \
+        etcd refuses it since 3.4.42, 3.5.28 and 3.6.9. Older versions applied it; if the member ran such a version, \
+        the changes of that transaction are missing.
+        """
 
     private static let missing =
-        "This is a member's database without its write-ahead log, so the newest writes can be missing. If the member's data "
-        + "folder still exists, use that folder instead: member/wal in it has them."
+        """
+        This is a member's database without its write-ahead log, so the newest writes can be missing. If the member's \
+        data directory still exists, use that directory instead: member/wal in it has them.
+        """
 }
 
 /// Where a database is, and its log.
@@ -102,8 +107,8 @@ struct DatabasePlace {
         }
         guard let member = Self.member(in: path) else {
             throw SnapshotError(
-                .unreadable, "\(path) is not a regular file, and not the data folder of a member",
-                advice: "name a snapshot, or a folder that has member/snap/db")
+                .unreadable, "\(path) is not a regular file, and not the data directory of a member",
+                advice: "specify a snapshot, or a directory that contains member/snap/db")
         }
         (database, log) = (member + "/snap/db", isFolder(member + "/wal") ? member + "/wal" : nil)
     }

@@ -23,25 +23,27 @@ final class DataFolder {
     static func check(_ folder: RestoredFolder, size: Int64) throws(SnapshotError) {
         if let wal = folder.wal, wal == folder.data || (wal + "/").hasPrefix(folder.data + "/member/") {
             throw .invalid(
-                "the write-ahead log cannot be written to \(wal), in the folder of the data",
-                "name a folder elsewhere, or none: the log is then in \(folder.data)/member/wal")
+                "the write-ahead log cannot be written to \(wal), inside the data directory",
+                "specify a directory outside it, or omit the setting to keep the log in \(folder.data)/member/wal")
         }
         for path in [folder.data, folder.wal].compactMap(\.self) {
-            guard !path.isEmpty else { throw .invalid("the name of a folder is empty", "name the folder to write") }
+            guard !path.isEmpty else {
+                throw .invalid("the name of a directory is empty", "specify the directory to write")
+            }
             let names = try entries(path)
             // A new file system has lost+found.
             let others = names.filter { $0 != temporaryName && $0 != "lost+found" }
             guard others.isEmpty else {
                 throw .invalid(
                     "\(path) is not empty: it has \(others.sorted().first ?? "")",
-                    "name another folder, or move the old data out of the way")
+                    "specify another directory, or move the old data out of the way")
             }
         }
         if let room = AtomicFile.room(for: folder.data + "/x"), room < size {
             throw SnapshotError(
                 .unwritable,
                 "\(folder.data) needs about \(size >> 20) MiB, and its file system has \(room >> 20) MiB free",
-                advice: "free some space, or name a folder elsewhere")
+                advice: "free some space, or specify another directory")
         }
     }
 
@@ -83,7 +85,7 @@ final class DataFolder {
         locked.append(descriptor)
         // On a file system without locks, this check passes.
         guard flock(descriptor, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK else {
-            throw .invalid("another restore is writing to \(path)", "wait until it ends, or name another folder")
+            throw .invalid("another restore is writing to \(path)", "wait until it ends, or specify another directory")
         }
     }
 
@@ -167,7 +169,7 @@ final class DataFolder {
     /// The names in a folder; none if it does not exist.
     static func entries(_ path: String) throws(SnapshotError) -> [String] {
         do throws(FileProblem) { return try namesInFolder(path) } catch {
-            guard error.code != ENOTDIR else { throw .invalid("\(path) is not a folder", "name another one") }
+            guard error.code != ENOTDIR else { throw .invalid("\(path) is not a directory", "specify another path") }
             guard error.isMissing else { throw .cannotWrite(path, error.code) }
             return []
         }

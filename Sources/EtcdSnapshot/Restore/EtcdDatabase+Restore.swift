@@ -69,7 +69,7 @@ extension EtcdDatabase {
         let summary = found.summary
         guard options.bumpRevision >= 0, options.bumpRevision <= Int64.max / 2 - summary.revision else {
             throw .invalid(
-                "the revision cannot be raised by \(options.bumpRevision)", "use a number such as 1000000000")
+                "the revision cannot be bumped by \(options.bumpRevision)", "use a number such as 1000000000")
         }
         for folder in folders { try DataFolder.check(folder, size: summary.sizeAfterRewrite) }
 
@@ -99,11 +99,11 @@ extension EtcdDatabase {
         switch digest {
         case .good: return
         case .bad:
-            throw file.damage("it does not match the digest at its end")
+            throw file.damage("it does not match the checksum at its end")
         case .absent where log?.isFound == true: return
         case .absent:
             throw .invalid(
-                "\(path) has no digest at its end, as a copy of a member's database",
+                "\(path) has no checksum at its end, which is normal for a copy of a member's database",
                 "if it is such a copy, made while the member was stopped, use --skip-hash-check (in a playbook: "
                     + "skip-hash-check: true)")
         }

@@ -59,7 +59,7 @@ package struct RestoreRequest: Sendable {
         }
         guard !restoresAll, name == nil || name == Self.defaultName else {
             throw .invalid(
-                problem, "name the members of the new cluster with initial-cluster, as in m1=http://10.0.0.1:2380")
+                problem, "list the members of the new cluster in initial-cluster, as in m1=http://10.0.0.1:2380")
         }
         return try RestoredCluster(initialCluster: Self.defaultCluster, token: token ?? "")
     }
@@ -135,11 +135,11 @@ package struct RestoreRequest: Sendable {
         }
         guard given.0 != seal else { return token }
         throw .invalid(
-            "the token is that of a member with the data of revision \(given.1), and this is other data, of revision "
+            "the token belongs to a restore of revision \(given.1), but this backup is at revision "
                 + "\(summary.revision)",
             given.1 == "\(summary.revision)"
-                ? "restore all members at once with --all-members, and copy their folders"
-                : "name the backup that the first member got; for a continuous backup, use --revision \(given.1)")
+                ? "restore all members at once with --all-members, and copy their directories"
+                : "use the same backup as for the first member; for a continuous backup, use --revision \(given.1)")
     }
 
     private static func seal(of summary: DatabaseSummary) -> String {
@@ -168,7 +168,7 @@ package struct RestoreRequest: Sendable {
 
     private func needsToken(_ token: String) -> SnapshotError {
         .invalid(
-            "this restores one of several members, and their revisions must be raised to the same number",
+            "this restores one of several members, and all of them must be bumped to the same revision",
             "on each host, \(chosen.map { "restore \($0), and " } ?? "")use this token, whose number becomes the revision: "
                 + "--initial-cluster-token \(token) (in a playbook: "
                 + "initial-cluster-token: \(token)); or restore all members at once with --all-members")
@@ -238,9 +238,11 @@ enum RestoreNotes {
     }
 
     private static func staleWarning(_ summary: DatabaseSummary) -> String {
-        "WARNING: the revision goes back to \(summary.revision), so Kubernetes can keep old data. To avoid that, delete "
-            + "this folder, and restore every member with --bump-revision auto --initial-cluster-token "
-            + "\(RestoreRequest.token(RestoreRequest.now)). Otherwise, restart the control plane and all kubelets."
+        """
+        WARNING: the revision goes back to \(summary.revision), so Kubernetes can keep old data. To avoid that, delete \
+        this directory, and restore every member with --bump-revision auto --initial-cluster-token \
+        \(RestoreRequest.token(RestoreRequest.now)). Otherwise, restart the control plane and all kubelets.
+        """
     }
 
     private static func log(_ log: MemberLog?) -> [String] {
@@ -304,7 +306,7 @@ enum RestoreNotes {
             notes.append("Authentication is enabled, with the users and passwords of the snapshot.")
         }
         if summary.leases > 0 {
-            notes.append("Leases start again with their full time; the snapshot has \(summary.leases).")
+            notes.append("Leases restart with their full TTL; the snapshot has \(summary.leases).")
         }
         if let target = summary.downgradeTarget {
             notes.append(
@@ -318,8 +320,8 @@ enum RestoreNotes {
         }
         if case .by(let number) = request.rise, number > 0 {
             notes.append(
-                "If this cluster was restored before, this restore needs a larger number than the earlier one. The value "
-                    + "auto for bump-revision chooses it.")
+                "If this cluster was restored before, this restore needs a larger number than the earlier restore. Set"
+                    + " bump-revision to auto to choose it automatically.")
         }
         return notes
     }

@@ -26,12 +26,12 @@ public struct RestoredCluster: Sendable, Hashable {
     /// Checks that names and URLs are valid and unique.
     public init(_ members: [Member], token: String = "etcd-cluster") throws(SnapshotError) {
         guard !members.isEmpty else {
-            throw .invalid("a cluster needs a member", "name one, as in m1=http://10.0.0.1:2380")
+            throw .invalid("a cluster needs a member", "specify a member, as in m1=http://10.0.0.1:2380")
         }
         var members = members
         for index in members.indices {
             guard !members[index].name.isEmpty else {
-                throw .invalid("a member has no name", "name it, as in m1=http://10.0.0.1:2380")
+                throw .invalid("a member has no name", "give it a name, as in m1=http://10.0.0.1:2380")
             }
             members[index].peerURLs = try members[index].peerURLs.map(Self.checked).sorted()
         }
@@ -41,7 +41,7 @@ public struct RestoredCluster: Sendable, Hashable {
             }
             for other in members[..<index] {
                 guard other.name != member.name else {
-                    throw .invalid("two members are called \(member.name)", "give each member another name")
+                    throw .invalid("two members are called \(member.name)", "give each member a different name")
                 }
             }
         }

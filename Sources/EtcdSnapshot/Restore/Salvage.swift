@@ -133,8 +133,10 @@ struct Salvage {
         let low = gap.low.withUnsafeBytes { RevisionBytes($0) }?.revision
         let high = gap.high?.withUnsafeBytes { RevisionBytes($0) }?.revision
         let range = [low.map { " from revision \($0)" }, high.map { " up to revision \($0)" }].compactMap(\.self)
-        return "Pages with changes of keys\(range.joined()) are damaged. What was found of them elsewhere in the file "
-            + "is included; it can have keys that were deleted."
+        return """
+            Pages with changes of keys\(range.joined()) are corrupt. Older copies of these pages were found in the \
+            file and are included, so deleted keys can reappear.
+            """
     }
 
     private mutating func visitKeys(_ root: UInt64) -> [Gap] {

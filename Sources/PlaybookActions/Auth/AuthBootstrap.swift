@@ -33,7 +33,7 @@ struct AuthBootstrap: Action {
         The members must run with --client-cert-auth. Otherwise etcd ignores the name in a certificate, and rejects \
         every client until they are restarted with that flag.
 
-        The guard no-lockout judges the resulting permissions. If Kubernetes stores its objects in the cluster, \
+        The no-lockout guard checks the resulting permissions. If Kubernetes stores its objects in the cluster, \
         declare a user with no-password: true and the role root for the common name of the API server's certificate.
         """
     static let examples = [
@@ -204,7 +204,7 @@ struct AuthBootstrap: Action {
     private static let onlyCertificates =
         "\(StepNote.warning)root gets no password, so the members must run with --client-cert-auth"
     private static let passwordsUnread =
-        "authentication is off, so existing passwords cannot be checked: the declared ones are set"
+        "authentication is off, so existing passwords cannot be checked: the declared passwords are set"
 }
 
 extension AuthChange {

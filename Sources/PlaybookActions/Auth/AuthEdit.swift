@@ -91,8 +91,8 @@ extension StepFailure {
         StepFailure(
             .failed, "user \(name) cannot log in with the password that was set",
             help:
-                "etcd accepts no password for a user that was created without one. Its certificate still works; for a "
-                + "login with a password, add another user, or delete this one with user-delete and add it again")
+                "etcd accepts no password for a user that was created without one. Its certificate still works; to log "
+                + "in with a password, add another user, or delete this user with user-delete and add it again")
     }
 
     static func noRole(_ name: String) -> StepFailure {

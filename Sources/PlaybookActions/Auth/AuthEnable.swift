@@ -11,7 +11,7 @@ struct AuthEnable: Action {
     static let discussion = """
         If authentication is already on, nothing changes. With root-password, the step creates root if it does not \
         exist, sets its password, grants it the role root, and later steps run as root. An existing password of \
-        root cannot be checked while authentication is off, and a lost one cannot be recovered. To keep it, set \
+        root cannot be checked while authentication is off, and a lost password cannot be recovered. To keep it, set \
         i-know-the-root-password: true; root must then exist and hold the role root. If Kubernetes stores its \
         objects in the cluster, the guard no-lockout refuses the step until a user other than root may write them.
         """

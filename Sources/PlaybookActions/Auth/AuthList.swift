@@ -9,7 +9,7 @@ struct AuthList: Action {
     static let name = "auth-list"
     static let needs = ClusterNeed.quorum
     static let otherNames = ["user-list", "role-list", "auth-status"]
-    static let summary = "Output every user with its roles, and every role with its permissions."
+    static let summary = "List all users with their roles, and all roles with their permissions."
     static let discussion = "If authentication is enabled, this needs the role root."
     static let examples = [
         ActionExample(

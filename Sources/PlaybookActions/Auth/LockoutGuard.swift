@@ -48,7 +48,7 @@ struct LockoutGuard {
             return (
                 "root gets no password, and this run "
                     + (own.map { "is \($0), who would not have the role root" }
-                        ?? "has neither a login nor a client certificate, so it could not administer the cluster"),
+                        ?? "has neither a password nor a client certificate, so it could not administer the cluster"),
                 "connect with the certificate of a user with the role root, using --cert and --key, or declare a password "
                     + "for root"
             )
@@ -90,12 +90,14 @@ struct LockoutGuard {
         guard before.isOn else {
             let name = knownUser ?? Self.knownNames[0]
             return (
-                start + (knownUser.map { "user \($0) may not" } ?? "no user of a certificate may")
+                start + (knownUser.map { "user \($0) may not" } ?? "no certificate user may")
                     + " read and write \(keys)",
-                "give the common name of its certificate a user with the role root. In auth-bootstrap, declare "
-                    + "{name: \(name), no-password: true, roles: [root]}; before auth-enable, use user-add with no-password: "
-                    + "true and user-grant-role. To see the name, run openssl x509 -noout -subject -in FILE with the file of "
-                    + "its --etcd-certfile"
+                """
+                create a user with the role root for the common name of its certificate. In auth-bootstrap, declare \
+                {name: \(name), no-password: true, roles: [root]}; before auth-enable, use user-add with no-password: \
+                true and user-grant-role. To see the name, run openssl x509 -noout -subject -in FILE with the file of \
+                its --etcd-certfile
+                """
             )
         }
         // If nobody had the permission, the API server is root, or is locked out already and must be repaired.
@@ -111,7 +113,7 @@ struct LockoutGuard {
     private func kubernetesNotes(_ before: AccessRules, _ after: AccessRules) -> [String] {
         let left = seen.servesKubernetes && after.isOn ? writers(in: after) : []
         guard !left.isEmpty else { return [] }
-        let condition = "the API server of Kubernetes keeps working only as \(Self.words(left, "or"))"
+        let condition = "the Kubernetes API server keeps working only as \(Self.words(left, "or"))"
         guard before.isOn else {
             let limited = left.filter { !after.isRoot($0) }
             let note =
@@ -144,7 +146,7 @@ struct LockoutGuard {
 
 /// The argument that overrides ``LockoutGuard``.
 struct LockoutOverride: ArgumentSet {
-    @Argument("Make the change even if it locks out this run, or the API server of Kubernetes.") var evenIfLockedOut =
+    @Argument("Make the change even if it locks out this run, or the Kubernetes API server.") var evenIfLockedOut =
         false
 }
 

@@ -8,10 +8,10 @@ import PlaybookRecord
 struct RotatePassword: Action {
     static let name = "rotate-password"
     static let needs = ClusterNeed.quorum
-    static let summary = "Set a new password for the unused one of an application's two users."
+    static let summary = "Rotate the password of an application that alternates between two users."
     static let discussion = """
-        Changing a password ends the sessions of its user. An application therefore has two users with the same \
-        roles: it logs in as one, and the other gets the new password. Then the application switches to the other \
+        Changing a password ends the sessions of its user. An application therefore has two users with the same roles: \
+        it logs in as one user, and the other user gets the new password. Then the application switches to the other \
         user.
 
         To find the user in use, the step tries to log in with the current password. The user that accepts it \
@@ -110,7 +110,7 @@ struct RotatePassword: Action {
         outputs.changed = true
         outputs.user = other
         guard seen.withCurrent.count == 1 else { throw .bothAreInUse(users) }
-        let note = "the sessions of \(inUse) continue; those of \(other) end, if there are any"
+        let note = "the sessions of \(inUse) continue; any sessions of \(other) end"
         return Prediction(
             effects: [change(of: other).effect], outputs: outputs, notes: [note],
             edits: ModelEdits([.access(change(of: other))]))
@@ -148,7 +148,7 @@ struct RotatePassword: Action {
 
 extension StepFailure {
     fileprivate static let samePasswords = StepFailure(
-        .configuration, "the new password is the same as the current one", help: "create a new password first")
+        .configuration, "the new password is the same as the current password", help: "create a new password first")
 
     fileprivate static let authenticationIsOff = StepFailure(
         .failed, "authentication is off, so the user in use cannot be determined", help: "enable it with auth-enable")

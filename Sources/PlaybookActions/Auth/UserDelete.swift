@@ -10,7 +10,7 @@ struct UserDelete: AuthEdit {
     static let summary = "Delete a user and end its sessions."
     static let discussion = """
         If the user does not exist, the step succeeds. The guard no-lockout refuses to delete the run's own user, and \
-        that of Kubernetes' API server. While authentication is on, etcd does not delete root.
+        the user of the Kubernetes API server. While authentication is on, etcd does not delete root.
         """
     static let examples = [
         ActionExample(

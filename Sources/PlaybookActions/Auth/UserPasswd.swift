@@ -13,12 +13,12 @@ struct UserPasswd: AuthEdit {
         If authentication is on, the step first tries to log in with this password, and changes nothing if that \
         succeeds. If authentication is off, no login is possible, so the password is set on every run. Setting a \
         password ends the user's sessions. If the run is logged in as this user, later steps log in with the new \
-        password. A user without a password, identified by a certificate, cannot get one: delete the user and add \
-        it again.
+        password. A user without a password, identified by a certificate, cannot be given a password: delete the user \
+        and add it again.
 
         During an upgrade from 3.4 to 3.5, all actions that set a password use a member that is not upgraded yet. \
-        Otherwise members with the old release would store an empty password. The step is refused if a member that \
-        may run the old release does not respond.
+        Otherwise members with the old version would store an empty password. The step is refused if a member that \
+        may run the old version does not respond.
         """
     static let examples = [
         ActionExample(

@@ -10,7 +10,8 @@ struct UserRevokeRole: AuthEdit {
     static let summary = "Revoke a role from a user."
     static let discussion = """
         If the user does not hold the role, or does not exist, the step succeeds. The guard no-lockout refuses to \
-        revoke a role that this run or Kubernetes' API server needs. While authentication is on, root keeps the role root.
+        revoke a role that this run or the Kubernetes API server needs. While authentication is on, root keeps the \
+        role root.
         """
     static let examples = [
         ActionExample(

@@ -7,8 +7,8 @@ struct Assert: Action {
     static let name = "assert"
     static let summary = "Fail unless all conditions are true."
     static let discussion = """
-        All conditions are evaluated, and the step reports every one that is false, with the values it compared. A \
-        plan evaluates the conditions that it can; those that depend on outputs of earlier steps are evaluated at \
+        All conditions are evaluated, and the step reports every false condition, with the values it compared. A \
+        plan evaluates the conditions that it can; conditions that depend on outputs of earlier steps are evaluated at \
         run time.
         """
     static let examples = [

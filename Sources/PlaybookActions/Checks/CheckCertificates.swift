@@ -10,16 +10,16 @@ struct CheckCertificates: Action {
     static let otherNames = ["certificates", "check-tls", "tls"]
     static let summary = "Fail if a certificate of the cluster or its CA expires soon."
     static let discussion = """
-        The step reads the certificates that the members show to clients, the client's own certificate, their \
+        The step reads the members' server certificates, the client's own certificate, their \
         intermediate CAs, and the CAs in the client's trusted-ca-file. It warns about each member whose certificate it \
-        cannot read. Certificates between members are not visible from outside.
+        cannot read. Peer certificates are not checked.
 
         With issued-by:, it also fails unless that CA issued the certificates of all members and of the client. \
-        This shows the progress of a CA replacement. The CAs themselves may then expire.
+        This shows the progress of a CA replacement. In that case, the expiry of the CAs themselves is not checked.
 
         With accepted:, it also fails unless the members accept certificates of these CAs. A member that requires \
-        certificates names their CAs in each TLS handshake, for clients and for other members. Those that issued \
-        the certificates in use must be accepted, too.
+        certificates lists the CAs that it accepts in each TLS handshake, on the client port and on the peer port. The \
+        CAs that issued the certificates in use must be accepted, too.
         """
     static let examples = [
         ActionExample(
@@ -43,7 +43,7 @@ struct CheckCertificates: Action {
     @Argument("With accepted:, whether the members must accept no other CAs.") var acceptedOnly = false
 
     struct Outputs: OutputSet {
-        @Output("Each certificate, the one that expires first at the top.") var certificates: [CertificateSummary]?
+        @Output("All certificates, sorted by expiry date.") var certificates: [CertificateSummary]?
     }
 
     var reads: [Subject] { [.members] }
@@ -93,14 +93,14 @@ struct CheckCertificates: Action {
         guard found.isEmpty else { return found }
         throw StepFailure(
             .file, "\(path) has no certificate that can be read",
-            help: "name the certificate of the CA, as PEM")
+            help: "specify a CA certificate in PEM format")
     }
 
     func predict(_ seen: Observation) throws(StepFailure) -> Prediction<Outputs> {
         let all = seen.view.certificates.sorted { $0.certificate.expires < $1.certificate.expires }
         guard !all.isEmpty else {
             throw StepFailure(
-                .failed, "no member shows a certificate", help: "use https:// endpoints if the cluster has TLS")
+                .failed, "no member presents a certificate", help: "use https:// endpoints if the cluster has TLS")
         }
         let end = seen.now.milliseconds + validFor.nanoseconds / 1_000_000
         // An old authority may expire if it is being replaced.
@@ -121,14 +121,17 @@ struct CheckCertificates: Action {
                 let list = others.map { "\($0.owner) (\($0.certificate.issuerName))" }.joined(separator: ", ")
                 throw StepFailure(
                     .failed, "certificates are still from another CA: \(list)",
-                    help: "replace their files with ones from \(authority.name); members read them again by themselves")
+                    help: """
+                        replace their files with certificates from \(authority.name); the members reload them \
+                        automatically
+                        """)
             }
             // Removing the old CA would lock such a member out.
             if let down = seen.view.members.first(where: { $0.certificateGap != nil && !seen.view.isOutOfReach($0) }) {
                 throw StepFailure(
                     .failed,
                     "the certificate of \(down.reference) may still be from another CA: \(down.certificateGap ?? "")",
-                    help: "bring that member back, or remove it, and check again")
+                    help: "start that member, or remove it, and check again")
             }
         }
         let notes = try seen.view.certificateGaps.map { "\(StepNote.warning)\($0)" } + checkAccepted(seen)
@@ -169,7 +172,7 @@ struct CheckCertificates: Action {
         if let missing = required.first(where: { $0.count(in: names) < $0.namesakes(in: required) }) {
             throw StepFailure(
                 .failed, "\(member) does not accept certificates of \(missing.name) from \(whom)",
-                help: "put the certificate of \(missing.name) into the file of \(flag) there, next to those that "
+                help: "put the certificate of \(missing.name) into the file of \(flag) there, next to the CAs that "
                     + "are in use, and restart etcd; then check again")
         }
         guard acceptedOnly else { return }
@@ -199,7 +202,7 @@ extension ClusterView {
 
 /// One certificate.
 struct CertificateSummary: OutputRecord {
-    @Output("Whose it is.") var name: String?
+    @Output("The owner of the certificate.") var name: String?
     @Output("The CA that issued it.") var issuer: String?
     @Output("The day on which it expires.") var expires: String?
 
@@ -207,7 +210,7 @@ struct CertificateSummary: OutputRecord {
 
     init(_ owned: OwnedCertificate) {
         // Playbooks compare this name.
-        name = owned.isAuthority ? "the authority \(owned.certificate.name)" : owned.owner
+        name = owned.isAuthority ? "CA \(owned.certificate.name)" : owned.owner
         issuer = owned.certificate.issuerName
         expires = owned.day
     }

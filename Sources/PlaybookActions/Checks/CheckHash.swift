@@ -19,11 +19,11 @@ struct CheckHash: Action {
     static let isCheck = true
     static let examples = [ActionExample("All members hold the same data.", "- action: check-hash")]
 
-    @Argument("The revision to compare; by default the newest one that all members have.", in: 1...Int64.max)
+    @Argument("The revision to compare; by default the newest revision that all members have.", in: 1...Int64.max)
     var revision: Int64?
 
     struct Outputs: OutputSet {
-        @Output("True; members that differ fail the step.") var equal: Bool?
+        @Output("Always true, because the step fails if the members differ.") var equal: Bool?
         @Output("Each member's hash.") var hashes: [MemberHash]?
     }
 
@@ -126,7 +126,7 @@ struct CheckHash: Action {
 /// The hash of one member's keys.
 struct MemberHash: OutputRecord {
     @Output("The member's name.") var name: String?
-    @Output("The member's id, in hexadecimal.") var id: String?
+    @Output("The member's ID, in hexadecimal.") var id: String?
     @Output("The hash, in hexadecimal.") var hash: String?
     @Output("The revision it was taken at.") var revision: Int64?
     @Output("The revision the member is compacted to.") var compactRevision: Int64?

@@ -14,12 +14,12 @@ struct CheckHealth: Action {
         blocked. A database that fills 80% of its quota and a certificate that expires within 30 days are \
         reported, but do not fail the step.
 
-        If this host can reach only some members, as through a forwarded port or on k0s, the step checks those. The \
-        others must keep sending messages to them.
+        If this host can reach only some members, as through a forwarded port or on k0s, the step checks those \
+        members, and verifies that they receive raft messages from the others.
         """
     static let examples = [
         ActionExample(
-            "Require three voters that keep up, and ignore NOSPACE.",
+            "Require three voters that are caught up, and ignore NOSPACE.",
             """
             - action: check-health
               with: {voters: 3, max-lag: 1000, ignore-alarms: [NOSPACE]}
@@ -36,7 +36,7 @@ struct CheckHealth: Action {
     @Argument("Alarms to ignore.") var ignoreAlarms: [AlarmDisarm.Kind]?
 
     struct Outputs: OutputSet {
-        @Output("True; an unhealthy cluster fails the step.") var healthy: Bool?
+        @Output("Always true, because the step fails if the cluster is unhealthy.") var healthy: Bool?
         @Output("The state of each member.") var members: [MemberHealth]?
     }
 
@@ -60,8 +60,11 @@ struct CheckHealth: Action {
         outputs.members = seen.members.map { MemberHealth($0, seen) }
         let remote = seen.members.filter(seen.worksOutOfReach).map {
             seen.isConfinedToItsHost($0)
-                ? "\($0.reference) sends messages to this member; only a run on its own host can check more"
-                : "\(StepNote.warning)\($0.reference) sends messages to the others, and was not checked further: \($0.healthProblem)"
+                ? "\($0.reference) sends raft messages to this member; for a full check, run this on its own host"
+                : """
+                \(StepNote.warning)\($0.reference) sends raft messages to the other members, but could not be \
+                checked directly: \($0.healthProblem)
+                """
         }
         return Prediction(outputs: outputs, notes: [seen.fullest].compactMap { $0 } + remote + seen.warnings())
     }
@@ -107,7 +110,10 @@ struct CheckHealth: Action {
         // A member that the others hear from needs no replacement.
         if !silent.isEmpty, silent.allSatisfy(\.isWorking) {
             return
-                "the other members hear from it: check its client port, its certificate and the network from this host"
+                """
+                the other members receive messages from it: check its client port, its certificate and the network \
+                from this host
+                """
         }
         return silent.isEmpty ? nil : ClusterView.lostMember
     }
@@ -133,16 +139,16 @@ extension ClusterView {
         guard let member = known.max(by: { $0.quotaShare ?? 0 < $1.quotaShare ?? 0 }), let share = member.quotaShare,
             let quota = member.status?.dbQuota
         else { return nil }
-        return "\(member.reference) fills \(Int(share * 100))% of its quota of \(ByteSize(quota))"
-            + (known.count == members.count ? ", the others no more" : "; not all quotas are known here")
+        return "\(member.reference) uses \(Int(share * 100))% of its \(ByteSize(quota)) quota"
+            + (known.count == members.count ? ", the highest of all members" : "; not all quotas are known here")
     }
 }
 
 /// The state of one member.
 struct MemberHealth: OutputRecord {
     @Output("The member's name.") var name: String?
-    @Output("The member's id, in hexadecimal.") var id: String?
-    @Output("Whether it is healthy; missing if this host has no way to it.") var healthy: Bool?
+    @Output("The member's ID, in hexadecimal.") var id: String?
+    @Output("Whether it is healthy; missing if this host cannot reach it.") var healthy: Bool?
     @Output("leader, follower or learner.") var role: String?
     @Output("How many raft entries it is behind the leader.") var lag: Int64?
     @Output("Its response time.") var latency: PlaybookDuration?

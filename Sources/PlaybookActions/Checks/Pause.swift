@@ -9,9 +9,10 @@ struct Pause: Action {
         With until:, the run continues when the condition is true. Without it, the operator confirms at the \
         terminal; if there is no terminal, the step fails.
 
-        The run watches the cluster while it waits. The members that until: names with member("…") are those that the \
-        operator works on. The message appears only while all other voters are healthy, so that a restart does not cost \
-        the quorum. If one of them fails, the run says so, and shows the message again after it is healthy.
+        The run watches the cluster while it waits. The members that until: names with member("…") are the members \
+        that the operator works on. The message appears only while all other voters are healthy, so that a restart \
+        does not cost the quorum. If one of them fails, the run says so, and shows the message again after it is \
+        healthy.
 
         Warnings of earlier checks appear with the message. If the run is resumed at this step, the checks since its \
         last change are made again first.

@@ -12,11 +12,11 @@ struct RecordState: Action {
     static let name = "record-state"
     static let summary = "Write a description of the cluster for plan --against, without values and passwords."
     static let discussion = """
-        The file has the members with their releases, sizes and alarms, the users and roles, and the names and \
-        digests of the keys below the prefixes. A digest reveals a value that can be guessed, such as a short password.
+        The file has the members with their versions, sizes and alarms, the users and roles, and the names and value \
+        hashes of the keys under the prefixes. A hash reveals a value that can be guessed, such as a short password.
 
-        Other parts that the user may not read are left out, with a warning. The step replaces an earlier recorded \
-        state, unless that is of another context, and no other file. A file holds up to 100,000 keys.
+        Other parts that the user may not read are left out, with a warning. The step overwrites an existing file only \
+        if it is a recorded state of the same context. A file holds up to 100,000 keys.
         """
     static let examples = [
         ActionExample(
@@ -30,7 +30,7 @@ struct RecordState: Action {
     static let isUnconditional = true
     static let changesCluster = false
 
-    @Argument("The file to write; a missing folder is created.", isPath: true) var to: String
+    @Argument("The file to write; a missing directory is created.", isPath: true) var to: String
     @Argument("The prefixes whose keys are recorded; \"\" is every key.") var prefixes: [ByteText] = []
 
     struct Outputs: OutputSet {
@@ -53,7 +53,7 @@ struct RecordState: Action {
             let start = try await places.of(address).start(of: to, count: 4096)
             guard RecordedState.isOne(start) else {
                 throw BackupProblem(
-                    .place, "\(to) exists and is no recorded state", advice: "choose another name, or remove it")
+                    .place, "\(to) exists and is not a recorded state", advice: "choose another name, or remove it")
             }
             guard let own = cluster.contextName, let other = RecordedState.context(in: start), other != own else {
                 return
@@ -149,7 +149,7 @@ struct RecordState: Action {
                 do { return try await pages.next(cluster) } catch {
                     guard error.code == .permissionDenied else { throw error }
                     throw StepFailure(
-                        .denied, "permission denied: this user may not read all keys below \(KeyText(prefix))",
+                        .denied, "permission denied: this user may not read all keys under \(KeyText(prefix))",
                         help: "choose prefixes that it may read, or run as root")
                 }
             }

@@ -7,7 +7,7 @@ import PlaybookRecord
 struct ShowStatus: Action {
     static let name = "status"
     static let otherNames = ["endpoint-status", "member-list"]
-    static let summary = "Output the status of every member."
+    static let summary = "Show the status of every member."
     static let discussion = "This step does not fail if a member does not respond; check-health does."
     static let examples = [
         ActionExample(
@@ -47,10 +47,10 @@ struct ShowStatus: Action {
 /// The status of one member.
 struct MemberSummary: OutputRecord {
     @Output("The member's name.") var name: String?
-    @Output("The member's id, in hexadecimal.") var id: String?
+    @Output("The member's ID, in hexadecimal.") var id: String?
     @Output("leader, follower or learner.") var role: String?
     @Output("Whether it is healthy.") var healthy: Bool?
-    @Output("The release it runs.") var version: String?
+    @Output("The etcd version that it runs.") var version: String?
     @Output("The size of its database.") var dbSize: ByteSize?
     @Output("The part of it that is in use.") var dbSizeInUse: ByteSize?
 

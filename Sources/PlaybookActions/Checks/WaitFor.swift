@@ -53,6 +53,9 @@ extension FieldProblem {
     /// Problems with the polling interval: without one, the cluster would be polled continuously.
     static func ofInterval(_ interval: PlaybookDuration) -> [FieldProblem] {
         guard interval.nanoseconds == 0 else { return [] }
-        return [FieldProblem("interval", "interval must be greater than zero", help: "remove it to use one second")]
+        return [
+            FieldProblem(
+                "interval", "interval must be greater than zero", help: "remove it to use the default of one second")
+        ]
     }
 }

@@ -15,9 +15,9 @@ struct MemberAdd: Action {
         ID; if that member has another name, the step fails. A learner has no vote and cannot endanger quorum. Use \
         member-promote to make it a voter after it has caught up.
 
-        With command, the step also starts the member, unless it runs, and waits until it has joined. The command \
-        runs as that of restart does, with {name} and {host}. It has the variables of the output environment, and \
-        must start etcd in the background.
+        With command, the step also starts the member, unless it runs, and waits until it has joined. The command runs \
+        in the same way as for restart, and can use {name} and {host}. It receives the environment variables listed in \
+        the output environment, and must start etcd in the background.
         """
     static let examples = [
         ActionExample(
@@ -35,11 +35,11 @@ struct MemberAdd: Action {
     @Argument("The URLs at which the other members reach it.") var peerUrls: [String]
     @Argument("Whether it joins as a learner, without a vote.") var learner = true
     @Argument("The program and its arguments that start etcd on the new host.") var command = MemberCommand()
-    @Argument("The time limit for that start.") var memberTimeout = PlaybookDuration.minutes(10)
+    @Argument("The timeout for that start.") var memberTimeout = PlaybookDuration.minutes(10)
 
     struct Outputs: OutputSet {
-        @Output("The new member's id, in hexadecimal.") var id: String?
-        @Output("The new member's name, if the step has one.") var name: String?
+        @Output("The new member's ID, in hexadecimal.") var id: String?
+        @Output("The new member's name, if the step specifies it.") var name: String?
         @Output("The value of --initial-cluster for the new member.") var initialCluster: String?
         @Output("The environment variables to start etcd with, as NAME=value.") var environment: String?
         @Output("A shell command that starts it. Add the TLS flags and other settings that the other members have.")

@@ -11,11 +11,12 @@ struct MemberPromote: Action {
     static let needs = ClusterNeed.quorum
     static let summary = "Promote a learner to a voter after it has caught up with the leader."
     static let discussion = """
-        If the member is already a voter, nothing changes. etcd promotes a learner that has nine tenths of the \
-        leader's log, which can still be far behind, and does not check whether the learner is running. This step \
-        also requires that the learner responds and is at most 5000 entries behind. With wait: true (the default), \
-        it waits for this until the step's timeout, also for a new member that has not started yet. Through a \
-        forwarded port or a load balancer, the learner cannot be asked: the other members must then hear from it.
+        If the member is already a voter, nothing changes. etcd promotes a learner that has 90% of the leader's log, \
+        which can still be far behind, and does not check whether the learner is running. This step also requires that \
+        the learner responds and is at most 5000 entries behind. With wait: true (the default), it waits for this \
+        until the step's timeout, also for a new member that has not started yet. Through a forwarded port or a load \
+        balancer, the learner cannot be queried directly, so the step checks that the other members receive messages \
+        from it.
         """
     static let examples = [
         ActionExample(
@@ -35,7 +36,7 @@ struct MemberPromote: Action {
     @Argument("Whether to wait until the learner has caught up.") var wait = true
 
     struct Outputs: OutputSet {
-        @Output("The member's id, in hexadecimal.") var id: String?
+        @Output("The member's ID, in hexadecimal.") var id: String?
         @Output("The client URLs of all voters, separated by commas: the new endpoints for clients.")
         var endpoints: String?
     }
@@ -75,7 +76,7 @@ struct MemberPromote: Action {
         }
         if !wait, !seen.isOutOfReach(target), let late = Self.lateness(of: target, in: seen) { throw .late(late) }
         let effect = Effect("promote", .memberPromote(target.reference), before: "learner", after: "voter")
-        let fragile = "\(StepNote.warning)a cluster of two voters stops if either of them fails: add a third one soon"
+        let fragile = "\(StepNote.warning)a cluster of two voters stops if either of them fails: add a third voter soon"
         return Prediction(
             effects: [effect], outputs: outputs, notes: seen.voters.count == 1 ? [fragile] : [], restsOn: [])
     }
@@ -98,7 +99,7 @@ struct MemberPromote: Action {
                     !ServerVersion.forwardsPromotions(view.version ?? ""), try await performer.reader.authIsOn()
                 {
                     throw .leaderNotReached(
-                        leader, "this release of etcd does not forward a promotion while authentication is on")
+                        leader, "this version of etcd does not forward a promotion while authentication is on")
                 }
                 let leader = CallOptions(endpoint: view.leader?.endpoint)
                 _ = try await performer.perform(effect) { client in

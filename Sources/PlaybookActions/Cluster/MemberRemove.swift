@@ -50,7 +50,7 @@ struct MemberRemove: Action {
 
     struct Outputs: OutputSet {
         @Output("Whether this step removed the member.") var changed: Bool?
-        @Output("The member's id, in hexadecimal; empty if there was no such member.") var id: String?
+        @Output("The member's ID, in hexadecimal; empty if there was no such member.") var id: String?
     }
 
     var reads: [Subject] { [.members] }
@@ -143,7 +143,7 @@ struct MemberRemove: Action {
 extension StepFailure {
     fileprivate static func notTheFailedOne(_ member: MemberReference) -> StepFailure {
         StepFailure(
-            .refused, "\(member) is healthy, so it is not a member that failed",
+            .refused, "\(member) is healthy, so it cannot be the failed member",
             help: "if an interrupted run has added it in place of the failed member, continue that run with "
                 + "etcd-playbook resume")
     }

@@ -30,7 +30,7 @@ struct MemberUpdate: Action {
     @Argument("The URLs at which the other members reach it.") var peerUrls: [String]
 
     struct Outputs: OutputSet {
-        @Output("The member's id, in hexadecimal.") var id: String?
+        @Output("The member's ID, in hexadecimal.") var id: String?
     }
 
     var reads: [Subject] { [.members] }

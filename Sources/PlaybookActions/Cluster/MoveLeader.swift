@@ -10,9 +10,10 @@ struct MoveLeader: Action {
     static let otherNames = ["transfer-leader"]
     static let summary = "Transfer leadership to another voter."
     static let discussion = """
-        Without to:, the step chooses a healthy voter that reaches all others and has no much slower disk: the one \
-        that is the least behind, and of equals the one that responds fastest. If the member in to: is already the \
-        leader, nothing changes. If a member stops serving after the transfer, leadership goes back, and the step fails.
+        Without to:, the step chooses a healthy voter that reaches all others and whose disk is not much slower than \
+        the leader's: it prefers the voter with the least lag, and then the voter that responds fastest. If the member \
+        in to: is already the leader, nothing changes. If a member stops serving after the transfer, leadership goes \
+        back, and the step fails.
         """
     static let examples = [
         ActionExample(
@@ -89,7 +90,7 @@ struct MoveLeader: Action {
     /// Whether the target is the healthiest voter. It is chosen again when the step runs.
     static func certainty(from leader: MemberView, in view: ClusterView) -> Certainty {
         let others = view.healthyVoters.count { $0.id != leader.id }
-        return others > 1 ? .may("another voter may be healthier at run time") : .will
+        return others > 1 ? .may("the new leader is chosen again at run time") : .will
     }
 
     /// Transfers leadership, and takes it back if a member does not serve under the new leader.
@@ -131,7 +132,7 @@ struct MoveLeader: Action {
     private static func transfer(
         to target: MemberReference, _ effect: Effect, _ performer: Performer
     ) async throws(StepFailure) -> ClusterView {
-        guard let id = MemberID.parse(target.id) else { throw StepFailure(.failed, "\(target.id) is not a member id") }
+        guard let id = MemberID.parse(target.id) else { throw StepFailure(.failed, "\(target.id) is not a member ID") }
         try await performer.perform(effect) { client in try await handOver(to: id, client, performer.reader) }
         let end = ContinuousClock.now + .seconds(10)
         while true {

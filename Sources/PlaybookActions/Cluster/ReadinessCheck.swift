@@ -22,7 +22,7 @@ struct ReadinessCheck {
             PlaybookDuration.seconds(1)
         @Argument("The number of raft entries that the member may be behind.", in: 0...Int64.max) var maxLag: Int64 =
             100
-        @Argument("The time limit for these conditions.") var timeout = PlaybookDuration.minutes(2)
+        @Argument("The timeout for these conditions.") var timeout = PlaybookDuration.minutes(2)
 
         var check: ReadinessCheck {
             ReadinessCheck(

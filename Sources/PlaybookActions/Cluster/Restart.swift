@@ -10,20 +10,20 @@ struct Restart: Action {
     static let otherNames = ["rolling-restart", "reboot"]
     static let summary = "Restart members one at a time, the leader last, with a command of your own."
     static let discussion = """
-        Learners come first, then followers. The leader hands over before its turn. The guards are checked before \
-        each member, and the cluster must be healthy again before the next one.
+        Learners come first, then followers. The leader transfers leadership before it is restarted. The guards are \
+        checked before each member, and the cluster must be healthy again before the next one.
 
         The command runs on this host, without a shell. In a playbook, it needs --allow-command. {name}, {host} and {id} are \
         replaced; {host} is the host of the member's first peer URL. Without a command, the step shows message for \
         each member, and waits for the operator.
 
-        The cluster decides whether a restart has happened, not the exit code. A member is back when the start time on \
-        its /metrics page has changed, it has served for stay-up, and it still knows the same voters. The step stops if \
-        the member does not restart or does not come back, or if the command restarts another one. resume restarts no \
-        member twice.
+        The step checks on the cluster whether the restart happened, and does not rely on the command's exit code. A \
+        member is back when the start time on its /metrics page has changed, it has served for stay-up, and it still \
+        knows the same voters. The step stops if the member does not restart or does not come back, or if the command \
+        restarts a different member. resume never restarts a member twice.
 
         If ssh loses its connection (exit code 255) when etcd has already restarted, the host may be about to reboot. \
-        The member must then stay up for 2 minutes by default, or restart once more. A command that installs packages \
+        The member must then stay up for 2 minutes by default, or restart again. A command that installs packages \
         and then reboots should stop etcd before the reboot, so that nothing needs to be guessed.
         """
     static let examples = [
@@ -35,7 +35,7 @@ struct Restart: Action {
                 command: [ssh, "{host}", sudo, systemctl, restart, etcd]
             """),
         ActionExample(
-            "Ask the operator to install a newer release on each member that needs it.",
+            "Ask the operator to install a newer version on each member that needs it.",
             """
             - action: restart
               with:
@@ -58,7 +58,7 @@ struct Restart: Action {
     @Argument("What else must be true afterwards; it can use member.") var until: MemberExpression?
     @Argument("The members: all, or a list.") var members: AllOrList<MemberSelector> = .all
     @Argument("Only members for which this is true; it can use member.") var `where`: MemberExpression?
-    @Argument("The time limit for one member.") var memberTimeout = PlaybookDuration.minutes(5)
+    @Argument("The timeout for one member.") var memberTimeout = PlaybookDuration.minutes(5)
     @Argument("How long the new process must serve before the member counts as back; 1s by default.")
     var stayUp: PlaybookDuration?
     @Argument("The conditions for continuing with the next member.") var settle: ReadinessCheck.Settle?
@@ -111,7 +111,7 @@ struct Restart: Action {
         seen.targets = Self.inOrder(seen.targets, view)
         if let down = seen.targets.last, !down.isWorking, seen.targets.count > 1 {
             seen.notes.append(
-                "\(down.name) does not work; as a repair, restart it alone first, with members=\(down.name)")
+                "\(down.name) is unhealthy; restart only that member first, with members=\(down.name)")
         }
         seen.commands = try commands(for: seen.targets, cluster)
         if let leader = view.leader {
@@ -232,8 +232,11 @@ struct Restart: Action {
                 throw StepFailure(
                     .refused,
                     "\(other) and \(member.reference) would get the same command: \(CommandWords.line(words))",
-                    help: command.strayPlaceholders.map { "\($0) is no placeholder; " }.joined()
-                        + "use one that differs between the members: {name}, {host} or {id}; or select one member",
+                    help: command.strayPlaceholders.map { "\($0) is not a placeholder; " }.joined()
+                        + """
+                        use a placeholder that differs between the members: {name}, {host} or {id}; or select one \
+                        member
+                        """,
                     restsOn: [.members])
             }
             (taken[words], commands[member.id]) = (member.reference, words)

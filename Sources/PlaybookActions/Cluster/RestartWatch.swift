@@ -337,7 +337,7 @@ extension StepFailure {
     /// The failure for a member that has come back without the others.
     static func standsAlone(_ what: String) -> StepFailure {
         StepFailure(
-            .failed, "\(what), and is a cluster of its own",
+            .failed, "\(what), and has formed a separate cluster",
             help:
                 "it was probably started with --force-new-cluster or ETCD_FORCE_NEW_CLUSTER. Remove that setting, and "
                 + "check with etcd-playbook health which members still serve before you restart any other",

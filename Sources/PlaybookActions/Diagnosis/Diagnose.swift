@@ -9,8 +9,8 @@ struct Diagnose: Action {
     static let summary =
         "Observe the members, and fail with the cause if the cluster is slow or a member is in trouble."
     static let discussion = """
-        It changes no data, and does what the command diagnose does for a running cluster. Each finding is a note of \
-        the step. A plan does not observe.
+        The step changes no data, and makes the same checks as the diagnose command on a running cluster. Each finding \
+        becomes a note of the step. A plan skips the observation.
         """
     static let examples = [
         ActionExample(
@@ -25,7 +25,7 @@ struct Diagnose: Action {
     @Argument("The URLs at which members serve their metrics, if not at their client URLs.") var metrics: [String] = []
 
     struct Outputs: OutputSet {
-        @Output("The causes that were noted, and are no problems.") var notes: [String]?
+        @Output("The findings that are only informational.") var notes: [String]?
         @Output("The causes that were excluded.") var excluded: [String]?
     }
 

@@ -88,7 +88,8 @@ package struct Diagnosis: Sendable {
     package var result: DiagnosisRecord {
         var result = record
         for index in counts.indices where periods > 1 {
-            result.findings[index].figures += " That was so in \(counts[index]) of \(periods) periods of 10s."
+            result.findings[index].figures +=
+                " This happened in \(counts[index]) of \(periods) sampling periods of 10s."
         }
         result.findings = result.problems + result.findings.filter { $0.severity == .note }
         result.findings += earlier.filter { stall in

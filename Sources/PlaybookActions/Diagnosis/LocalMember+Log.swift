@@ -25,7 +25,10 @@ extension LocalMember {
                 .peerCertificate, [name], "the peer certificate of \(name) has expired",
                 figures: "\(expired.path) was valid until \(expired.at).",
                 now:
-                    "renew that certificate, and restart the member if it does not reconnect. Check those of the other members too",
+                    """
+                    renew that certificate, and restart the member if it does not reconnect. Check the other members' \
+                    certificates too
+                    """,
                 later: "run the playbook check-certificates on a timer")
             finding.evidence = read.first { $0.cause == .peerCertificate }?.evidence
             return [finding] + read.filter { ![.peerCertificate, .clientCertificate, .noLink].contains($0.cause) }
@@ -46,8 +49,10 @@ extension LocalMember {
             finding.now = "its database was changed after that line: start it, and diagnose again if it fails"
         } else if process != nil || [.removed, .ownCluster].contains(finding.cause) || !knowsFolder {
             finding.now =
-                "keep \(settings.dataFolder) as it is: this host does not confirm that line. Check that the endpoints are "
-                + "those of its cluster, and that the log is that of its latest start"
+                """
+                keep \(settings.dataFolder) as it is: this host does not confirm that line. Check that the endpoints \
+                belong to its cluster, and that the log is from its latest start
+                """
         } else {
             finding.now = moveAside(view, then: replacement)
         }

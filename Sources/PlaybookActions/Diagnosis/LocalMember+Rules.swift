@@ -39,7 +39,7 @@ extension LocalMember {
             .notRunning, "etcd does not run on this host",
             (view == nil
                 ? "No other member responds, so nothing was compared with the member list."
-                : "The member list fits its settings.")
+                : "The member list matches its settings.")
                 + (hasLog
                     ? " Its log shows no failed start." : " No log was read, so a failed start would not be seen."),
             now: "start it; if it ends again, diagnose again" + (hasLog ? "" : ", with --log and its log"),
@@ -51,14 +51,14 @@ extension LocalMember {
         return finding(
             .diskFull, "the disk of \(name) is full",
             "\(settings.dataFolder) has \(HumanValue.size(room)) free; etcd needs 64MiB for a new log file.",
-            now: "free space there, but delete nothing in member/wal", later: "give etcd a file system of its own")
+            now: "free space there, but delete nothing in member/wal", later: "give etcd a dedicated file system")
     }
 
     /// Why a member that runs does not respond; nil if it does.
     private func silence(of process: HostProcess, _ view: ClusterView?) -> Finding? {
         guard !isStopped else {
             return finding(
-                .paused, "the process of \(name) is stopped", "\(process) has got SIGSTOP.",
+                .paused, "the process of \(name) is stopped", "\(process) has received SIGSTOP.",
                 now: "kill -CONT \(process.id)",
                 later: "find out who has stopped it")
         }
@@ -109,9 +109,9 @@ extension LocalMember {
         }
         guard let port = takenPorts.first else { return nil }
         return finding(
-            .portTaken, "another program has a port of \(name)", "\(port.by) listens at \(port.url).",
+            .portTaken, "another program listens on a port of \(name)", "\(port.by) listens at \(port.url).",
             now: "stop that program, or give \(name) another port",
-            later: "keep that program from starting on this host")
+            later: "prevent that program from starting on this host")
     }
 
     private func ofIdentity(_ view: ClusterView) -> Finding? {
@@ -125,7 +125,7 @@ extension LocalMember {
                 "keep \(settings.dataFolder) as it is: the cluster at the endpoints may be the wrong one. Check the endpoints, "
                 + "and compare the members and revisions of both with etcd-playbook snapshot status and health"
             return finding(
-                .ownCluster, "the data folder of \(name) belongs to another cluster than the endpoints",
+                .ownCluster, "the data directory of \(name) belongs to another cluster than the endpoints",
                 "It has the cluster ID \(String(log.cluster, radix: 16)), and may hold writes of clients. The endpoints have "
                     + "\(String(view.id, radix: 16)), with \(HumanValue.count(view.members.count, "member")).",
                 now: isStray ? moveAside(view, then: join(view, byURL)) : doubt, later: later)
@@ -140,8 +140,8 @@ extension LocalMember {
                 )
             }
             return finding(
-                .oldData, "\(name) was added again, but its data folder has an earlier identity",
-                "The folder has the ID \(id), and the member list has \(byURL.hexID) at its peer URL.",
+                .oldData, "\(name) was added again, but its data directory has an earlier identity",
+                "The directory has the ID \(id), and the member list has \(byURL.hexID) at its peer URL.",
                 now: moveAside(view, then: join(view, byURL)), later: later)
         }
         // A proxy can be between the advertised URL and the listener.
@@ -161,7 +161,7 @@ extension LocalMember {
                 ? "etcd-playbook do member-update member=id:\(own.hexID) peer-urls=\(CommandWords.quoted(urls))"
                 : "the member list cannot be changed without a quorum. Give the members their listed addresses again, at "
                     + "least until they have a quorum; \(Finding.ifQuorumIsLost)",
-            later: "update the member list whenever an address changes; the flag counts only at the first start")
+            later: "update the member list whenever an address changes; the flag takes effect only at the first start")
     }
 
     private func ofData(_ view: ClusterView?) -> Finding? {
@@ -172,7 +172,7 @@ extension LocalMember {
         }
         return damage.map { damage in
             finding(
-                .damaged, "the data of \(name) is damaged", damage + ".", now: moveAside(view, then: replacement),
+                .damaged, "the data of \(name) is corrupt", damage + ".", now: moveAside(view, then: replacement),
                 later: "check the disk of this host")
         }
     }
@@ -194,7 +194,7 @@ extension LocalMember {
                 hasFolder
                 ? "" : "\(settings.dataFolder) does not exist: check its path and its mount first. If it is lost, "
             return finding(
-                .dataLost, "\(name) is a member of the cluster, but its data folder is new",
+                .dataLost, "\(name) is a member of the cluster, but its data directory is new",
                 "etcd cannot take the old identity again, whatever --initial-cluster-state says.",
                 now: log == nil ? withQuorum(view, check + replacement) : moveAside(view, then: replacement),
                 later: "keep \(settings.dataFolder) on a disk that outlives the host or the pod")
@@ -238,16 +238,22 @@ extension LocalMember {
     var replacement: String {
         let (name, url) = (CommandWords.quoted(name), CommandWords.quoted(settings.peerURLs.first ?? ""))
         return
-            "replace the member, and start it with the printed ETCD_ variables and its usual data folder:\netcd-playbook init replace-member\netcd-playbook run replace-member.yaml "
-            + "--set failed=\(name) --set name=\(name) --set peer_url=\(url)"
+            """
+            replace the member, and start it with the printed ETCD_ variables and its usual data \
+            directory:\netcd-playbook init replace-member\netcd-playbook run replace-member.yaml --set failed=\(name) \
+            --set name=\(name) --set peer_url=\(url)
+            """
     }
 
     /// How it becomes the member that the list has at its URL, or a new one.
     private func join(_ view: ClusterView, _ own: MemberView?) -> String {
         guard let own else {
             return
-                "add it, start it with the printed ETCD_ variables and its usual data folder, and promote it:\netcd-playbook do member-add "
-                + "name=\(CommandWords.quoted(name)) peer-urls=\(CommandWords.quoted(settings.peerURLs.joined(separator: ",")))"
+                """
+                add it, start it with the printed ETCD_ variables and its usual data directory, and promote \
+                it:\netcd-playbook do member-add name=\(CommandWords.quoted(name)) \
+                peer-urls=\(CommandWords.quoted(settings.peerURLs.joined(separator: ",")))
+                """
         }
         guard own.clientURLs.isEmpty else { return replacement }
         let list = view.members.flatMap { member in

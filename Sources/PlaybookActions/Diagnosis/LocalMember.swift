@@ -60,7 +60,7 @@ package struct LocalMember: Sendable {
         guard !settings.hasOpenValues else {
             throw StepFailure(
                 .configuration, "\(settings.path) has values that are set only when etcd starts",
-                help: "write the real values into a copy, and name it with --etcd-config")
+                help: "write the real values into a copy, and pass it with --etcd-config")
         }
         guard access(settings.dataFolder + "/member", R_OK | X_OK) == 0 || errno != EACCES else {
             throw StepFailure(
@@ -129,7 +129,7 @@ package struct LocalMember: Sendable {
             if !knowsFolder {
                 room = nil
                 unchecked.append(
-                    "the data directory: \(settings.path) does not say where it is on this host. Name the systemd unit "
+                    "the data directory: \(settings.path) does not say where it is on this host. Pass the systemd unit "
                         + "with --etcd-config, or a copy of the file with the absolute path")
             }
             guard process == nil, locker == nil, let log, !log.isEmpty else { return }
@@ -144,7 +144,7 @@ package struct LocalMember: Sendable {
             if error.kind == .damaged {
                 damage = error.message
             } else {
-                unchecked.append("the data folder: \(error.message)")
+                unchecked.append("the data directory: \(error.message)")
             }
         }
     }
@@ -166,7 +166,7 @@ package struct LocalMember: Sendable {
         guard program == "etcd" || program.hasSuffix("/etcd"), let version = await Self.run(program, []),
             release.map({ version.text.contains("etcd Version: \($0.line).") }) ?? true,
             let answer = await Self.run(program, arguments)
-        else { return unchecked.append("misspelt flags: this host has no etcd program of the member's release") }
+        else { return unchecked.append("misspelt flags: this host has no etcd binary of the member's version") }
         if !answer.isGood { rejectedFlags = "etcd says: \(answer.text.prefix { !$0.isNewline }.prefix(300))" }
     }
 

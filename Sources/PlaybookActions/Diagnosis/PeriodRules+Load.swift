@@ -25,7 +25,7 @@ extension PeriodRules {
             .stuckWatchers, [member.name], "\(member.name) has watchers that do not keep up",
             figures: "\(Amount.whole(first)) were behind at the start, and \(Amount.whole(last)) at the end.",
             now: "find the client whose Send-Q is full, with ss -tnp on its host, and restart it",
-            later: "let that client read its events at once, and do its work apart from that")
+            later: "let that client read its events at once, and process them separately")
     }
 
     func largeReads(_ member: MemberFigures) -> Finding? {
@@ -36,11 +36,11 @@ extension PeriodRules {
         let bytes = sent - watched
         guard bytes / period.seconds > 5e6, bytes / max(ranges, 1) > 1e6 else { return nil }
         return Finding(
-            .largeReads, [member.name], "clients read very much from \(member.name) at a time",
+            .largeReads, [member.name], "clients read very large ranges from \(member.name)",
             figures:
                 "It sends \(Amount.size(bytes / period.seconds)) a second, about \(Amount.size(bytes / max(ranges, 1))) "
                 + "for each read.",
-            now: "its log names the keys: give it to --log. Stop the client that reads them",
+            now: "its log names the keys: pass it to --log. Stop the client that reads them",
             later: "let that client read in pages, or read once and then watch")
     }
 
@@ -49,7 +49,7 @@ extension PeriodRules {
         guard rate >= 3 else { return nil }
         var finding = Finding(
             .manyLogins, [member.name], "clients log in to \(member.name) very often",
-            figures: "There are \(Amount.whole(rate)) logins a second. Each one costs a password hash.",
+            figures: "There are \(Amount.whole(rate)) logins a second. Each login costs a password hash.",
             now: "find the client that logs in for each request, and stop it",
             later: "let clients keep their connection and token, or use client certificates")
         if slowReaders.isEmpty, member.pausedShare <= 0.2 { finding.severity = .note }
@@ -63,11 +63,11 @@ extension PeriodRules {
         if grants >= 5, 2 * grants >= writes {
             let names = asked { $0.calls("LeaseGrant") }
             return Finding(
-                .leasePerWrite, names, "clients of \(Amount.list(names)) take a new lease for each write",
+                .leasePerWrite, names, "clients of \(Amount.list(names)) create a new lease for each write",
                 figures:
                     "\(Amount.whole(grants)) leases are granted each second, for \(Amount.whole(writes)) writes. Each "
-                    + "grant and each expiry is a write of its own.",
-                now: "etcd-playbook do lease-list shows the leases; stop the client that takes them",
+                    + "grant and each expiry is a separate write.",
+                now: "etcd-playbook do lease-list shows the leases; stop the client that creates them",
                 later: "let that client use one lease for many keys")
         }
         guard Self.isHeavy(busiest) else { return nil }
@@ -132,7 +132,7 @@ extension PeriodRules {
         return Finding(
             .corrupt, period.view.corruptMembers.map(\.reference.shortName),
             "the members have different data, so the cluster rejects requests", figures: "The alarm CORRUPT is raised.",
-            now: "etcd-playbook do check-hash shows which member differs; replace that one",
+            now: "etcd-playbook do check-hash shows which member differs; replace that member",
             later: "check its disk, and upgrade etcd if it is older than 3.5.6")
     }
 }

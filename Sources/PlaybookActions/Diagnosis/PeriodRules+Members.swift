@@ -54,11 +54,11 @@ extension PeriodRules {
         return Finding(
             .paused, [member.name], "the process of \(member.name) is paused or starved\(asLeader(member))",
             figures: member.pausedShare <= 0.2
-                ? "\(Amount.whole(late)) of its heartbeats left late, although no sync took over 64ms."
+                ? "\(Amount.whole(late)) of its heartbeats left late, although no fsync took over 64ms."
                 : "It did not respond for \(Amount.percent(member.pausedShare)) of the time, for up to "
                     + "\(Amount.time(member.longestPause)). A network that loses the packets of this host looks the same.",
             now: moveAway(member) ?? "look for a CPU limit, swapping or steal time on its host",
-            later: "give \(member.name) processors and memory of its own, without a CPU limit or swap")
+            later: "give \(member.name) dedicated CPUs and memory, without a CPU limit or swap")
     }
 
     /// A sync that does not end is in no histogram.
@@ -69,15 +69,15 @@ extension PeriodRules {
         else { return nil }
         return Finding(
             .diskStalls, [member.name], "the disk of \(member.name) does not finish its writes\(asLeader(member))",
-            figures: "Its process responds and knows a leader, but it has finished no log sync.",
+            figures: "Its process responds and knows a leader, but it has finished no WAL fsync.",
             now: "check its volume and the log of its host's kernel"
                 + (othersServe ? "" : "; stop it, so that another member leads"),
             later: "replace that disk")
     }
 
     func slowDisk(_ member: MemberFigures) -> Finding? {
-        let kinds = [(member.counted?.logSyncs, 16, "log syncs", 10), (member.counted?.commits, 32, "commits", 25)]
-        let later = "give \(member.name) a faster disk, or one that it does not share"
+        let kinds = [(member.counted?.logSyncs, 16, "WAL fsyncs", 10), (member.counted?.commits, 32, "commits", 25)]
+        let later = "give \(member.name) a faster or dedicated disk"
         let now = moveAway(member) ?? "look for other work on that disk, with iostat -x 1 on its host"
         for case (let times?, let bound, let what, let need) in kinds {
             let slow = times.over(milliseconds: bound)
@@ -94,7 +94,7 @@ extension PeriodRules {
                 let pause = max(member.longestPause, period.ownPauses.map(\.seconds).max() ?? 0)
                 guard pause < Double(bound) / 1000 else { continue }
                 return Finding(
-                    .diskStalls, [member.name], "the disk of \(member.name) stalls now and then\(asLeader(member))",
+                    .diskStalls, [member.name], "the disk of \(member.name) stalls intermittently\(asLeader(member))",
                     figures:
                         "\(Amount.whole(times.over(milliseconds: bound))) of \(Amount.whole(times.count)) \(what) took "
                         + "over \(bound)ms, while its process responded.", now: now, later: later)
@@ -115,8 +115,8 @@ extension PeriodRules {
                     + "\(counts.syncs ?? stalls) syncs took over 1s"
                     + (bound > 1024 ? ", and the longest over \(bound / 1024)s" : "")
                     + ". A pause of its process lengthens a sync, too.",
-                now: "its log has the times: give it to --log, or run diagnose on its host",
-                later: "give \(member.name) a faster disk, or one that it does not share")
+                now: "its log has the times: pass it to --log, or run diagnose on its host",
+                later: "give \(member.name) a faster or dedicated disk")
             finding.severity = .note
             return finding
         }

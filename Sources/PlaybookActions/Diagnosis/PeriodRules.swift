@@ -37,7 +37,7 @@ package struct PeriodRules {
         addSymptoms()
         if findings.contains(where: { $0.cause == .noQuorum }) {
             for index in findings.indices where [.quota, .corrupt, .timingFlags].contains(findings[index].cause) {
-                findings[index].now = "first bring the quorum back, and then diagnose again"
+                findings[index].now = "restore the quorum first, and then diagnose again"
             }
         }
         findings = findings.filter { $0.severity == .problem } + findings.filter { $0.severity == .note }
@@ -117,7 +117,7 @@ package struct PeriodRules {
             "the cluster is in trouble, and no rule explains it",
             figures: "\(HumanValue.count(responding.count, "member")) responded.",
             now: "observe for longer: etcd-playbook diagnose --for 5m",
-            later: "give the members' logs of this time to --log, and check the load of their hosts")
+            later: "pass the members' logs for this period to --log, and check the load of their hosts")
         finding.symptoms = symptoms
         findings.append(finding)
     }
@@ -138,11 +138,11 @@ package struct PeriodRules {
         add(Self.causes, { "\($0), which this host cannot reach" }, where: isHidden)
         add(
             [.slowDisk, .diskStalls, .paused, .slowLink, .noLink],
-            { "the disk, the process and the links of \($0), without a response from there" }
+            { "the disk, the process and the peer connections of \($0), which did not respond" }
         ) {
             !$0.responds && !isHidden($0)
         }
-        add(counted, { "the metrics of \($0), which cannot be read; name their URL with --metrics" }) {
+        add(counted, { "the metrics of \($0), which cannot be read; pass their URL with --metrics" }) {
             $0.responds && $0.observed.first == nil && $0.observed.last == nil
         }
         add(counted, { "the metrics of \($0), which do not cover the whole time" }) {
@@ -159,7 +159,10 @@ package struct PeriodRules {
         }
         if ownPausedShare > 0.2 {
             let words =
-                "pauses and slow links: this host itself was paused for \(Amount.percent(ownPausedShare)) of the time"
+                """
+                pauses and slow peer connections: this host itself was paused for \(Amount.percent(ownPausedShare)) of \
+                the time
+                """
             gaps.append(([.paused, .slowLink], words))
         }
         // An earlier cause hides the later ones of its member.

@@ -11,8 +11,8 @@ struct Compact: Action {
     static let otherNames = ["compaction"]
     static let summary = "Discard old revisions, so that their space can be reused."
     static let discussion = """
-        The revision is determined when the step runs: keep-revisions counts back from the newest revision at that \
-        time, which may be the one that created the run lock. If the revision is already compacted, nothing \
+        keep-revisions counts back from the newest revision at the time when the step runs. Taking the run lock \
+        creates a revision, too. If the revision is already compacted, nothing \
         changes. If it does not exist yet, the step fails. Clients that read or watch older revisions fail \
         afterwards, so keep enough revisions for them.
 
@@ -144,7 +144,10 @@ struct Compact: Action {
         var notes = seen.countsLock && revision == nil && !seen.followsWrites ? [Self.newestIsLock(seen.newest)] : []
         if let below, let keepRevisions, !seen.further.isEmpty {
             notes.append(
-                "keeps fewer than \(keepRevisions) revisions if the data still fills \(below) of a quota, or more")
+                """
+                keeps fewer than \(keepRevisions) revisions if the database would otherwise still use \(below) of its \
+                quota or more
+                """)
         }
         var effect = Self.effect("compact", target, seen.newest)
         if hasStandIn {
@@ -236,7 +239,7 @@ struct Compact: Action {
     }
 
     private static func newestIsLock(_ newest: Int64) -> String {
-        "revision \(newest) is the one that creates the run lock"
+        "revision \(newest) is the revision that creates the run lock"
     }
 
     private static func nothingYet(_ newest: Int64) -> String {

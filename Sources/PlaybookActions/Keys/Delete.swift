@@ -18,12 +18,12 @@ struct Delete: Action {
         of keys is different.
 
         With listed-in, the step deletes only the keys of the range that the file lists, one on each line, as etcdctl \
-        get --keys-only prints them. A listed key that does not exist is skipped, and one outside the range is an \
+        get --keys-only prints them. A listed key that does not exist is skipped, and a key outside the range is an \
         error. A key that is not text is written as hex: and hexadecimal digits.
 
-        More than 100,000 keys (500,000 in version 1), and listed ones, are deleted in several transactions, because \
-        a server gives up after some seconds. The plan says so. Each transaction makes the same check. If a run is \
-        interrupted, the report says how many keys are deleted, and resume deletes the rest.
+        The step uses several transactions for keys from listed-in, and for more than 100,000 keys (500,000 in version \
+        1), because a single large request would time out. The plan says so. Each transaction makes the same check. If \
+        a run is interrupted, the report says how many keys are deleted, and resume deletes the rest.
         """
     static let examples = [
         ActionExample(
@@ -135,7 +135,7 @@ struct Delete: Action {
         outputs.deleted = found.count
         guard found.count > 0 else {
             outputs.revision = found.revision
-            let notes = found.listed?.notes ?? ["there are no keys in \(KeyWords.range(keys))"]
+            let notes = found.listed?.notes ?? ["nothing to delete for \(KeyWords.range(keys))"]
             return Prediction(outputs: outputs, notes: notes)
         }
         if let listed = found.listed, !listed.effects.isEmpty {

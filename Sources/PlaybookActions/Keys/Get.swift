@@ -190,7 +190,7 @@ struct GetFields: ArgumentSet {
     var minCreateRevision: Int64?
     @Argument("Only keys created at this revision or earlier.", in: 1 ... .max)
     var maxCreateRevision: Int64?
-    @Argument("Whether the member may read from its own store. This needs no quorum, but the data may be stale.")
+    @Argument("Whether the member may read from its local database. This needs no quorum, but the data may be stale.")
     var serializable = false
     @Argument("Omit the values.") var keysOnly = false
     @Argument("Only count the keys.") var countOnly = false

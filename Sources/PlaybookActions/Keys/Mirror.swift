@@ -18,8 +18,8 @@ struct Mirror: Action {
 
         With follow, the step then copies all changes after that revision, including deletions, for the given \
         time. The run lock is not copied. If a run is interrupted, run the step again: keys that are \
-        already copied stay unchanged. With --cluster FILE, a from that contains a login is refused unless it \
-        names a file, too.
+        already copied stay unchanged. With --cluster FILE, credentials in from are refused unless from \
+        also refers to a connection file.
 
         The copy of a key with a lease never expires, and the step warns of that. With keep-leases, it gets the same \
         lease. If the source is another cluster, the lease is granted here with the same id and its full time to live. \

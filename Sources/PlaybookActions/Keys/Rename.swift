@@ -12,12 +12,12 @@ struct Rename: Action {
     static let otherNames = ["move", "mv"]
     static let summary = "Rename a key, or all keys under a prefix."
     static let discussion = """
-        Each transaction writes some keys under their new names and deletes the old ones, so no key is ever missing \
+        Each transaction writes some keys under their new names and deletes the old keys, so no key is ever missing \
         or exists twice. It checks that the keys have not changed since they were read, and that the new names are \
         free. If a new name exists already, the step fails before it renames anything. Leases stay with their keys.
 
-        The new prefix can be below the old one, as in /a/ and /a/b/. Keys that are already under the new prefix then \
-        keep their names. If a run is interrupted, resume renames the other keys. If there are no keys to rename, \
+        The new prefix can be under the old prefix, as in /a/ and /a/b/. Keys that are already under the new prefix \
+        then keep their names. If a run is interrupted, resume renames the other keys. If there are no keys to rename, \
         nothing changes.
 
         Clients find the keys only under their new names afterwards. To switch them first, copy the keys with mirror.
@@ -72,7 +72,9 @@ struct Rename: Action {
         if to.isEmpty { return [FieldProblem("to", "\"to\" must not be empty")] }
         let shortened = to.shortened("to") ?? (prefix == nil ? nil : source.shortened(field))
         if let shortened { return [shortened] }
-        if source.bytes == to.bytes { return [FieldProblem("to", with: [field], "the old and the new name are equal")] }
+        if source.bytes == to.bytes {
+            return [FieldProblem("to", with: [field], "the old and the new name are the same")]
+        }
         guard prefix != nil, to.bytes.starts(with: source.bytes), !Self.endAlike(source.bytes, to.bytes) else {
             return []
         }
@@ -122,7 +124,7 @@ struct Rename: Action {
         var outputs = Outputs()
         (outputs.changed, outputs.renamed) = (seen.count > 0, seen.count)
         guard seen.count > 0 else {
-            return Prediction(outputs: outputs, notes: ["there are no keys to rename in \(KeyWords.range(old))"])
+            return Prediction(outputs: outputs, notes: ["nothing to rename for \(KeyWords.range(old))"])
         }
         let (from, to, count) = (KeyText(old.key), KeyText(new.key), KeyWords.count(seen.count))
         var effects =

@@ -13,24 +13,24 @@ struct RestoreKeys: Action {
     static let name = "restore-keys"
     static let needs = ClusterNeed.keys
     static let otherNames = ["undelete", "recover"]
-    static let summary = "Bring keys back from a snapshot, or from an earlier revision of the cluster."
+    static let summary = "Restore keys from a snapshot, or from an earlier revision of the cluster."
     static let discussion = """
         Without from, the keys are read from the cluster's own history, which goes back to the last compaction. A key that \
         exists with another value is kept, unless existing: overwrite is set. All other keys of the cluster stay unchanged.
 
-        The keys are written without a lease. With leases: true, each gets the lease that it had. If that has ended, a new \
-        one with the same id and time to live is granted, which expires unless a client keeps it alive.
+        The keys are written without a lease. With leases: true, each key gets its original lease. If that lease has \
+        ended, a new lease with the same id and time to live is granted, which expires unless a client keeps it alive.
 
-        Of Kubernetes' objects, values are copied unchanged. An object is left out if Kubernetes would delete it again, \
-        because it was being deleted or its owner is gone, and a Service if another one uses its cluster address or node \
-        port now. The plan names these objects.
+        Kubernetes objects are copied unchanged. An object is skipped if Kubernetes would delete it again, because it \
+        was being deleted or its owner is gone. A Service is skipped if another Service now uses its cluster IP or \
+        node port. The plan names these objects.
 
         The keys are written in transactions as with import. If a run is interrupted, run the step again to complete it. The \
         command etcd-playbook undelete lists what was deleted, and runs this action.
         """
     static let examples = [
         ActionExample(
-            "Bring back the keys of a prefix that are missing.",
+            "Restore the keys of a prefix that are missing.",
             """
             - action: restore-keys
               with: {from: backups/etcd.db, prefix: /config/}
@@ -44,22 +44,22 @@ struct RestoreKeys: Action {
     ]
 
     @Argument(
-        "The snapshot, a folder with snapshots, or a continuous backup, also s3://BUCKET/NAME; otherwise the "
-            + "cluster's own history.",
+        "The snapshot, a directory with snapshots, or a continuous backup, also s3://BUCKET/NAME; the "
+            + "cluster's own history by default.",
         isPath: true, mayBeObject: true)
     var from: String?
-    @Argument("The state after this revision, of the cluster or of a followed one.", in: 1...Int64.max)
+    @Argument("The revision to restore from, in the cluster's history or in a continuous backup.", in: 1...Int64.max)
     var revision: Int64?
-    @Argument("Of a continuous backup, the state at this time, as 2026-12-24T02:15:00Z; otherwise the newest.")
+    @Argument("For a continuous backup: the time to restore, such as 2026-12-24T02:15:00Z; the latest by default.")
     var at: String?
-    @Argument("The key to bring back.") var key: KeyArgument<ByteText>?
-    @Argument("Bring back all keys that start with this.") var prefix: KeyArgument<ByteText>?
-    @Argument("The keys to bring back.") var keys: [ByteText] = []
-    @Argument("Keys under the prefix that do not come back.") var except: [ByteText] = []
+    @Argument("The key to restore.") var key: KeyArgument<ByteText>?
+    @Argument("Restore all keys that start with this.") var prefix: KeyArgument<ByteText>?
+    @Argument("The keys to restore.") var keys: [ByteText] = []
+    @Argument("Keys under the prefix that should not be restored.") var except: [ByteText] = []
     @Argument("More keys, from other revisions or backups. All are checked and written together.") var also:
         [EarlierKeys] = []
     @Argument("What to do with a key that exists with another value.") var existing = ExistingKeys.keep
-    @Argument("Give each key the lease that it had, or a new one like it.") var leases = false
+    @Argument("Attach each key to its original lease, or to a new lease with the same TTL.") var leases = false
     @ArgumentGroup var place: OldBackupArguments
 
     static let constraints: [FieldConstraint] = [
@@ -83,7 +83,7 @@ struct RestoreKeys: Action {
 
     func validate() -> [FieldProblem] {
         if from == nil, revision == nil {
-            return [FieldProblem("revision", "revision is missing", help: "set it, or name a backup with from")]
+            return [FieldProblem("revision", "revision is missing", help: "set it, or pass a backup with from")]
         }
         if from?.isEmpty == true { return [FieldProblem("from", "the file name is empty", code: .invalidText)] }
         if let at, Timestamp(reading: at) == nil {
@@ -166,7 +166,7 @@ struct RestoreKeys: Action {
         for lease in seen.missingLeases { prediction.edits.add(.grant(lease: lease.id, seconds: lease.timeToLive)) }
         let count = KeyWords.count(Int64(seen.withLease))
         prediction.notes.append(
-            leases ? "\(count) had a lease, which is given back" : "\(count) had a lease, which is left out")
+            leases ? "\(count) had a lease, which is restored too" : "\(count) had a lease, which is not restored")
         return prediction
     }
 
@@ -237,7 +237,8 @@ struct RestoreKeys: Action {
         } catch {
             var failure = StepFailure(error)
             if error.kind == .database(.damaged) {
-                failure.help = "use another backup; etcd-playbook snapshot export reads what is left of this one"
+                failure.help =
+                    "use another backup; etcd-playbook snapshot export can read the intact part of this backup"
             }
             throw failure
         }
@@ -263,14 +264,15 @@ struct RestoreKeys: Action {
 
 /// An item of `also`.
 struct EarlierKeys: ArgumentSet {
-    @Argument("The backup; otherwise the cluster's own history.", isPath: true, mayBeObject: true) var from: String?
+    @Argument("The backup to read; the cluster's own history by default.", isPath: true, mayBeObject: true) var from:
+        String?
     @Argument("The state after this revision.", in: 1...Int64.max) var revision: Int64?
-    @Argument("The keys to bring back.") var keys: [ByteText]
+    @Argument("The keys to restore.") var keys: [ByteText]
 
     func validate() -> [FieldProblem] {
         if keys.contains(where: \.bytes.isEmpty) { return [FieldProblem("keys", "the key must not be empty")] }
         guard from == nil, revision == nil else { return [] }
-        return [FieldProblem("revision", "revision is missing", help: "set it, or name a backup with from")]
+        return [FieldProblem("revision", "revision is missing", help: "set it, or pass a backup with from")]
     }
 }
 
@@ -283,7 +285,7 @@ extension StepFailure {
     fileprivate static func compacted(_ revision: Int64) -> StepFailure {
         StepFailure(
             .failed, "the cluster no longer has revision \(revision): it was compacted",
-            help: "name a backup with from")
+            help: "pass a backup with from")
     }
 
     fileprivate static func tooManyLeases(_ count: Int) -> StepFailure {
@@ -295,6 +297,6 @@ extension StepFailure {
     fileprivate static func unknownTime(_ lease: LeaseID, _ source: String) -> StepFailure {
         StepFailure(
             .failed, "the time to live of lease \(lease.text) is unknown: it has ended, and \(source) does not have it",
-            help: "use a snapshot that was taken while it existed, or bring the keys back without leases")
+            help: "use a snapshot that was taken while it existed, or restore the keys without leases")
     }
 }

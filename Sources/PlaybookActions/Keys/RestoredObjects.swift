@@ -41,7 +41,7 @@ struct RestoredObjects: Sendable {
             if object.facts.isBeingDeleted { return "it was being deleted then; use an earlier revision or backup" }
             // A node does not start a pod again that it has ended.
             guard object.name.kind == "pod", let owner = object.facts.owners.first else { return nil }
-            return "Kubernetes makes a new pod for \(owner.kind) \(owner.name)"
+            return "Kubernetes creates a new pod for \(owner.kind) \(owner.name)"
         }
         try await checkServices(cluster)
         try await checkOwners(cluster)
@@ -105,7 +105,7 @@ struct RestoredObjects: Sendable {
                 let lost = owners.filter { !restored.contains($0.uid) && [.replaced, .gone].contains(live[$0]) }
                 guard let owner = lost.first, lost.count == owners.count, let name = names[owner] else { return nil }
                 let what = live[owner] == .replaced ? "was created again since then" : "is gone"
-                return "its owner \(name) \(what), so Kubernetes would delete it again; bring the owner back instead"
+                return "its owner \(name) \(what), so Kubernetes would delete it again; restore the owner instead"
             }
         }
         let unknown = names.filter { live[$0.key] == .unknown }.map(\.value.description).sorted()
@@ -143,7 +143,7 @@ struct RestoredObjects: Sendable {
         refuse { object in
             for address in object.facts.clusterAddresses.sorted() {
                 if let other = addresses[address], other != object.name {
-                    return "its cluster address \(address) belongs to \(other) now"
+                    return "its cluster IP \(address) belongs to \(other) now"
                 }
             }
             for port in object.facts.nodePorts.sorted() {
@@ -164,7 +164,7 @@ struct RestoredObjects: Sendable {
             let key = "\(root)namespaces/\(name)"
             let found = try await cluster.get(GetRequest(key: key)).keyValues.first
             if found == nil {
-                notes.append("the namespace \(name) does not exist; bring it back, too")
+                notes.append("the namespace \(name) does not exist; restore it too")
             } else if let found, KubernetesObject(found.value)?.isBeingDeleted == true {
                 ending.insert(name)
             }
@@ -172,7 +172,7 @@ struct RestoredObjects: Sendable {
         refuse { object in
             object.name.namespace.flatMap {
                 ending.contains($0)
-                    ? "the namespace \($0) is still being deleted; wait until it is gone, then bring it back, too" : nil
+                    ? "the namespace \($0) is still being deleted; wait until it is gone, then restore it too" : nil
             }
         }
     }

@@ -10,12 +10,12 @@ struct Sync: Action {
     static let name = "sync"
     static let needs = ClusterNeed.keys
     static let otherNames = ["apply"]
-    static let summary = "Make all keys under a prefix equal to a file or folder, and delete the others."
+    static let summary = "Make all keys under a prefix equal to a file or directory, and delete the others."
     static let discussion = """
-        The file or folder has one of the forms that import reads, with complete keys or add-prefix. The step writes the keys that \
-        are missing or have another value, and deletes the keys under the prefix that are not in the file. It never \
-        changes other keys: if the file has a key outside the prefix, the step fails. A file without keys is refused \
-        unless allow-empty is true.
+        The file or directory has one of the forms that import reads, with complete keys or add-prefix. The step \
+        writes the keys that are missing or have another value, and deletes the keys under the prefix that are not in \
+        the file. It never changes other keys: if the file has a key outside the prefix, the step fails. A file \
+        without keys is refused unless allow-empty is true.
 
         The plan lists every change like a diff: + is added, ~ is changed, - is deleted. Values are shown only with \
         show-values: true, or plan --show-values. If there are many changes, the plan also counts them by prefix, and more than 1,000 are \
@@ -37,8 +37,8 @@ struct Sync: Action {
     static let findsKeysToDelete = true
 
     @Argument("The prefix of the keys to change.") var prefix: KeyArgument<ByteText>
-    @Argument("The file or folder to read, or s3://BUCKET/NAME.", isPath: true, mayBeObject: true) var from: String
-    @Argument("Put this in front of each key of the file, as for a .env file.") var addPrefix: ByteText?
+    @Argument("The file or directory to read, or s3://BUCKET/NAME.", isPath: true, mayBeObject: true) var from: String
+    @Argument("A prefix to add to each key in the file, for example for a .env file.") var addPrefix: ByteText?
     @Argument("Delete every key under the prefix if the file has none.") var allowEmpty = false
     @Argument("The number of keys in one transaction; fewer if the server accepts fewer.", in: 1...10_000)
     var batch: Int64 = 127
@@ -166,7 +166,7 @@ extension StepFailure {
     /// Why a file of keys is incomplete.
     static func cut(_ file: String) -> StepFailure {
         StepFailure(
-            .refused, "\(file) is incomplete: it says \"more\": true, so --limit has cut the output of etcdctl",
+            .refused, "\(file) is incomplete: it says \"more\": true, so --limit has truncated the etcdctl output",
             help: "write the file again without --limit")
     }
 

@@ -98,7 +98,7 @@ struct SyncChanges: Sendable {
         var notes: [String] = []
         if let otherName {
             notes.append(
-                "the prefix \(KeyText(prefix)) also selects \(KeyText(otherName)); for the keys below it only, write "
+                "the prefix \(KeyText(prefix)) also selects \(KeyText(otherName)); for only the keys under it, write "
                     + "\(KeyText(prefix + [Self.slash]))")
         }
         guard difference.writes + difference.surplus > Self.mostShown, parts.count > 1 else { return notes }

@@ -145,7 +145,7 @@ struct TransactionWake {
             if earlier.range.covers(range) {
                 left = 0
             } else {
-                certainty = .may("some of the keys are deleted before, by \(earlier.path)")
+                certainty = .may("some of the keys are deleted earlier, by \(earlier.path)")
             }
         }
         if range.isSingleKey, left > 0 { gone.insert(range.key) }

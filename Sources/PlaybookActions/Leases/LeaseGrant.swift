@@ -27,18 +27,18 @@ struct LeaseGrant: Action {
     static let isIdempotent = false
 
     @Argument("The time to live, in whole seconds.") var ttl: PlaybookDuration
-    @Argument("The id of the lease; chosen by the server by default.") var id: LeaseID?
+    @Argument("The ID of the lease; chosen by the server by default.") var id: LeaseID?
 
     struct Outputs: OutputSet {
         @Output("Whether a lease was granted.") var changed: Bool?
-        @Output("The id of the lease, for use in put.") var id: String?
+        @Output("The ID of the lease, for use in put.") var id: String?
         @Output("The remaining time.") var ttl: PlaybookDuration?
     }
 
     var reads: [Subject] { id == nil ? [] : [.leases] }
 
     func validate() -> [FieldProblem] {
-        if id?.id == 0 { return [FieldProblem("id", "0 is not a valid lease id")] }
+        if id?.id == 0 { return [FieldProblem("id", "0 is not a valid lease ID")] }
         guard ttl.nanoseconds >= 1_000_000_000, ttl.nanoseconds % 1_000_000_000 == 0 else {
             return [FieldProblem("ttl", "the time to live must be in whole seconds", code: .outOfRange)]
         }
@@ -127,6 +127,6 @@ extension LeaseID {
         guard id != 0, try await !cluster.hasLease(id) else { return }
         throw StepFailure(
             .failed, "lease \(text) does not exist or has expired",
-            help: "lease ids are hexadecimal, as etcdctl lease list prints them")
+            help: "lease IDs are hexadecimal, as etcdctl lease list prints them")
     }
 }

@@ -9,7 +9,7 @@ struct LeaseList: Action {
     static let name = "lease-list"
     static let needs = ClusterNeed.keys
     static let otherNames = ["leases"]
-    static let summary = "Output every lease, with the keys that are deleted when it ends."
+    static let summary = "List all leases and the keys attached to them."
     static let discussion = "Leases that end while the step reads them are left out."
     static let examples = [
         ActionExample(
@@ -50,8 +50,8 @@ struct LeaseList: Action {
 /// One lease.
 struct LeaseSummary: OutputRecord {
     @Output("Its id, in hexadecimal.") var id: String?
-    @Output("How long it lasts without a client that keeps it alive.") var timeToLive: PlaybookDuration?
-    @Output("How long it still lasts.") var remaining: PlaybookDuration?
+    @Output("Its granted TTL.") var timeToLive: PlaybookDuration?
+    @Output("Its remaining TTL.") var remaining: PlaybookDuration?
     @Output("Its keys.") var keys: [String]?
 
     init() {}

@@ -23,7 +23,7 @@ struct LeaseRevoke: Action {
             """)
     ]
 
-    @Argument("The lease's id.") var id: LeaseID
+    @Argument("The lease's ID.") var id: LeaseID
     @Argument("Fail if more keys than this would be deleted.", in: 0 ... .max) var maxKeys: Int64?
 
     struct Outputs: OutputSet {
@@ -35,7 +35,7 @@ struct LeaseRevoke: Action {
     var reads: [Subject] { [.leases, .keys([], end: [0])] }
 
     func validate() -> [FieldProblem] {
-        id.id == 0 ? [FieldProblem("id", "0 is not a valid lease id")] : []
+        id.id == 0 ? [FieldProblem("id", "0 is not a valid lease ID")] : []
     }
 
     /// The keys of the lease; nil if it does not exist.

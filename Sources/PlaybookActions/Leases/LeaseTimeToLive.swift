@@ -22,7 +22,7 @@ struct LeaseTimeToLive: Action {
     ]
     static let changesCluster = false
 
-    @Argument("The lease's id.") var id: LeaseID
+    @Argument("The lease's ID.") var id: LeaseID
 
     struct Outputs: OutputSet {
         @Output("Whether the lease exists and has not expired.") var exists: Bool?

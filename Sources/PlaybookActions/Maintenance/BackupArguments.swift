@@ -7,12 +7,15 @@ import PlaybookRecord
 
 /// How many of the earlier backups remain.
 struct RetentionArguments: ArgumentSet {
-    @Argument("The number of snapshots to keep, including the new one; keep-daily keeps one a day.", in: 1...10_000)
+    @Argument(
+        "The number of snapshots to keep, including the new snapshot. To keep one snapshot per day, use keep-daily.",
+        in: 1...10_000)
     var keep: Int64?
-    @Argument("The number of days of which the last snapshot remains.", in: 1...10_000) var keepDaily: Int64?
-    @Argument("The number of weeks of which the last snapshot remains.", in: 1...10_000) var keepWeekly: Int64?
-    @Argument("The number of months of which the last snapshot remains.", in: 1...10_000) var keepMonthly: Int64?
-    @Argument("The number of years of which the last snapshot remains.", in: 1...10_000) var keepYearly: Int64?
+    @Argument("The number of days for which the last snapshot of each is kept.", in: 1...10_000) var keepDaily: Int64?
+    @Argument("The number of weeks for which the last snapshot of each is kept.", in: 1...10_000) var keepWeekly: Int64?
+    @Argument("The number of months for which the last snapshot of each is kept.", in: 1...10_000) var keepMonthly:
+        Int64?
+    @Argument("The number of years for which the last snapshot of each is kept.", in: 1...10_000) var keepYearly: Int64?
 
     private var all: [(name: String, count: Int64?)] {
         [
@@ -36,9 +39,9 @@ struct RetentionArguments: ArgumentSet {
 /// What the actions that write a backup have in common.
 struct NewBackupArguments: ArgumentSet {
     @Argument("Compress the file with zstd.") var compress = false
-    @Argument("Encrypt the file for these public keys of age, as in age1…; only their owners can read it.")
+    @Argument("Encrypt the file for these age public keys, as in age1…; only their owners can read it.")
     var encryptFor: [String] = []
-    @Argument("How to reach the object store; otherwise as the AWS tools do, from AWS_… and ~/.aws.")
+    @Argument("The object storage settings. By default, they come from the AWS_… environment variables and ~/.aws.")
     var s3: StoreSettings?
 
     func validate() -> [FieldProblem] {
@@ -72,7 +75,7 @@ struct NewBackupArguments: ArgumentSet {
 /// What the actions that read a backup have in common.
 struct OldBackupArguments: ArgumentSet {
     @Argument("The secret key for an encrypted file, as age-keygen writes it.") var decryptWith: SecretReference?
-    @Argument("How to reach the object store; otherwise as the AWS tools do, from AWS_… and ~/.aws.")
+    @Argument("The object storage settings. By default, they come from the AWS_… environment variables and ~/.aws.")
     var s3: StoreSettings?
 
     var secretReferences: [SecretReference] { [decryptWith].compactMap(\.self) + (s3?.secretReferences ?? []) }

@@ -15,14 +15,15 @@ struct Defragment: Action {
         leases, so it transfers leadership before its turn if another voter can lead as well.
 
         Learners cannot be defragmented and are skipped. Members that are down are skipped, too, unless they are \
-        named. So are those that take clients only from their own hosts, as on k0s: run the step on each host. \
-        The new file is written next to the old one, so each member needs free disk space for a second copy of its data.
+        named. So are members that accept clients only from their own host, as on k0s; run the step on each host \
+        there. The new file is written next to the old one, so each member needs free disk space for a second copy of \
+        its data.
 
         Members that would reclaim less than min-reclaim are skipped. etcd counts compacted space as free only with \
         the next write, so omit min-reclaim after compact. Without where and min-reclaim, every member is rewritten, \
-        which also removes compacted values from its file. The exception is a member that would reclaim less than \
-        1MiB and has no such values, because the cluster was never compacted, or not since a run with the same state \
-        folder defragmented that member. min-reclaim: 0B rewrites it anyway.
+        which also removes compacted values from its file. A member is still skipped if it would reclaim less than \
+        1MiB and there has been no compaction since its last defragmentation, as recorded in the state directory, or \
+        no compaction at all. min-reclaim: 0B rewrites it anyway.
 
         If a member exceeds member-timeout, the step waits again for the same time, until the member serves \
         reads. If its file has shrunk by then, the member counts as done. Otherwise the step ends with an unknown \
@@ -51,11 +52,11 @@ struct Defragment: Action {
     var order: Order = .leaderLast
     @Argument("Only members for which this is true; it can use member.") var `where`: MemberExpression?
     @Argument("Skip members that would reclaim less than this.") var minReclaim: ByteSize?
-    @Argument("The time limit for one member.") var memberTimeout = PlaybookDuration.minutes(5)
+    @Argument("The timeout for one member.") var memberTimeout = PlaybookDuration.minutes(5)
     @Argument("The conditions for continuing with the next member.") var settle: Settle?
     @Argument("Accept that the cluster has no quorum in the meantime, as is always the case with one or two members.")
     var allowDowntime = false
-    @Argument("Accept releases that can lose data if they are killed in the meantime (3.5.0 to 3.5.5).")
+    @Argument("Accept etcd versions that can lose data if they are killed in the meantime (3.5.0 to 3.5.5).")
     var allowRiskyRelease = false
 
     enum Order: String, PlaybookEnum {
@@ -150,7 +151,7 @@ struct Defragment: Action {
         }
         if seen.remainingShare != nil {
             prediction.notes.append(
-                "the sizes are estimates for after the compaction; the leader hands over before its turn, if it can")
+                "the sizes are estimates for after the compaction; the leader transfers leadership first, if possible")
         }
         guard !seen.targets.isEmpty else {
             prediction.notes += Self.historyNote(seen)
@@ -376,7 +377,7 @@ extension Defragment {
         return StepFailure(
             .failed, "\(member.reference) could not rewrite its database: \(error.message)",
             help: isFull
-                ? "free disk space on its host; the files member/snap/db.tmp* in its data folder are left over from "
+                ? "free disk space on its host; the files member/snap/db.tmp* in its data directory are left over from "
                     + "interrupted defragmentations and can be deleted while none is running" : nil)
     }
 

@@ -6,7 +6,7 @@ import PlaybookRecord
 /// The result for one member in a defragmentation.
 struct DefragmentedMember: OutputRecord {
     @Output("The member's name.") var name: String?
-    @Output("The member's id, in hexadecimal.") var id: String?
+    @Output("The member's ID, in hexadecimal.") var id: String?
     @Output("The size of its database before.") var before: ByteSize?
     @Output("The size of its database afterwards.") var after: ByteSize?
     @Output("The reclaimed space.") var reclaimed: ByteSize?

@@ -11,12 +11,12 @@ import YAMLSyntax
 struct Restore: Action {
     static let name = "restore"
     static let otherNames = ["snapshot-restore"]
-    static let summary = "Write the data folder of a member from a snapshot."
+    static let summary = "Restore a snapshot into a member's data directory."
     static let discussion = """
-        The folder is for a member of a new cluster, and is written on the host that runs the playbook. The cluster of the \
-        playbook is not changed. The snapshot is checked first, and nothing remains of a restore that fails. If several \
-        runs restore one member each, all of them need the same snapshot and the same arguments, except for name and \
-        data-dir.
+        The directory is for a member of a new cluster, and is written on the host that runs the playbook. The cluster \
+        of the playbook is not changed. The snapshot is checked first, and a failed restore leaves no files behind. If \
+        several runs restore one member each, all of them need the same snapshot and the same arguments, except for \
+        name and data-dir.
         """
     static let examples = [
         ActionExample(
@@ -36,40 +36,42 @@ struct Restore: Action {
     static let changesCluster = false
 
     @Argument(
-        "The snapshot, a folder with snapshots, or a continuous backup; also s3://BUCKET/NAME.",
+        "The snapshot, a directory with snapshots, or a continuous backup; also s3://BUCKET/NAME.",
         isPath: true, mayBeObject: true)
     var from: String
-    @Argument("The data folder to write; it must be empty or missing.", isPath: true) var dataDir: String
-    @Argument("The folder for the write-ahead log; otherwise in data-dir.", isPath: true) var walDir: String?
+    @Argument("The data directory to write; it must be empty or missing.", isPath: true) var dataDir: String
+    @Argument("The directory for the write-ahead log; inside data-dir by default.", isPath: true) var walDir: String?
     @Argument(
-        "The members of the new cluster, as in m1=http://10.0.0.1:2380,m2=http://10.0.0.2:2380; otherwise those of "
-            + "the snapshot.")
+        """
+        The members of the new cluster, as in m1=http://10.0.0.1:2380,m2=http://10.0.0.2:2380; by default the members \
+        in the snapshot.
+        """)
     var initialCluster: String?
-    @Argument("Keeps clusters with equal URLs apart; otherwise a new one, so that old members cannot join.")
+    @Argument("The cluster token. By default, a new token is generated, so that old members cannot join.")
     var initialClusterToken: String?
     @Argument("The member to restore; not needed if the cluster has only one.") var name: String?
     @Argument(
-        "How to raise the revision, so that it does not go back; watchers are told to read again. With auto, it becomes "
-            + "higher than all that clients have seen; this is the default if the snapshot has the keys of Kubernetes "
+        "How much to bump the revision, so that it does not go backwards and watchers resync. auto chooses a revision "
+            + "higher than any that clients have seen. It is the default if the snapshot contains Kubernetes objects "
             + "and the new cluster has one member.",
         in: 0...1_000_000_000_000_000)
     var bumpRevision: RevisionRise?
-    @Argument("Accept a file without a digest, or with a wrong one.") var skipHashCheck = false
+    @Argument("Accept a file whose checksum is missing or wrong.") var skipHashCheck = false
     @Argument("Disable authentication in the new cluster, for example if the password of root is lost.")
     var withoutAuth = false
     @Argument(
-        "Of a continuous backup, the state at this time, as 2026-12-24T02:15:00Z; otherwise the newest.")
+        "For a continuous backup: the time to restore, such as 2026-12-24T02:15:00Z; the latest by default.")
     var at: String?
-    @Argument("Of a continuous backup, the state after this revision.", in: 1...Int64.max) var revision: Int64?
+    @Argument("For a continuous backup: the revision to restore.", in: 1...Int64.max) var revision: Int64?
     @ArgumentGroup var backup: OldBackupArguments
 
     static let constraints: [FieldConstraint] = [.excludes("at", ["revision"])]
 
     struct Outputs: OutputSet {
-        @Output("The data folder.") var path: String?
+        @Output("The data directory.") var path: String?
         @Output("How many keys it has.") var keys: Int64?
         @Output("The revision of the restored data.") var revision: Int64?
-        @Output("The id of the new cluster.") var cluster: String?
+        @Output("The ID of the new cluster.") var cluster: String?
         @Output("How to start the member, without the flags for clients and TLS.") var command: String?
     }
 

@@ -15,23 +15,24 @@ struct Snapshot: Action {
     static let otherNames = ["backup", "save", "snapshot-save"]
     static let summary = "Save a verified snapshot of one member's database to a file or a bucket."
     static let discussion = """
-        The file is written completely or not at all, only its owner can read it in a folder, and it appears only if the \
-        SHA-256 digest at the end of the stream matches. A missing folder is created. If the disk has too little \
-        space, the step is refused before it writes anything.
+        The file is written atomically, and only if the SHA-256 checksum at the end of the stream matches. A local \
+        file is readable only by its owner. A missing directory is created. If the disk has too little space, the step \
+        is refused before it writes anything.
 
-        With keep:, the step deletes older snapshots after the new one is verified, and keeps the newest ones. It \
-        considers only files whose name differs in run.stamp alone and that hold a snapshot of this cluster. A snapshot \
-        with a low time in its name, but a high revision, is kept in addition: the clock was wrong then. So are the last \
-        snapshots from before the cluster lost its data. The step says what it keeps in addition, and why. \
-        If the destination is full, it deletes the snapshots that it would not keep even without the new one.
+        With keep:, the step deletes older snapshots after the new snapshot is verified, and keeps the newest \
+        snapshots. It considers only files whose name differs in run.stamp alone and that hold a snapshot of this \
+        cluster. It also keeps a snapshot with an early timestamp but a high revision, which means that the clock was \
+        wrong, and the last snapshots from before the cluster lost its data. The step reports these extra snapshots. \
+        If the destination is full, it deletes the snapshots that it would not keep even without the new snapshot.
 
         keep-daily: 7 also keeps the last snapshot of each of 7 days, in UTC. keep-weekly, keep-monthly and \
         keep-yearly work in the same way.
 
-        In a bucket, the snapshot appears when it is complete. What the store cannot take yet waits in TMPDIR, \
-        encrypted, if there is room. Older snapshots are deleted only if this action wrote them for this cluster.
+        In a bucket, the snapshot appears when it is complete. If the upload is slower than the download, the data is \
+        buffered in TMPDIR, encrypted, as long as there is space. Older snapshots are deleted only if this action \
+        wrote them for this cluster.
 
-        If the member that sends the snapshot fails, another healthy one is asked, unless from: names the member.
+        If the member that sends the snapshot fails, another healthy member is tried, unless from: specifies the member.
 
         A cluster without quorum or with alarms can be saved, too; the step only warns.
         """
@@ -71,7 +72,7 @@ struct Snapshot: Action {
     struct Outputs: OutputSet {
         @Output("The file.") var path: String?
         @Output("Its size.") var bytes: ByteSize?
-        @Output("The SHA-256 digest of the database in it, in hexadecimal.") var sha256: String?
+        @Output("The SHA-256 checksum of the database in it, in hexadecimal.") var sha256: String?
         @Output("The revision that the snapshot contains at least.") var revisionAtLeast: Int64?
     }
 
@@ -163,7 +164,8 @@ struct Snapshot: Action {
         if let saved = seen.saved { outputs.note(saved) }
         let locked = seen.outdated.count(where: \.isLocked)
         let notes =
-            locked == 0 ? [] : ["the store still locks \(HumanValue.count(locked, "older snapshot")), so they remain"]
+            locked == 0
+            ? [] : ["object lock still protects \(HumanValue.count(locked, "older snapshot")), so they remain"]
         var prediction = Prediction(effects: deletions, outputs: outputs, notes: notes + seen.remaining)
         prediction.notes += format.notes(about: address)
         if seen.saved == nil {
@@ -202,7 +204,7 @@ struct Snapshot: Action {
                 do throws(StepFailure) { try await delete(effect, performer, seen.places) } catch {
                     guard error.kind == .file else { throw error }
                     let isSaved = outputs.bytes != nil
-                    let what = isSaved ? "the snapshot is saved, but an old one" : "an old snapshot"
+                    let what = isSaved ? "the snapshot is saved, but an old snapshot" : "an old snapshot"
                     performer.note("\(what) could not be deleted: \(error.message)")
                 }
                 continue
@@ -300,7 +302,7 @@ extension StepFailure {
         var failure = failure
         failure.help =
             "a member without a quorum accepts no password: log in with a client certificate, or stop the member and "
-            + "copy member/snap/db from its data folder"
+            + "copy member/snap/db from its data directory"
         return failure
     }
 }

@@ -7,18 +7,19 @@ import SystemTools
 
 /// `s3:`: how to reach an object store. What is missing comes from where the AWS tools read it.
 struct StoreSettings: ArgumentSet {
-    @Argument("The address of the store, as in https://minio.example:9000; Amazon's by default.") var endpoint: String?
+    @Argument("The object storage endpoint, such as https://minio.example:9000; Amazon S3 by default.") var endpoint:
+        String?
     @Argument("The region of the bucket.") var region: String?
     @Argument("The profile in ~/.aws/config and ~/.aws/credentials.") var profile: String?
     @Argument("The file with the CA certificates to trust.", isPath: true) var caFile: String?
     @Argument("The access key.") var accessKey: SecretReference?
     @Argument("The secret key that belongs to it.") var secretKey: SecretReference?
-    @Argument("Use the role of the Amazon machine on which the playbook runs.") var instanceRole = false
-    @Argument("Where the name of the bucket is: in the host name (virtual), in the path (path), or as usual (auto).")
+    @Argument("Use the instance profile of the EC2 instance on which the playbook runs.") var instanceRole = false
+    @Argument("Whether the bucket name goes into the host name (virtual) or the path (path); auto chooses by endpoint.")
     var addressingStyle: String?
     @Argument("The server-side encryption of new objects: AES256, aws:kms or aws:kms:dsse.")
     var serverSideEncryption: String?
-    @Argument("The KMS key with which the store encrypts new objects.") var kmsKeyId: String?
+    @Argument("The KMS key for the server-side encryption of new objects.") var kmsKeyId: String?
     @Argument("The storage class of new objects, as in STANDARD_IA.") var storageClass: String?
 
     static let constraints: [FieldConstraint] = [
@@ -43,7 +44,10 @@ struct StoreSettings: ArgumentSet {
     static func places(_ settings: StoreSettings?, for address: BackupAddress, _ cluster: ClusterReader)
         async throws(StepFailure) -> Places
     {
-        if case .file = address {} else { try cluster.expectLive(for: "what is in the store of \(address)") }
+        if case .file = address {
+        } else {
+            try cluster.expectLive(for: "the contents of the object storage for \(address)")
+        }
         var choices = try await settings?.choices(cluster) ?? StoreChoices()
         choices.warn = { cluster.warn($0) }
         return Places(choices, environment: ProcessEnvironment.current)
@@ -57,7 +61,8 @@ struct StoreSettings: ArgumentSet {
             guard let id = try await cluster.secret(accessKey).revealText(),
                 let secret = try await cluster.secret(secretKey).revealText()
             else {
-                throw StepFailure(.configuration, "the keys for the bucket are not text", help: "check both secrets")
+                throw StepFailure(
+                    .configuration, "the credentials for the bucket are not text", help: "check both secrets")
             }
             choices.keys = AccessKeys(id: id, secret: secret)
         }

@@ -17,7 +17,7 @@ struct Rebuild: Action {
         predicted cluster ID, member ID, revision and hash. The revision is always bumped. Old data is kept in the data \
         directory, as member.before-STAMP. After an interruption, resume finishes the step.
 
-        The command must run its further arguments as root on {host}, and pass standard input on. The step appends \
+        The command must run its remaining arguments as root on {host}, and pass standard input on. The step appends \
         bash -s and sends the script, so the hosts need only bash, coreutils and flock. Your own script defines the bash \
         functions locate, stop_etcd and start_etcd. A plan runs no command.
 
@@ -44,7 +44,7 @@ struct Rebuild: Action {
     static let comparesBeforeWriting = true
     static func mayWaitForever(_ arguments: Node) -> Bool { false }
 
-    @Argument("Runs its further arguments as root on a host, as in [ssh, \"{host}\", sudo].")
+    @Argument("A command that runs its remaining arguments as root on a host, such as [ssh, \"{host}\", sudo].")
     var command = MemberCommand()
     @Argument("How etcd runs on the hosts: systemd, kubeadm, or the path of your own script.", isPath: true)
     var script = "systemd"
@@ -53,12 +53,12 @@ struct Rebuild: Action {
         isPath: true, mayBeObject: true)
     var from: String?
     @Argument("Of a continuous backup, the state at this time, as 2026-12-24T02:15:00Z.") var at = ""
-    @Argument("Of a continuous backup, the state after this revision.", in: 1...Int64.max) var revision: Int64?
+    @Argument("For a continuous backup: the revision to restore.", in: 1...Int64.max) var revision: Int64?
     @ArgumentGroup var backup: OldBackupArguments
     @Argument("The members whose hosts are lost, by name. They get no command.") var gone: [String] = []
     @Argument("The new members, as in m1=https://10.0.0.1:2380; by default the old voters that are not gone.")
     var initialCluster = ""
-    @Argument("Replace a cluster that serves with the backup. Its state is saved to before-rebuild-STAMP.db first.")
+    @Argument("Replace a running cluster with the backup. Its state is saved to before-rebuild-STAMP.db first.")
     var goBack = false
     @Argument("Rebuild although a majority of the members runs, or seems to have intact data.")
     var evenIfRepairable = false
@@ -188,7 +188,7 @@ extension StepFailure {
     }
 
     static let stillServes = noRebuild(
-        "the cluster has a quorum and serves, so a rebuild is not needed",
+        "the cluster has a quorum and serves requests, so a rebuild is not needed",
         help: "for one lost member, use the playbook replace-member. To go back in time, set from and go-back=true")
 
     static func onlyCutOff(_ names: [String]) -> StepFailure {

@@ -142,5 +142,5 @@ extension ScratchFolder {
 
 extension StepFailure {
     fileprivate static let strangeOutput = StepFailure(
-        .failed, "its command printed something other than the data; check that the login prints nothing")
+        .failed, "its command printed something other than the data; check that the login shell prints nothing")
 }

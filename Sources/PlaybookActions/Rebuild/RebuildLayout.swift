@@ -78,7 +78,7 @@ struct RebuildLayout: Sendable {
 
     private func expectGone(among names: [String]) throws(StepFailure) {
         for name in gone where !names.contains(name) {
-            throw .noRebuild("gone lists \(name), which is no member", help: "use \(names.joined(separator: ", "))")
+            throw .noRebuild("gone lists \(name), which is not a member", help: "use \(names.joined(separator: ", "))")
         }
         for name in gone where responding[name] != nil {
             throw .noRebuild("\(name) is listed as gone, but it responds", help: "stop it, or remove it from gone")
@@ -97,7 +97,8 @@ struct RebuildLayout: Sendable {
         throw .noRebuild(
             "the old cluster also has \(words.joined(separator: ", ")), which this run would not stop",
             help: "add them to initial-cluster; or make sure that they stay off, and set gone="
-                + (gone + open.map { $0.name.isEmpty ? "NAME" : $0.name }).joined(separator: ","))
+                + (gone.filter { name in voters.contains { $0.name == name } }
+                + open.map { $0.name.isEmpty ? "NAME" : $0.name }).joined(separator: ","))
     }
 
     private mutating func addCommands(_ command: MemberCommand, isRehearsal: Bool) throws(StepFailure) {

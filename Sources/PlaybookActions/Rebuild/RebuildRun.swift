@@ -33,7 +33,8 @@ struct RebuildRun: Sendable {
             let hasLog = replies.contains { $0.facts["log"] != nil }
             let log = hasLog ? " replace the .wal files with those in before-\(script.stamp)," : ""
             performer.note(
-                "to go back: stop etcd on all hosts, move the directory member away, rename member.before-"
+                "to go back, stop etcd on all hosts; on the hosts that have old data, move the directory member away, "
+                    + "rename member.before-"
                     + "\(script.stamp) to member,\(log) and start etcd")
         }
         try await RebuildProof(run: self, proof: proof).establish()
@@ -64,7 +65,9 @@ struct RebuildRun: Sendable {
         snapshot.overwrite = !performer.reader.earlierCalls.isEmpty
         let found = try await snapshot.observe(performer.reader)
         _ = try await snapshot.act(found, try snapshot.predict(found), through: performer)
-        performer.note("to return to the state before this run, rebuild with from=\(snapshot.to) go-back=true")
+        performer.note(
+            "the state before this run is also saved as a snapshot; to restore it, rebuild with from=\(snapshot.to) go-back=true"
+        )
     }
 
     private func send(_ source: OpenedBackup, _ checks: [RebuildHost.Reply]) async throws(StepFailure)
@@ -196,7 +199,7 @@ extension RebuildRun {
             }
             throw .noRebuild(
                 "\(host.name) was rebuilt by another run, at \(stamp), after this run had begun",
-                help: "this run is obsolete. If you still need a rebuild, start a new one and read its plan")
+                help: "this run is obsolete. If you still need a rebuild, start a new run and read its plan")
         }
     }
 

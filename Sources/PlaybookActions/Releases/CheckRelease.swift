@@ -8,11 +8,11 @@ struct CheckRelease: Action {
     static let name = "check-release"
     static let otherNames = ["check-version", "version"]
     static let summary =
-        "Fail unless every member runs a release of etcd, and the cluster has adopted its version."
+        "Fail unless every member runs the given etcd version, and the cluster version matches it."
     static let discussion = """
-        A cluster works as the oldest minor version among its members. The leader raises that version a few seconds \
-        after the last member was upgraded, so add a retry after an upgrade. A release such as 3.5.16 includes later \
-        releases of the same minor version.
+        The cluster version is the oldest minor version among the members. The leader raises that version a few \
+        seconds after the last member was upgraded, so add a retry after an upgrade. A patch version such as 3.5.16 \
+        also matches later patches of the same minor version.
         """
     static let examples = [
         ActionExample(
@@ -26,7 +26,7 @@ struct CheckRelease: Action {
     static let changesCluster = false
     static let isCheck = true
 
-    @Argument("A minor version such as 3.6, or a release such as 3.6.11.") var release: TargetRelease
+    @Argument("A minor version such as 3.6, or a patch version such as 3.6.11.") var release: TargetRelease
 
     struct Outputs: OutputSet {
         @Output("The minor version on which the members have agreed; missing if no member shows it.")
@@ -56,7 +56,7 @@ struct CheckRelease: Action {
         guard others.isEmpty else {
             let list = others.map { member in
                 member.version.map { "\(member.reference) runs \($0)" }
-                    ?? "\(member.reference) does not show its release"
+                    ?? "\(member.reference) does not report its version"
             }
             throw StepFailure(
                 .failed, "not every member runs etcd \(release): \(list.joined(separator: ", "))",
@@ -64,7 +64,7 @@ struct CheckRelease: Action {
         }
         guard seen.agreed == nil || seen.agreed == release.line else {
             throw StepFailure(
-                .failed, "every member runs etcd \(release), but the cluster still works as \(seen.agreed ?? "")",
+                .failed, "every member runs etcd \(release), but the cluster version is still \(seen.agreed ?? "")",
                 help: "wait: the leader changes the cluster version a few seconds after the last member has restarted")
         }
         if let target = seen.view.downgradeTarget {

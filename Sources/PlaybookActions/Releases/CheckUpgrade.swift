@@ -7,18 +7,18 @@ import PlaybookRecord
 struct CheckUpgrade: Action {
     static let name = "check-upgrade"
     static let otherNames = ["upgrade-check", "preflight"]
-    static let summary = "Fail if anything prevents an upgrade to another release of etcd."
+    static let summary = "Fail if anything prevents an upgrade to another etcd version."
     static let discussion = """
-        The step checks the members' releases, their health, alarms, learners, flags, keys of the old v2 API, and whether \
-        a downgrade is in progress. When it runs, it also downloads every member's database, one after the other, into a \
-        temporary file (TMPDIR), because some errors are only there: members that were removed, and voters that are \
-        recorded as learners. A plan does not download the databases.
+        The step checks the members' versions, their health, alarms, learners, flags, keys of the old v2 API, and \
+        whether a downgrade is in progress. When it runs, it also downloads every member's database, one after the \
+        other, into a temporary file (TMPDIR), because some problems are visible only in the database: members that \
+        were removed, and voters that are recorded as learners. A plan does not download the databases.
 
         etcd 3.7 does not start if requests of 3.5 are in its raft log. If nothing proves that there are none, the step \
         reads the list of alarms up to 10,000 times. Each time adds an entry to the raft log, until the members write a \
         raft snapshot, after which they no longer read older entries. No data changes.
 
-        Every blocker is in the error message with its cure, and warnings are notes. The command etcd-playbook \
+        The error message lists every blocker with its fix, and warnings appear as notes. The command etcd-playbook \
         check-upgrade --to 3.6 shows the same list at any time. If authentication is on, the databases require the \
         role root.
         """
@@ -35,14 +35,14 @@ struct CheckUpgrade: Action {
     // A plan then reads the members' metrics, which also show what they did with their raft logs.
     static let countsVotes = true
 
-    @Argument("The release to upgrade to, such as 3.6 or 3.6.11.") var to: TargetRelease
+    @Argument("The version to upgrade to, such as 3.6 or 3.6.11.") var to: TargetRelease
 
     struct Outputs: OutputSet {
-        @Output("True; a blocker fails the step.") var ready: Bool?
-        @Output("The releases that the members run, the oldest first.") var releases: [String]?
+        @Output("Always true, because the step fails if there is a blocker.") var ready: Bool?
+        @Output("The versions that the members run, the oldest first.") var releases: [String]?
         @Output("The warnings.") var warnings: [String]?
         @Output("The minor version to upgrade to, such as 3.6.") var minorVersion: String?
-        @Output("The release to install: to:, or the newest one of that minor version that etcd-playbook knows.")
+        @Output("The version to install: the value of to:, or the newest known patch of that minor version.")
         var install: String?
     }
 

@@ -11,11 +11,12 @@ struct DowngradeCluster: Action {
     static let discussion = """
         Since 3.6, members of the previous minor version may join only after enable:. The step ends when every member \
         stores its data in the format of that version, which takes some seconds. When every member runs it, the \
-        servers end the downgrade by themselves. While it is in progress, a member that already runs the old release \
+        servers end the downgrade by themselves. While it is in progress, a member that already runs the old version \
         cannot go back, so do not cancel it then.
 
-        Members of 3.5 need no preparation for 3.4, and must not get one: a 3.5 member that restarts would refuse to \
-        start. The step then changes nothing. Use etcd 3.4.32 or later with the flag --next-cluster-version-compatible.
+        Members of 3.5 need no preparation for 3.4, and must not be prepared: a 3.5 member that restarts would refuse \
+        to start. The step then changes nothing. Use etcd 3.4.32 or later with the flag \
+        --next-cluster-version-compatible.
 
         The result is read back, because servers report success for a cancellation that failed.
         """
@@ -44,7 +45,7 @@ struct DowngradeCluster: Action {
     struct Outputs: OutputSet {
         @Output("Whether this step changed the cluster.") var changed: Bool?
         @Output("The minor version that a downgrade in progress leads to; empty if there is none.") var target: String?
-        @Output("The release to install: the one in the arguments, or the newest one of that minor version.")
+        @Output("The version to install: the version in the arguments, or the newest patch of that minor version.")
         var install: String?
     }
 
@@ -150,8 +151,8 @@ struct DowngradeCluster: Action {
         }
         let names = waiting.map { "\($0.reference)" }.joined(separator: ", ")
         throw StepFailure(
-            .failed, "the downgrade is enabled, but \(names) still stores data in the format of the newer release",
-            help: "install etcd \(target) nowhere yet. If it runs on a member already, install the newer release there "
+            .failed, "the downgrade is enabled, but \(names) still stores data in the format of the newer version",
+            help: "do not install etcd \(target) yet. If a member already runs it, install the newer version there "
                 + "again; then run the playbook again")
     }
 

@@ -46,19 +46,19 @@ extension UpgradeFacts {
     private var unknownRelease: UpgradeFinding {
         warning(
             "this version of etcd-playbook does not know etcd \(target.line), so it may miss blockers",
-            "read etcd's notes on the upgrade to \(target.line), or use a newer version of etcd-playbook")
+            "read etcd's upgrade guide for \(target.line), or use a newer version of etcd-playbook")
     }
 
     private func otherMajor(_ from: TargetRelease) -> UpgradeFinding {
         blocker(
-            "the cluster runs etcd \(from.line), and \(target) is not a release that it can be upgraded to",
-            "choose a release of the next minor version, such as \(from.major).\(from.minor + 1)")
+            "the cluster runs etcd \(from.line), and \(target) is not a version that it can be upgraded to",
+            "choose the next minor version, such as \(from.major).\(from.minor + 1)")
     }
 
     private func isDowngrade(_ members: [String]) -> UpgradeFinding {
         blocker(
             "etcd \(target) would be a downgrade: \(members.joined(separator: ", "))",
-            "choose a newer release, or use the playbook downgrade")
+            "choose a newer version, or use the playbook downgrade")
     }
 
     private func skipped(_ from: TargetRelease) -> UpgradeFinding {
@@ -80,8 +80,8 @@ extension UpgradeFacts {
     private var mixture: UpgradeFinding? {
         guard releases.count > 1 else { return nil }
         return warning(
-            "the members run different releases: \(names { _ in true }.joined(separator: ", "))",
-            "complete the upgrade that was begun: the playbook upgrade skips members that already run the new release")
+            "the members run different versions: \(names { _ in true }.joined(separator: ", "))",
+            "complete the upgrade that was begun: the playbook upgrade skips members that already run the new version")
     }
 
     /// What is wrong with the release itself, if one is named.
@@ -241,8 +241,10 @@ extension UpgradeFacts {
             let failure = unreadable[members[0].id]
             return UpgradeFinding(
                 usesDatabase ? .blocker : .warning,
-                "the members in the database of \(members.map(\.shortName).joined(separator: ", ")) could not be compared "
-                    + "with those of the cluster: \(message ?? "")",
+                """
+                the members in the database of \(members.map(\.shortName).joined(separator: ", ")) could not be \
+                compared with the cluster's member list: \(message ?? "")
+                """,
                 cure: failure?.kind == .denied || failure?.code == .userNotFound
                     ? "run the check as a user with the role root" : failure?.help ?? "run the check again")
         }
@@ -320,8 +322,10 @@ extension UpgradeFacts {
         return [
             warning(
                 "keys of the v2 API cannot be seen from here, and etcd \(target.line) does not start with them",
-                "if the v2 API was ever used, run \"etcdutl check v2store --data-dir FOLDER\" of etcd 3.5.32 or later on "
-                    + "each host")
+                """
+                if the v2 API was ever used, run \"etcdutl check v2store --data-dir DIRECTORY\" of etcd 3.5.32 or \
+                later on each host
+                """)
         ]
     }
 
@@ -342,7 +346,10 @@ extension UpgradeFacts {
                     + "\(target.line) without that flag"),
             finding(
                 uncertain.filter { $0.raftLog == nil },
-                "their page /metrics shows it, but cannot be read from here: use the client URLs of the members themselves"
+                """
+                their /metrics endpoint would show it, but cannot be read from here: use the client URLs of the \
+                members themselves
+                """
             ),
         ].compactMap(\.self)
     }
@@ -422,7 +429,10 @@ extension UpgradeFacts {
             warning(
                 "etcd \(target.line) no longer has these settings of \(member.reference), which are in \(settings.path) or "
                     + "a file that it names: \(dropped.joined(separator: " "))",
-                "it ignores them as variables or in its configuration file, so remove them on every host"
+                """
+                it silently ignores them in environment variables and in its configuration file, so remove them on \
+                every host
+                """
                     + (replacements.isEmpty ? "" : " and write instead: " + replacements.joined(separator: " ")))
         ]
     }
@@ -434,8 +444,8 @@ extension UpgradeFacts {
         }
         let waiting = view.members.filter { $0.isReachable && !isUpgraded($0) && target.removesSettings }
         return [
-            gap("the votes", of: view.members.filter { $0.metricsGap != nil }, "the page /metrics cannot be read"),
-            gap("the flags", of: waiting.filter { arguments[$0.id] == nil }, "the page /debug/vars cannot be read"),
+            gap("the votes", of: view.members.filter { $0.metricsGap != nil }, "/metrics cannot be read"),
+            gap("the flags", of: waiting.filter { arguments[$0.id] == nil }, "/debug/vars cannot be read"),
             gap(
                 "the ETCD_ variables and configuration files", of: waiting.filter { $0.id != ownMember?.member.id },
                 local.gap ?? "run this check on each member's host to include them"),

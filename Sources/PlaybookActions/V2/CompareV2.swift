@@ -37,7 +37,7 @@ struct CompareV2: Action {
         @Output("The number of v2 keys that migrate-v2 would write to v3 now.") var missing: Int64?
         @Output("The number of v2 keys whose v3 key has another value, or was deleted after the copy.")
         var different: Int64?
-        @Output("The number of users and roles of v2; unknown if the login may not read them.") var access: Int64?
+        @Output("The number of users and roles of v2; unknown if the user may not read them.") var access: Int64?
     }
 
     var reads: [Subject] { [.keys([], end: [0]), .v2Data] }

@@ -11,7 +11,7 @@ struct DeleteV2: Action {
     static let discussion = """
         The step fails and deletes nothing if a v2 key is not in v3 yet. A v2 key whose v3 key has another value is \
         deleted only if it was copied, and another client changed the copy later, or with even-if-different. \
-        Each deletion checks that the v2 key has not changed in the meantime. A deletion cannot be undone: a \
+        Each deletion checks that the v2 key has not changed in the meantime. A deletion is irreversible, because a \
         snapshot does not contain v2 keys.
 
         Directories are deleted if they are empty. If one is not, it has hidden keys, whose names start with _: \

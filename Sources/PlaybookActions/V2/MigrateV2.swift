@@ -35,7 +35,7 @@ struct MigrateV2: Action {
             - action: migrate-v2
             """),
         ActionExample(
-            "Copy a directory with a hidden one in it, and follow changes until the writers have moved.",
+            "Copy a directory that contains a hidden directory, and follow changes until the writers have moved.",
             """
             - action: migrate-v2
               with: {path: /shop, hidden: [/shop/_state], follow: 2s}
@@ -276,7 +276,7 @@ struct MigrationNotes {
 
     private var access: String? {
         guard let access = seen.access else {
-            return "not copied: users and roles of v2, which this login may not read"
+            return "not copied: users and roles of v2, which this user may not read"
         }
         return access.isLeft ? "not copied: \(access.words); v3 has its own" : nil
     }

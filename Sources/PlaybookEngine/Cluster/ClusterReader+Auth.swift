@@ -166,7 +166,10 @@ extension StepFailure {
     fileprivate static func upgradeUnderWay(_ member: String) -> StepFailure {
         StepFailure(
             .refused,
-            "cannot set a password during the upgrade to 3.5: \(member) an older release, which would store an empty password",
+            """
+            cannot set a password during the upgrade to 3.5: \(member) an older version, which would store an empty \
+            password
+            """,
             help: "set passwords after every member runs 3.5 or later", restsOn: [.members])
     }
 }

@@ -215,7 +215,7 @@ package struct ClusterReader: Sendable {
     /// Whether a Kubernetes API server stores its objects here: there are keys below `/registry/` or the prefix of
     /// OpenShift, or its compaction key.
     package func servesKubernetes() async throws(StepFailure) -> Bool {
-        if let recorded = context.recorded { return try recorded.part(\.servesKubernetes, "a word on Kubernetes") }
+        if let recorded = context.recorded { return try recorded.part(\.servesKubernetes, "the Kubernetes check") }
         if try await hasKey("compact_rev_key") { return true }
         if try await hasKeys(below: "/registry/") { return true }
         // Users need no permission for this prefix.
@@ -459,7 +459,7 @@ package struct ClusterReader: Sendable {
 }
 
 extension StepFailure {
-    static let stopped = StepFailure(.cancelled, "the run was told to stop")
+    static let stopped = StepFailure(.cancelled, "the run was interrupted")
 }
 
 extension ClusterReader {

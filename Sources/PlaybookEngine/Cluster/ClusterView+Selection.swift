@@ -53,7 +53,7 @@ extension StepFailure {
     fileprivate static func severalMembers(_ selector: MemberSelector, _ matches: [MemberView]) -> StepFailure {
         StepFailure(
             .failed, "\(selector.text) matches \(matches.count) members: \(list(matches))",
-            help: "choose one by its id, as in id:\(matches.first?.hexID ?? "")")
+            help: "select a member by its ID, as in id:\(matches.first?.hexID ?? "")")
     }
 
     private static func list(_ members: [MemberView]) -> String {

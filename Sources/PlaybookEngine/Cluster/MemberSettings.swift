@@ -60,8 +60,8 @@ package struct MemberSettings: Sendable {
         guard values.keys.contains(where: { $0 == "data-dir" || $0.hasPrefix("listen-") || $0.hasPrefix("initial-") })
         else {
             throw StepFailure(
-                .configuration, "\(path) has neither the data folder nor the URLs of a member",
-                help: "name the static pod, the unit of systemd, the file of ETCD_ variables, or etcd's YAML file")
+                .configuration, "\(path) has neither the data directory nor the URLs of a member",
+                help: "specify the static pod manifest, the systemd unit, the environment file, or etcd's YAML file")
         }
     }
 
@@ -217,9 +217,11 @@ package struct MemberSettings: Sendable {
     /// settings do not say.
     package func objection(toRestoringInto path: String) -> String? {
         guard statesDataFolder, !hasOpenValues, absolutePath(path) != absolutePath(dataFolder) else { return nil }
-        return "the etcd of this host reads its data from \(dataFolder), according to \(self.path), and not from "
-            + "\(path). If you start it now, it does not have the restored keys. Stop it and move the restored directory "
-            + "there, or restore again with --data-dir \(CommandWords.quoted(dataFolder))"
+        return """
+            etcd on this host reads its data from \(dataFolder), according to \(self.path), and not from \(path). If \
+            you start it now, it does not have the restored keys. Stop it and move the restored directory there, or \
+            restore again with --data-dir \(CommandWords.quoted(dataFolder))
+            """
     }
 
     /// The files of certificates and keys, by their flags.

@@ -33,7 +33,7 @@ package struct ServerFault: Sendable {
             occasions: [.always], what: "a crash under load can leave members with different data", fixes: ["3.5.3"],
             since: "3.5.0"),
         ServerFault(
-            occasions: [.defragmentation], what: "a crash during a defragmentation can damage data", fixes: ["3.5.6"],
+            occasions: [.defragmentation], what: "a crash during a defragmentation can corrupt data", fixes: ["3.5.6"],
             since: "3.5.0", care: "`defragment` refuses without `allow-risky-release`"),
         ServerFault(
             occasions: [.defragmentation], what: "a defragmentation on a nearly full disk can crash the member",
@@ -95,7 +95,7 @@ package struct ServerFault: Sendable {
             let care = [warning, fault.care].compactMap(\.self).joined(separator: "; ")
             return "| \(fault.what) | \(fault.since) | \(fixes) | \(care) |\n"
         }
-        return "| fault of etcd | since | fixed in | what etcd-playbook does |\n| --- | --- | --- | --- |\n"
+        return "| known bug | since | fixed in | what etcd-playbook does |\n| --- | --- | --- | --- |\n"
             + rows.joined()
     }
 }

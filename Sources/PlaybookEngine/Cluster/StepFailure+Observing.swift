@@ -45,8 +45,11 @@ extension StepFailure {
         return StepFailure(
             .configuration, "the endpoints belong to \(seen.count) clusters: \(list)",
             help:
-                "set the endpoints of one cluster; a member that should have joined the other one, but was started with "
-                + "--initial-cluster-state new, needs an empty data folder and --initial-cluster-state existing")
+                """
+                set the endpoints of one cluster. After a restore or a rebuild, stop any old member that has come \
+                back. A new member that should have joined, but was started with --initial-cluster-state new, needs an \
+                empty data directory and --initial-cluster-state existing
+                """)
     }
 
     private static func proxyAnswers(_ listed: [Member]) -> StepFailure {
@@ -68,7 +71,7 @@ extension StepFailure {
                 help: "log in with --user NAME, or use a client certificate whose common name is a user of etcd")
         }
         if failures.contains(where: { $0.kind == .cancelled }) {
-            return StepFailure(.cancelled, "the run was told to stop")
+            return StepFailure(.cancelled, "the run was interrupted")
         }
         let details = answers.map { "\($0.endpoint): \($0.error?.reasonOfMember ?? "no answer")" }.joined(
             separator: "; ")

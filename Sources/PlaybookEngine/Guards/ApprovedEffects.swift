@@ -98,7 +98,7 @@ extension StepFailure {
 
     fileprivate static func notConfirmed(_ name: String) -> StepFailure {
         StepFailure(
-            .refused, "this change cannot be undone, was not in the plan, and has not been confirmed",
+            .refused, "this change is irreversible, was not in the plan, and has not been confirmed",
             help: "review the plan again, then confirm it with --confirm \(name)", next: .confirm)
     }
 }

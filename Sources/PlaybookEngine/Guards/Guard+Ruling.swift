@@ -40,14 +40,14 @@ extension Guard {
             // Any member's snapshot is a backup. A step that names its source has refused a load balancer before.
             if let source, view.isIndirect, view.mayWorkOutOfReach(source) {
                 return (
-                    .warns, "the endpoint is a load balancer, so another member than \(member) may send the snapshot"
+                    .warns, "the endpoint is a load balancer, so a member other than \(member) may send the snapshot"
                 )
             }
             guard let source, source.isReachable else {
                 return (.refuses, "\(member) does not respond: \(source?.problem ?? "it is not in the cluster")")
             }
             guard !view.hasAlarm(.corrupt, source.id) else {
-                return (.warns, "CORRUPT is raised at \(member): its data may differ from that of the other members")
+                return (.warns, "CORRUPT is raised at \(member): its data may differ from the other members' data")
             }
             guard source.isServing else {
                 return (.warns, "\(member) may not have the latest writes: \(source.healthProblem)")
@@ -72,7 +72,8 @@ extension Guard {
         guard !corrupt.isEmpty else { return (.holds, "no CORRUPT alarm is raised") }
         let names = corrupt.map { "\($0.reference)" }.joined(separator: ", ")
         return (
-            .refuses, "CORRUPT is raised at \(names): compare the members with check-hash and replace the divergent one"
+            .refuses,
+            "CORRUPT is raised at \(names): compare the members with check-hash and replace the divergent member"
         )
     }
 
@@ -93,7 +94,7 @@ extension Guard {
         guard verdict.0 == .refuses else { return verdict }
         if effect.overrides.contains(.downtime) { return (.warns, verdict.1 + "; allow-downtime accepts that") }
         if case .restart(let member, _, _) = effect.change, view.find(member)?.isWorking == false {
-            return (.warns, verdict.1 + "; the restart of a member that does not work takes nothing away")
+            return (.warns, verdict.1 + "; restarting a member that is already unhealthy does not reduce availability")
         }
         if view.hasAlarm(.noSpace) { return (.warns, verdict.1 + "; allowed because the cluster is out of space") }
         return (.refuses, verdict.1 + "; fix that first, or set allow-downtime: true to risk an outage")
@@ -115,7 +116,7 @@ extension Guard {
     // The learner does not count as available here, because it may stop just after its promotion.
     private static func mayPromote(_ view: ClusterView) -> (GuardVerdict.Ruling, String) {
         let all = votersHealthy(view)
-        return all.0 == .refuses ? leavesQuorum(view, all.1, to: "to promote one") : all
+        return all.0 == .refuses ? leavesQuorum(view, all.1, to: "to promote a learner") : all
     }
 
     /// Whether the voters that work would still be a majority with one more voter.
@@ -238,8 +239,10 @@ extension Guard {
         guard view.voters.count == 1 else { return (.holds, "\(view.voters.count) voters") }
         return (
             .refuses,
-            "a second voter stops a cluster of one member until the new member runs, and cannot be undone; "
-                + "add it with learner: true and promote it when it has caught up"
+            """
+            adding a second voter makes a single-member cluster unavailable until the new member runs, and is \
+            irreversible; add it with learner: true and promote it when it has caught up
+            """
         )
     }
 

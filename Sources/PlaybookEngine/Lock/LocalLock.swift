@@ -78,7 +78,7 @@ final class LocalLock: Sendable {
     /// The warning in plans.
     static let plannedWarning =
         "the cluster cannot store the run lock while the alarm is raised: until it is disarmed, runs on "
-        + "other hosts are not locked out"
+        + "other hosts are not blocked"
 
     /// The warning in reports.
     static let warning =

@@ -20,7 +20,7 @@ extension Planner {
         case .bound(.members(let choice)):
             guard let view = modelledView else {
                 throw .undetermined(
-                    setting.recorded == nil ? Self.offline : "the recorded state does not have the members")
+                    setting.recorded == nil ? Self.offline : "the recorded state does not contain the members")
             }
             let members: [MemberView]
             do throws(StepFailure) { members = try self.members(of: path, choice, in: view) } catch {

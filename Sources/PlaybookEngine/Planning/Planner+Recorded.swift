@@ -9,10 +9,10 @@ extension Planner {
         guard let noted = context.recorded?.noted else { return [] }
         let values = noted.gaveValues && action.needsValues(ClusterReader(context)) ? "values" : nil
         if let missing = noted.missing ?? values {
-            throw .withoutCluster("the recorded state does not have \(missing)")
+            throw .withoutCluster("the recorded state does not contain \(missing)")
         }
         return noted.assumedPassword
-            ? ["the recorded state does not have passwords, so the run may also change one"] : []
+            ? ["passwords were not compared, because a recorded state does not contain them"] : []
     }
 
     /// Reads the files of a step that cannot be predicted, and says whether it can destroy something.
@@ -21,7 +21,7 @@ extension Planner {
         if planned.mayChangeAnything {
             planned.mayDestroyAnything =
                 action.mayDestroy || setting.scope.version.has(.droppedAccessRule) && type.canDropAccessRules
-            if planned.mayDestroyAnything { planned.record.notes.append("may make changes that cannot be undone") }
+            if planned.mayDestroyAnything { planned.record.notes.append("may make irreversible changes") }
         }
         for file in action.sourceFiles where !filesOfSteps.contains(.file(file)) {
             do throws(StepOutcome) { planned.record.notes.append(try await note(on: file, action, planned.step)) } catch
@@ -42,7 +42,7 @@ extension Planner {
             return "\(file) has \(try await action.content(of: file, ClusterReader(context)))"
         } catch {
             guard context.recorded?.noted.missing != nil else { throw StepOutcome(error) }
-            return "\(file) is not checked: that needs a store or a secret"
+            return "\(file) is not checked: that needs access to object storage or a secret"
         }
     }
 }

@@ -121,7 +121,8 @@ extension Planner {
         failure.isOpen = failure.isOpen || failure.requiresRoot
         guard step.expectedError == nil else { return .failure(failure) }
         if failure.requiresRoot, action.reads.contains(.auth) {
-            failure.help = "to see its changes without the role root, plan with --against and a file of record-state"
+            failure.help =
+                "to see its changes without the role root, plan with --against and a file written by record-state"
         }
         if failure.code == .permissionDenied, !failure.requiresRoot, step.login == nil,
             let rights = await rights(in: step)
@@ -152,7 +153,7 @@ extension Effect {
     var notesOnLogin: [String] {
         guard change == .auth(.enabled), id == AuthChange.enablingID else { return [] }
         return [
-            "the cluster then rejects every client that does not log in or show the certificate of a user",
+            "the cluster then rejects every client that has neither a password nor the client certificate of a user",
             "to connect afterwards, use --user root with root's password, or such a certificate",
         ]
     }

@@ -210,7 +210,7 @@ package struct Planner: PlaybookWalk {
         if setting.client == nil, outcome.status == .undetermined, planned.step.group == nil,
             let intent = planned.step.intent(in: scope.current, showsValues: !setting.isFromCommandLine)
         {
-            planned.record.notes.append(intent)
+            planned.record.notes.append("with {\(intent)}")
         }
         planned.mayChangeAnything = outcome.status == .undetermined && changesCluster(planned.step)
         guard planned.mayChangeAnything else { return }
@@ -326,7 +326,7 @@ package struct Planner: PlaybookWalk {
     ) throws(StepOutcome) -> any PlannedAction {
         do { return try outcome.get() } catch {
             if error.isOpen { throw .undetermined(error.message, help: error.kind == .denied ? error.help : nil) }
-            let reasons = uncertainties + (waitedFor.map { ["step \"\($0)\" waits for others first"] } ?? [])
+            let reasons = uncertainties + (waitedFor.map { ["step \"\($0)\" waits for an external event first"] } ?? [])
             let mayBeMended =
                 error.kind == .file
                 ? touched.stepWritingFiles != nil : [.failed, .refused, .conflict, .denied].contains(error.kind)

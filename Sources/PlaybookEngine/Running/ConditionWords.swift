@@ -49,7 +49,7 @@ struct ConditionWords {
         case ("leader", true): "\(name) to lead"
         case ("learner", true): "\(name) to be a learner"
         case ("healthy", false), ("reachable", false): "\(name) to be stopped"
-        case ("leader", false): "another member than \(name) to lead"
+        case ("leader", false): "a member other than \(name) to become the leader"
         case ("learner", false): "\(name) to be promoted"
         default: nil
         }

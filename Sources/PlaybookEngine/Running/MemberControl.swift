@@ -97,7 +97,7 @@ extension ClusterReader {
         guard let program = words.first, !program.contains("{"), context.control?.lacks(program) == true else {
             return []
         }
-        return ["\(StepNote.warning)this host has no program \(program); check its name and PATH"]
+        return ["\(StepNote.warning)the command \(program) was not found on this host; check its name and PATH"]
     }
 
     /// Throws `configuration` unless the run may start this command.

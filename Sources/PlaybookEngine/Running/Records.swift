@@ -119,8 +119,10 @@ extension HealthRecord {
         for member in view.members {
             guard let disk = member.diskSinceStart, disk.syncs >= 20, 2 * disk.slow >= disk.syncs else { continue }
             warnings.append(
-                "the disk of \(member.reference) is slow: \(disk.slow) of its \(disk.syncs) log syncs since its start took "
-                    + "over 16ms; etcd-playbook diagnose shows whether it still is")
+                """
+                the disk of \(member.reference) is slow: \(disk.slow) of its \(disk.syncs) WAL fsyncs since its start \
+                took over 16ms; etcd-playbook diagnose shows whether it still is
+                """)
         }
         clientCertificateExpires = view.clientCertificateExpires
         authorities = view.authorities.isEmpty ? nil : view.authorityRecords

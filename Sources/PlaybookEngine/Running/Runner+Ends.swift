@@ -72,7 +72,7 @@ package struct RunEnd: Sendable {
     /// A limit for the duration of the run, starting now.
     package init(after length: PlaybookDuration) {
         moment = ContinuousClock.now + length.duration
-        reason = "the run reached its time limit of \(length)"
+        reason = "the run reached its timeout of \(length)"
     }
 
     /// The end of the playbook's maintenance window.

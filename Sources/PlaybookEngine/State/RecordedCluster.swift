@@ -25,7 +25,7 @@ final class RecordedCluster: Sendable {
     @discardableResult
     func lack(_ what: String) -> StepFailure {
         notes.withLock { $0.missing = $0.missing ?? what }
-        return StepFailure(.failed, "the recorded state does not have \(what)")
+        return StepFailure(.failed, "the recorded state does not contain \(what)")
     }
 
     /// A part of the state that it may lack.

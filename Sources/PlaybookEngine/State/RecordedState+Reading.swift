@@ -38,7 +38,7 @@ extension RecordedState {
         }
         guard mark.scalar?.text == "\(Self.version)" else {
             throw StepFailure(
-                .file, "\(name) has another version of the format than \(Self.version)", help: "upgrade etcd-playbook")
+                .file, "\(name) has a format version other than \(Self.version)", help: "upgrade etcd-playbook")
         }
         try self.init(try StateField(root, "the file", file: name).having(Self.topKeys))
     }
@@ -241,7 +241,7 @@ private struct StateField {
 
     var count: Int64 {
         get throws(StepFailure) {
-            try read("a number from 0 on") { Int64($0).flatMap { (0..<1 << 60).contains($0) ? $0 : nil } }
+            try read("a number that is 0 or greater") { Int64($0).flatMap { (0..<1 << 60).contains($0) ? $0 : nil } }
         }
     }
 

@@ -26,9 +26,9 @@ extension ExpectedError {
         return judged
     }
 
-    /// "a failure of the class denied with "permission" in its message"
+    /// "a failure of class "denied" with "permission" in its message"
     var words: String {
-        "a failure" + (`class`.map { " of the class \($0.value.rawValue)" } ?? "")
+        "a failure" + (`class`.map { " of class \"\($0.value.rawValue)\"" } ?? "")
             + (message.map { " whose message contains \"\($0.value)\"" } ?? "")
     }
 }

@@ -144,10 +144,10 @@ package struct ConnectionPlan: Sendable {
 }
 
 private func contextCounts(_ context: String, _ variable: String) -> String {
-    "the context \(context) is used, and not \(variable), which is set as well"
+    "the context \(context) takes precedence over \(variable), which is also set"
 }
 private func variableCounts(_ variable: String, _ context: String) -> String {
-    "\(variable) is used, and not the current context \(context); to use the context, unset the variable or pass "
+    "\(variable) takes precedence over the current context \(context); to use the context, unset the variable or pass "
         + "--context \(context)"
 }
 private func endpointsOverridden(_ endpoints: [String]) -> String {
@@ -156,7 +156,7 @@ private func endpointsOverridden(_ endpoints: [String]) -> String {
 private func discoveryOverridden(_ domain: String) -> String {
     "--discovery-srv overrides the cluster in the playbook: \(domain)"
 }
-private let loginOverridden = "--user overrides the login in the playbook"
+private let loginOverridden = "--user overrides the credentials in the playbook"
 private let authorityOverridden = "--cacert overrides trusted-ca-file in the playbook"
 
 extension StepFailure {
@@ -223,6 +223,6 @@ package struct OtherClusters: ClusterOpening {
 extension StepFailure {
     fileprivate static let loginOfPlaybook = StepFailure(
         .configuration,
-        "--cluster fixes the cluster that receives secrets, but the playbook would log in to another one",
-        help: "describe the other cluster in a connection file, and name it with from: {file: PATH}")
+        "--cluster restricts which cluster may receive secrets, but the playbook would log in to another cluster",
+        help: "describe the other cluster in a connection file, and refer to it with from: {file: PATH}")
 }

@@ -287,6 +287,9 @@ extension StepFailure {
     fileprivate static func noPassword(for name: String) -> StepFailure {
         StepFailure(
             .configuration, "the user \(name) has no password here",
-            help: "set ETCDCTL_PASSWORD, or name a secret in the playbook; at a terminal, --user asks for the password")
+            help: """
+                set ETCDCTL_PASSWORD, or refer to a secret in the playbook; at a terminal, --user asks for the \
+                password
+                """)
     }
 }

@@ -255,7 +255,7 @@ extension ContextRecord {
 
 extension SessionFailure {
     fileprivate static let noConfigurationFolder = SessionFailure(
-        .configuration, "there is no configuration folder: HOME and XDG_CONFIG_HOME are not set", help: "set HOME")
+        .configuration, "there is no configuration directory: HOME and XDG_CONFIG_HOME are not set", help: "set HOME")
 
     fileprivate static let noCurrentContext = SessionFailure(
         .configuration, "there is no current context", help: "choose one with etcd-playbook context use NAME")

@@ -50,7 +50,7 @@ extension NodeCluster {
     /// What to say to someone who names no cluster; nil if this host has no control plane.
     static func hint(_ environment: HostEnvironment) -> String? {
         if exists(environment) == true {
-            return "this host has the etcd of Kubernetes; to use it, add --context \(context)"
+            return "this host runs a Kubernetes etcd member; to use it, add --context \(context)"
         }
         return files(environment)?.otherDatabase.map { "Kubernetes has no etcd on this host: \($0)" }
     }
@@ -83,12 +83,13 @@ extension NodeCluster {
     }
 }
 
-private let nameCluster = "name a cluster, for example with --endpoints"
+private let nameCluster = "specify a cluster, for example with --endpoints"
 
 extension SessionFailure {
     fileprivate static func noNodeCluster(_ otherDatabase: String?) -> SessionFailure {
         SessionFailure(
-            .configuration, "no etcd of Kubernetes was found on this host" + (otherDatabase.map { ": \($0)" } ?? ""),
+            .configuration,
+            "no Kubernetes etcd member was found on this host" + (otherDatabase.map { ": \($0)" } ?? ""),
             help: otherDatabase == nil ? "run this on a control plane node, or \(nameCluster)" : nameCluster)
     }
 
@@ -102,7 +103,7 @@ extension SessionFailure {
 
     static func needsRoot(_ path: String) -> SessionFailure {
         SessionFailure(
-            .configuration, "the files of Kubernetes on this host cannot be read: \(path)",
+            .configuration, "the Kubernetes files on this host cannot be read: \(path)",
             help: "run it with sudo, or \(nameCluster)")
     }
 

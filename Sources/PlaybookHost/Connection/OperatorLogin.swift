@@ -27,7 +27,9 @@ struct OperatorLogin {
             if !isNamed, flags.login == nil, let source { warnings.append(loginFromEnvironment(source)) }
             return
         }
-        if let source { warnings.append("the login from \(source) is not used, because \(reason); \(nameEndpoints)") }
+        if let source {
+            warnings.append("the credentials from \(source) are not sent, because \(reason); \(nameEndpoints)")
+        }
         (flags.login, self.variables.login) = (nil, nil)
         if case .user(_, password: nil)? = own.login, environment["ETCDCTL_PASSWORD"] != nil {
             throw .passwordNotSent("ETCDCTL_PASSWORD", because: reason)
@@ -43,7 +45,7 @@ struct OperatorLogin {
         -> String?
     {
         if !isSameCluster, let variable = ContextChoice.variableWithPlace(environment) {
-            return "\(variable) names other endpoints than the playbook"
+            return "\(variable) specifies different endpoints than the playbook"
         }
         guard request.isOnlyPlanned, environment.isPullRequest else { return nil }
         return "this is the plan of a pull request, and only the playbook names the endpoints"
@@ -99,10 +101,10 @@ extension ConnectionSettings.Login {
     }
 }
 
-private let nameEndpoints = "to use it, name the playbook's endpoints with --endpoints or ETCDCTL_ENDPOINTS, too"
+private let nameEndpoints = "to send them, also pass the playbook's endpoints with --endpoints or ETCDCTL_ENDPOINTS"
 
 private func loginFromEnvironment(_ variable: String) -> String {
-    "the endpoints come from the playbook, and the login from \(variable)"
+    "the endpoints come from the playbook, and the credentials from \(variable)"
 }
 
 extension StepFailure {

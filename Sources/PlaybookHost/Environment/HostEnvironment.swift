@@ -67,7 +67,7 @@ package struct HomeFolder: Sendable {
         let parts = path.dropFirst().split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
         let name = parts.first.map(String.init) ?? ""
         guard let folder = name.isEmpty ? environment["HOME"] ?? Self.ofProcess() : Self.of(name) else {
-            throw UnreadableContent(name.isEmpty ? "the home folder is unknown" : "there is no user \"\(name)\"")
+            throw UnreadableContent(name.isEmpty ? "the home directory is unknown" : "there is no user \"\(name)\"")
         }
         return parts.count == 1 ? folder : "\(folder)/\(parts[1])"
     }

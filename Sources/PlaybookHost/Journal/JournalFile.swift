@@ -261,7 +261,7 @@ package final class JournalFile: Journal {
         defer { Glibc.close(folder) }
         // Some file systems cannot sync a folder and report an error; the file itself is synced.
         return fsync(folder) == 0 || errno == EINVAL
-            ? nil : note(FileProblem(path, "its folder cannot be synced", errno))
+            ? nil : note(FileProblem(path, "its directory cannot be synced", errno))
     }
 
     // Only the first problem matters.

@@ -37,7 +37,7 @@ package struct StateFolder: Sendable {
         try make(folder)
         var status = stat()
         guard lstat(folder, &status) == 0 else { throw FileProblem(folder, "cannot be read", errno) }
-        guard status.st_mode & S_IFMT == S_IFDIR else { throw FileProblem(folder, "is not a folder") }
+        guard status.st_mode & S_IFMT == S_IFDIR else { throw FileProblem(folder, "is not a directory") }
         guard status.isPrivate(forReading: false) else { throw FileProblem(folder, rule) }
     }
 
@@ -130,7 +130,7 @@ extension stat {
 
 extension SessionFailure {
     fileprivate static let noStateFolder = SessionFailure(
-        .configuration, "there is no folder for the journal: HOME and XDG_STATE_HOME are not set",
+        .configuration, "there is no state directory for the journal: HOME and XDG_STATE_HOME are not set",
         help: "set one with --state-dir")
 
     fileprivate static func unreadable(_ problem: FileProblem) -> SessionFailure {
@@ -140,7 +140,7 @@ extension SessionFailure {
 
     fileprivate static func openFolder(_ path: String, _ rule: String) -> SessionFailure {
         SessionFailure(
-            .inputMissing, "the folder of journals \(path) \(rule): other users may have changed the journals in it",
+            .inputMissing, "the directory of journals \(path) \(rule): other users may have changed the journals in it",
             help: "check who can write to it before you change its mode; docs/security.md explains why")
     }
 
@@ -152,7 +152,7 @@ extension SessionFailure {
 
     fileprivate static func noRuns(_ folder: String) -> SessionFailure {
         SessionFailure(
-            .inputMissing, "\(folder) holds no journals of runs", help: "set their folder with --state-dir")
+            .inputMissing, "\(folder) holds no journals of runs", help: "set their directory with --state-dir")
     }
 
     fileprivate static func noRun(_ name: String, _ folder: String) -> SessionFailure {
@@ -280,13 +280,13 @@ extension SessionFailure {
     fileprivate static func neverBegan(_ run: String) -> SessionFailure {
         SessionFailure(
             .refused, "run \(run) was killed before its first step, so there is nothing to resume",
-            help: "run the playbook again; to continue an earlier one, name its id")
+            help: "run the playbook again; to resume an earlier run, pass its ID")
     }
 
     fileprivate static func wrongClock(_ first: String, _ second: String) -> SessionFailure {
         SessionFailure(
             .usage, "two runs can be resumed, and the clock was wrong for one of them: \(first) and \(second)",
-            help: "name the run, as in etcd-playbook resume \(first)")
+            help: "specify the run, as in etcd-playbook resume \(first)")
     }
 }
 

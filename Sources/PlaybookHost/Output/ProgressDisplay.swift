@@ -148,7 +148,7 @@ package struct ProgressState: Sendable {
         switch change {
         case .defragment(let member, _, _): "defragmenting \(member.shortName)"
         case .restart(let member, _, _): "restarting \(member.shortName)"
-        case .leader(let member): "moving the leadership to \(member.shortName)"
+        case .leader(let member): "transferring leadership to \(member.shortName)"
         case .memberPromote(let member): "promoting \(member.shortName)"
         case .memberRemove(let member): "removing \(member.shortName)"
         case .file(let path, _): "writing \(path)"

@@ -31,7 +31,7 @@ package struct TerminalPrompt: OperatorPrompt {
         }
         Self.asking.withLock { $0 = false }
         if Task.isCancelled { Self.isWithdrawn.withLock { $0 = true } }
-        guard !Task.isCancelled else { throw StepFailure(.cancelled, "the run was told to stop") }
+        guard !Task.isCancelled else { throw StepFailure(.cancelled, "the run was interrupted") }
         guard let answer, ["y", "yes"].contains(answer.lowercased()) else { throw Self.declined(message) }
     }
 

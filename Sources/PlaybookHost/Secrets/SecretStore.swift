@@ -188,10 +188,10 @@ package final class SecretStore: SecretResolving {
 }
 
 private let weakSecret =
-    "a password or token is so short or so common that it is not removed from output; choose a long random one"
+    "a password or token is so short or so common that it is not removed from output; choose a long random value"
 
 private func passedKeys(_ names: [String], to program: String) -> String {
-    "the command \(program), which prints a secret, gets the keys of a store: \(names.joined(separator: ", ")); "
+    "the command \(program), which prints a secret, receives S3 credentials: \(names.joined(separator: ", ")); "
         + "with version: 2, it does not"
 }
 
@@ -210,7 +210,7 @@ extension StepFailure {
 
     fileprivate static func command(_ program: String, _ what: String, withheld: [String]) -> StepFailure {
         let help =
-            "it does not get \(withheld.joined(separator: ", ")). If it needs them, give it a profile of its own, "
+            "it does not get \(withheld.joined(separator: ", ")). If it needs them, give it its own AWS profile, "
             + "or read the secret into a variable before the run, and write {env: NAME}"
         return StepFailure(
             .configuration, "the command \(program), which should print a secret, \(what)",

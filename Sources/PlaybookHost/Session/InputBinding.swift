@@ -36,7 +36,7 @@ struct InputBinding {
         let sources = file.map { [$0.source] } ?? []
         guard !resolution.findings.contains(where: \.isError) else {
             throw SessionFailure(
-                .invalid, "the inputs do not fit the playbook", findings: resolution.findings,
+                .invalid, "the inputs do not match the playbook", findings: resolution.findings,
                 sources: checked.sources + sources)
         }
         var scope = checked.scope

@@ -45,7 +45,7 @@ struct MemberCommands: MemberControl {
             throw StepFailure(
                 .failed, "\(error)",
                 help: hasSpaces
-                    ? "no shell is used: write each argument as a word of its own"
+                    ? "no shell is used: write each argument as a separate word"
                     : "check the name of the program and PATH; it runs on this host")
         }
     }

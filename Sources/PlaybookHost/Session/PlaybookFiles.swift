@@ -53,7 +53,7 @@ package enum PlaybookFiles {
         guard path != "-", let all = try? namesInFolder(path) else { return [path] }
         let names = all.filter(isPlaybook)
         guard !names.isEmpty else {
-            throw SessionFailure(.inputMissing, "the folder \(path) holds no playbook: no file in it ends in .yaml")
+            throw SessionFailure(.inputMissing, "the directory \(path) holds no playbook: no file in it ends in .yaml")
         }
         return names.sorted().map { path.hasSuffix("/") ? path + $0 : "\(path)/\($0)" }
     }
@@ -74,7 +74,7 @@ package enum IncludedFiles {
         let name = name(of: path, from: from)
         guard let identity = canonical(name) else { return .failure(UnreadableContent("no such file")) }
         guard identity.hasPrefix(root == "/" ? root : root + "/") else {
-            return .failure(UnreadableContent("it is outside the playbook's folder"))
+            return .failure(UnreadableContent("it is outside the playbook's directory"))
         }
         do throws(UnreadableFile) {
             return .success(IncludedFile(name: name, identity: identity, bytes: try YAMLFile.read(identity)))

@@ -229,7 +229,7 @@ private struct SessionOpening {
         guard let file = request.original?.changedFiles(request.path).first else { return nil }
         let event = request.history == nil ? "the plan was made" : "the run began"
         guard isRegularFile(file) else { return "\(file) is gone; the run uses it as it was when \(event)" }
-        return "\(file) has changed since \(event), and is used as it was then; to use the new one, start a new run"
+        return "\(file) has changed since \(event), and is used as it was then; to use the new file, start a new run"
     }
 
     /// A file that is gone, or that a package has replaced, says nothing about what the operator wants.
@@ -343,7 +343,10 @@ private let lostWebhooks =
     "the URL of the webhook was stored with the copy of the playbook, which is gone; this run sends no messages"
 
 private let planWithoutDigests =
-    "an earlier release saved this plan, with the sizes of values and not their digests: a value of the same size may differ"
+    """
+    an earlier version of this tool saved this plan, with the sizes of values instead of their hashes, so a value of \
+    the same size may differ
+    """
 
 extension SessionFailure {
     fileprivate static func stale(_ reason: String) -> SessionFailure {

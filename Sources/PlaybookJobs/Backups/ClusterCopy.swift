@@ -146,7 +146,7 @@ private struct CopyMaking {
         guard found.digest != .bad else { throw SessionFailure(.badDigest(record.snapshot)) }
         if let damage = database.log?.damage {
             try object(
-                damage, help: "use the data folder of another member, or a snapshot", under: .unrestorableChanges)
+                damage, help: "use the data directory of another member, or a snapshot", under: .unrestorableChanges)
         }
         record.revision = found.summary.revision
         record.keys = found.summary.keys
@@ -162,7 +162,7 @@ private struct CopyMaking {
             record.isComplete = try await hasHash(hash, at: isCompacted ? 0 : found.summary.revision, cluster)
             guard record.isComplete != false else {
                 throw SessionFailure(
-                    .failed, "a member of the copy has other data than \(record.snapshot)",
+                    .failed, "a member of the copy has different data than \(record.snapshot)",
                     help: "check the snapshot with etcd-playbook snapshot verify, and report this")
             }
             try await takeDown(in: cluster, of: found.summary)
@@ -301,8 +301,8 @@ extension CopyMaking {
         let problem =
             "the newest backup, \(record.snapshot), is \(HumanValue.age(age)), and was due after \(longestAge / 3600) hours"
         let help =
-            "check the job that takes the backups. To allow an older one, compare run.backup_age in the "
-            + "playbook, as rehearse-backup does; to rehearse an old backup, name the file"
+            "check the job that takes the backups. To allow an older backup, compare run.backup_age in the "
+            + "playbook, as rehearse-backup does; to rehearse an old backup, specify the file"
         guard !hasSchedule, age <= BackupSchedule.longestWeeklyAge else {
             throw SessionFailure(.failed, problem, help: help)
         }
@@ -329,12 +329,12 @@ extension CopyMaking {
                 before = try await OpenedBackup.open(file: BackupAddress(path), backup.reader, display)
                     .read(damage: .checkedByWork) { database throws(SnapshotError) in try database.summarize().keys }
             } catch {
-                output.warn("the keys are not compared with those of an earlier backup: \(error.message)")
+                output.warn("the number of keys is not compared with an earlier backup: \(error.message)")
                 continue
             }
             record.previousKeys = before
             guard keys < before / 2 else { return }
-            let way = choice.moment.map { "add --revision \($0.revision)" } ?? "name the file"
+            let way = choice.moment.map { "add --revision \($0.revision)" } ?? "specify the file"
             throw SessionFailure(
                 .failed,
                 "\(record.snapshot) has \(HumanValue.count(keys, "key")), and the previous backup, \(path), has \(before)",
@@ -351,6 +351,6 @@ extension CopyMaking {
             .outputUnwritable,
             "\(folder) has \(HumanValue.size(room)) free, and a copy with \(HumanValue.count(members, "member")) needs about "
                 + HumanValue.size(needed),
-            help: "set TMPDIR to a folder with more space, or use --members 1")
+            help: "set TMPDIR to a directory with more space, or use --members 1")
     }
 }

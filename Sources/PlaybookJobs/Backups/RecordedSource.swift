@@ -15,7 +15,7 @@ extension CommandOutput {
                 throw SessionFailure(
                     .inputMissing, "\(source.name) does not exist, or cannot be read",
                     help: source.name.contains("{context}")
-                        ? "name the clusters with --context, for example --context 'prod-*'"
+                        ? "select the clusters with --context, for example --context 'prod-*'"
                         : source.name.contains("*")
                             ? "no file matches the pattern of --context; check it against the names of the files"
                             : "write it with: etcd-playbook do record-state to=\(source.name)")

@@ -98,14 +98,14 @@ package struct UndeleteJob: Sendable {
         output.console.show(text)
         let all = found.proposed.isEmpty ? "" : "the \(found.proposed.count) proposed: all, "
         while let answer = TerminalQuestion.ask(
-            "Which ones do you want back? [numbers, \(all)none: Enter]", output.console), !answer.isEmpty
+            "Which keys do you want to restore? [numbers, \(all)none: Enter]", output.console), !answer.isEmpty
         {
             guard let chosen = found.chosen(by: answer, shown: record.keys.count) else {
                 output.console.say("\"\(answer)\" is not a number from the list. Write for example 1 or 2,5-8 or all.")
                 continue
             }
             guard let lost = chosen.first(where: { !$0.isAvailable }) else { return chosen }
-            output.console.say("\(lost.name) cannot come back: \(lost.leftOut?.words ?? "").")
+            output.console.say("\(lost.name) cannot be restored: \(lost.leftOut?.words ?? "").")
         }
         output.console.say("Nothing was changed.")
         return nil
@@ -124,7 +124,7 @@ package struct UndeleteJob: Sendable {
                 for case let pair? in pairs { wanted.remove(pair.key) }
             }
         } catch {
-            output.warn("it was not checked whether the keys are back: \(error.message)")
+            output.warn("the restored keys could not be verified: \(error.message)")
             // The others were not even tried.
             wanted.subtract((chosen + found.entries.filter { $0.leftOut == .exists }).map(\.loss.key))
         }
@@ -135,26 +135,29 @@ package struct UndeleteJob: Sendable {
                 "\(KeyText(key)) (\(entry.map { $0.leftOut?.words ?? "see the notes of the step" } ?? "no earlier value was found"))"
         }
         return FailureRecord(
-            kind: Verdict.failed.rawValue, message: "did not come back: \(names.joined(separator: ", "))",
-            help: "check the name, or name an earlier backup with --from")
+            kind: Verdict.failed.rawValue, message: "not restored: \(names.joined(separator: ", "))",
+            help: "check the name, or pass an earlier backup with --from")
     }
 
     private func nothing(in found: LostKeys) -> SessionFailure {
         if !found.entries.isEmpty, found.entries.allSatisfy({ $0.leftOut == .exists }) {
             guard namesKeys else {
                 return SessionFailure(
-                    .refused, "no key below \(name.isEmpty ? "any prefix" : name) is missing: each lost key exists",
+                    .refused,
+                    """
+                    no key under \(name.isEmpty ? "any prefix" : name) is missing: every deleted key exists again
+                    """,
                     help: "if they have wrong values, add --overwrite")
             }
             return SessionFailure(
-                .refused, "\(name) exists", help: "to replace it by its earlier value, add --overwrite")
+                .refused, "\(name) exists", help: "to replace it with its earlier value, add --overwrite")
         }
         guard found.entries.isEmpty else {
             return SessionFailure(
-                .refused, "nothing of \(name) comes back; \(found.omissions(limit: limit).joined(separator: "; "))",
+                .refused, "nothing of \(name) is restored; \(found.omissions(limit: limit).joined(separator: "; "))",
                 help: namesKeys
-                    ? "name an earlier backup with --from"
-                    : "name the keys that you want back, or choose another state with --revision")
+                    ? "pass an earlier backup with --from"
+                    : "specify the keys to restore, or choose another state with --revision")
         }
         if found.backup == nil, revision != nil || from?.moment != nil, let first = found.first {
             return SessionFailure(
@@ -164,9 +167,9 @@ package struct UndeleteJob: Sendable {
         guard let backup = found.backup else {
             return SessionFailure(
                 .refused, "the cluster has no earlier value of \(name) since revision \(found.first ?? 0)",
-                help: "check the name, or name a backup with --from")
+                help: "check the name, or pass a backup with --from")
         }
-        let help = "check the name, or name an earlier backup with --from"
+        let help = "check the name, or pass an earlier backup with --from"
         // As the action says it if only snapshots are read.
         guard !namesKeys || found.first != nil else {
             return SessionFailure(.failed, "\(from?.name ?? backup) has no such key: \(name)", help: help)

@@ -64,7 +64,7 @@ struct UndeletePlaybook {
         guard isAll, parts.count == 1, others.count <= mostKeys, case .prefix(let prefix) = selection else {
             throw SessionFailure(
                 .refused,
-                "\(chosen.count) keys of \(HumanValue.count(parts.count, "revision")) are too many to bring back at once",
+                "\(chosen.count) keys of \(HumanValue.count(parts.count, "revision")) are too many to restore at once",
                 help: "choose some of them with --prefix")
         }
         return parts[0].origin + [("prefix", bytes(prefix))]

@@ -98,8 +98,8 @@ package struct CommandOutput: Sendable {
 
     /// The record without the path and the syntax of a playbook that the command has written, and deletes after the run.
     func forText(_ record: RunRecord) -> RunRecord {
-        guard var record = origin?.worded(record) else { return record }
-        record.playbook.path = ""
+        var record = origin?.worded(record) ?? record
+        if origin != nil || KeptPlaybook.isKept(record.playbook.path) { record.playbook.path = "" }
         return record
     }
 

@@ -71,6 +71,6 @@ extension SessionFailure {
     static func replacesPlaybook(_ path: String) -> SessionFailure {
         SessionFailure(
             .outputUnwritable, "\(path) would replace the playbook, or another file that the command reads",
-            help: "name another path")
+            help: "specify another path")
     }
 }

@@ -204,7 +204,7 @@ extension ScalarProblem {
         let expected =
             mayBeObject
             ? "this must be a path on this host, s3://BUCKET/NAME, or rclone:REMOTE:PATH"
-            : "this must be the path of a file or folder on this host"
+            : "this must be the path of a file or directory on this host"
         let help =
             switch scheme {
             case "file": "write the path without file://"
@@ -215,7 +215,7 @@ extension ScalarProblem {
                     ? "define other storage with rclone config, and write rclone:REMOTE:PATH"
                     : "write a path; another program can copy the file"
             }
-        return ScalarProblem(.invalidText, "\"\(scheme)://\" begins an address, and \(expected)", help: help)
+        return ScalarProblem(.invalidText, "\"\(scheme)://\" starts a URL, and \(expected)", help: help)
     }
 }
 

@@ -137,7 +137,9 @@ extension FieldConstraint {
     private static func tooMany(_ names: [String], _ present: Set<String>) -> (String, String?)? {
         let written = names.filter(present.contains)
         guard written.count > 1 else { return nil }
-        return ("\(quoted(written, "and")) cannot be combined", written[1])
+        // With etcdctl, --prefix is a switch that goes with a key.
+        let hint = written == ["key", "prefix"] ? "; prefix replaces key, as in prefix: /config/" : ""
+        return ("\(quoted(written, "and")) cannot be combined\(hint)", written[1])
     }
 
     private static func quoted(_ names: [String], _ word: String) -> String {

@@ -30,7 +30,7 @@ enum KeyTree {
             }
             guard !value.isEmptyValue else {
                 throw UnreadableKeys(
-                    "\(entry.keyRange.start): \"\(entry.key)\" has no value; write \"\" for an empty text")
+                    "\(entry.keyRange.start): \"\(entry.key)\" has no value; write \"\" for an empty string")
             }
             guard value.items == nil else {
                 throw UnreadableKeys("\(value.range.start): a value must be text, not a list; write the text in quotes")

@@ -49,7 +49,7 @@ struct TableLayout {
         return UnreadableKeys(
             line: tight,
             "line \(spaced) has a space next to a separator, but this line has none; write such spaces in all rows or "
-                + "in none, and put a text that starts or ends with a space in quotes")
+                + "in none, and put a value that starts or ends with a space in quotes")
     }
 
     private mutating func note(_ row: TableRows.Row) {

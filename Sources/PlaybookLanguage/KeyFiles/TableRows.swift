@@ -69,7 +69,7 @@ struct TableRows {
         cell.hasSpaceBefore = hasSpaceBefore
         cell.hasSpaceAfter = skipLayout()
         guard isCellEnd else {
-            throw row.problem("there is text after the closing quote; write a quote in a text twice")
+            throw row.problem("there is text after the closing quote; double each quote inside a quoted value")
         }
         if isSpaced { cell.width = text[start..<place].count { !UTF8.isContinuation($0) } }
         return cell

@@ -9,12 +9,12 @@ package struct ClusterSettings: ArgumentSet {
     @Argument("The suffix of the service name in the SRV records.") package var discoverySrvName: String?
     @Argument("Refresh the endpoints from the member list before a step if they are older than this.")
     package var autoSyncInterval: PlaybookDuration?
-    @Argument("The time limit for connecting.") package var dialTimeout: PlaybookDuration?
+    @Argument("The timeout for connecting.") package var dialTimeout: PlaybookDuration?
     @Argument("Send a keepalive ping after this time without data from the server.")
     package var dialKeepAliveTime = PlaybookDuration.seconds(10)
-    @Argument("The time limit for the response to a keepalive ping.") package var dialKeepAliveTimeout =
+    @Argument("The timeout for the response to a keepalive ping.") package var dialKeepAliveTimeout =
         PlaybookDuration.seconds(5)
-    @Argument("The time limit for one request.") package var requestTimeout: PlaybookDuration?
+    @Argument("The timeout for one request.") package var requestTimeout: PlaybookDuration?
     @Argument("The largest size of a request.", in: 1...Int64(Int32.max)) package var maxCallSendMsgSize: ByteSize?
     @Argument("The largest size of a response.", in: 1...Int64(Int32.max)) package var maxCallRecvMsgSize: ByteSize?
     @Argument("The user to log in as.") package var username: String?

@@ -3,7 +3,7 @@ import YAMLSyntax
 /// The keys of a playbook.
 struct PlaybookFields: ArgumentSet {
     @Argument("The version of the playbook language: 2, or 1.", in: 1...2) var version: LanguageVersion
-    @Argument("The playbook's name; you type it to confirm changes that cannot be undone.") var name: Literal<String>
+    @Argument("The playbook's name; you type it to confirm irreversible changes.") var name: Literal<String>
     @Argument("A description of the playbook.") var description: Literal<String>?
     @Argument("The inputs, which can be set for each run.") var inputs: AnyNode?
     @Argument("The connection to the cluster.") var cluster: AnyNode?
@@ -58,7 +58,7 @@ struct StepFields: ArgumentSet {
     @Argument("The action.") var action: Literal<String>
     @Argument("The action's arguments.") var with: AnyNode?
     @ArgumentGroup var common: CommonFields
-    @Argument("The time limit of the step; with retry, of each attempt.") var timeout: TimeLimit?
+    @Argument("The timeout of the step; with retry, of each attempt.") var timeout: TimeLimit?
     @Argument("Retry the step after temporary failures.") var retry: StepRetry?
     @Argument("The expected failure: the step succeeds only if it fails like this.") var expectError: ExpectedError?
     @Argument("Show values read from the cluster.") var showValues = Literal(false)
@@ -72,7 +72,7 @@ struct GroupFields: ArgumentSet {
     @Argument("Steps that run if a step of the block fails, but not after a refusal by a guard.") var rescue: AnyNode?
     @Argument("Steps that always run at the end of the group.") var always: AnyNode?
     @ArgumentGroup var common: CommonFields
-    @Argument("The time limit of the block; with retry, of each attempt.") var timeout: TimeLimit?
+    @Argument("The timeout of the block; with retry, of each attempt.") var timeout: TimeLimit?
     @Argument("Retry the block after temporary failures.") var retry: StepRetry?
 
     static let otherNames = CommonFields.otherNames

@@ -47,48 +47,54 @@ package enum StricterRule: Sendable, CaseIterable {
             )
         case .singleOverdueBackup:
             (
-                "[`rehearse`](backups.md#rehearse): the folder has only one backup, which is between 26 hours and a week old",
+                """
+                [`rehearse`](backups.md#rehearse): the directory has only one backup, which is between 26 hours and a \
+                week old
+                """,
                 "warns", "fails"
             )
         case .possibleDestruction:
             (
-                "the plan says that earlier steps may leave keys to delete, or revisions to compact",
-                "needs `--confirm NAME` when it comes to that", "needs `--confirm NAME` to start"
+                "a step may delete keys or compact revisions, depending on the result of earlier steps",
+                "needs `--confirm NAME` only if that happens", "needs `--confirm NAME` to start"
             )
         case .slowerLeader:
             ("`move-leader` to a member whose [disk is much slower](guards.md#leadership)", "warns", "is refused")
         case .blockAfterCleanUp:
             (
-                "`resume` of a block after its `always` has changed other keys than the run before",
+                "`resume` of a block whose `always` section has changed keys that the block did not change",
                 "continues, and runs `always` again", "says to [start a new run](running.md#when-a-new-run-is-needed)"
             )
         case .doubtfulBackup:
             (
-                "a step reads a backup whose [choice is doubtful](continuous-backup.md#if-the-choice-is-doubtful)",
+                """
+                a step reads a backup whose [selection is \
+                ambiguous](continuous-backup.md#if-the-selection-is-ambiguous)
+                """,
                 "warns", "is refused"
             )
         case .unrestorableChanges:
-            ("`rehearse`: later changes are stored, and cannot be restored", "warns", "fails")
+            ("`rehearse`: the backup contains later changes that cannot be restored", "warns", "fails")
         case .storeAway:
             (
-                "the store of a backup is busy or cannot be reached", "exits with 1",
-                "exits with 69, like a cluster that is away"
+                "the object storage for a backup is busy or unreachable", "exits with 1",
+                "exits with 69, as for an unreachable cluster"
             )
         case .keyInSavedPlan:
-            ("`plan --out` with a secret key of age in an input", "saves the key in the plan, and warns", "is refused")
+            ("`plan --out` with an age secret key in an input", "saves the key in the plan, and warns", "is refused")
         case .storeKeysForCommands:
             (
-                "the command of a secret, and the [keys of a store](security.md#keys-of-a-store) in the environment",
-                "gets them, with a warning", "does not get them"
+                "a command prints a secret, and the environment contains [S3 credentials](security.md#s3-credentials)",
+                "the command receives them, with a warning", "the command does not receive them"
             )
         case .cutImport:
-            ("`import` of an output of etcdctl that `--limit` has cut", "warns", "is refused")
+            ("`import` of etcdctl output that was truncated by `--limit`", "warns", "is refused")
         case .dividedDeletion:
             ("[`delete`](actions.md#delete) uses several transactions", "above 500,000 keys", "above 100,000 keys")
         case .writtenValues:
             ("a plan without `--show-values`", "shows no values", "shows the values that are written in the playbook")
         case .errorInSubfolder:
-            ("`validate FOLDER` finds an error in a subfolder", "warns, and fails with `--strict`", "fails")
+            ("`validate DIRECTORY` finds an error in a subdirectory", "warns, and fails with `--strict`", "fails")
         }
     }
 }

@@ -2,7 +2,9 @@ package import YAMLSyntax
 
 /// `notify:`: the webhook that receives the result of a run, even of one that never started.
 package struct NotifySettings: ArgumentSet {
-    @Argument("The ends of a run to report.") package var on: [Ending] = [.failed, .refused, .unreachable, .locked]
+    @Argument("The run outcomes that trigger a notification.") package var on: [Ending] = [
+        .failed, .refused, .unreachable, .locked,
+    ]
     @ArgumentGroup package var webhook: WebhookFields
 
     package init() {}
@@ -33,9 +35,9 @@ package struct WebhookFields: ArgumentSet {
     @Argument("The URL of the webhook; if it is empty, no message is sent.") package var url: WebhookURL?
     @Argument("The URL of the webhook, if it is a secret.") package var secretUrl: SecretReference?
     @Argument("The token for the header Authorization: Bearer.") package var bearerToken: SecretReference?
-    @Argument("The file with the CA certificates to trust; those of the system by default.")
+    @Argument("The file with the CA certificates to trust; the system's CAs by default.")
     package var trustedCaFile: String?
-    @Argument("The time limit for the response.") package var answerTimeout = PlaybookDuration.seconds(30)
+    @Argument("The timeout for the response.") package var answerTimeout = PlaybookDuration.seconds(30)
 
     package static let constraints: [FieldConstraint] = [.exactlyOne(["url", "secret-url"])]
 

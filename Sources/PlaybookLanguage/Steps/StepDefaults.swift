@@ -2,7 +2,7 @@ import YAMLSyntax
 
 /// The keys of `defaults:`.
 struct DefaultFields: ArgumentSet {
-    @Argument("The time limit of steps without their own timeout.") var timeout: TimeLimit?
+    @Argument("The timeout of steps without their own timeout.") var timeout: TimeLimit?
     @Argument("Retry steps after temporary failures.") var retry: StepRetry?
     @Argument("Whether later steps run if a step fails.") var onFailure = Literal(PlaybookStep.OnFailure.stop)
     @Argument("Show values read from the cluster.") var showValues = Literal(false)

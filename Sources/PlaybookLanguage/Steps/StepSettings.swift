@@ -147,8 +147,8 @@ package struct KeptLease: ArgumentValue {
         if id.id == 0 {
             reader.report(
                 Diagnostic(
-                    .invalidArguments, at: node.range.firstLine, "0 is not a valid lease id",
-                    help: "write the id of a lease, for example ${{ steps.ID.outputs.id }} after a lease-grant"))
+                    .invalidArguments, at: node.range.firstLine, "0 is not a valid lease ID",
+                    help: "write the ID of a lease, for example ${{ steps.ID.outputs.id }} after a lease-grant"))
         }
         return id
     }
@@ -169,7 +169,7 @@ package struct LoginFields: ArgumentSet {
 extension Diagnostic {
     fileprivate static func noTime(at range: SourceRange) -> Diagnostic {
         Diagnostic(
-            .invalidArguments, at: range.firstLine, "the time limit must be greater than zero",
+            .invalidArguments, at: range.firstLine, "the timeout must be greater than zero",
             help: "for no limit, remove the key")
     }
 }

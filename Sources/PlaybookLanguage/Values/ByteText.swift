@@ -34,7 +34,9 @@ extension ByteText: PlaybookValue {
             reader.report(
                 Diagnostic(
                     .invalidText, at: (entries.first?.keyRange ?? node.range).firstLine,
-                    "expected text, or a mapping with one key", choices: .init("forms", Form.allCases.map(\.rawValue)))
+                    "expected text, or a mapping with one key",
+                    help: "to store JSON, put the whole value in single quotes, as in '{\"a\": 1}'",
+                    choices: .init("forms", Form.allCases.map(\.rawValue)))
             )
             return nil
         }

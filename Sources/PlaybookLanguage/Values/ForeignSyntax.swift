@@ -53,7 +53,7 @@ enum ShellSyntax {
     private static func help(for syntax: Substring, _ place: Place) -> String {
         // Terraform writes ${var.NAME}.
         let name = name(at: syntax.drop { $0 == "$" || $0 == "{" }.trimmingPrefix("var."))
-        if name == "HOME", place != .key { return "write ~ for the home folder" }
+        if name == "HOME", place != .key { return "write ~ for the home directory" }
         guard place != .input else { return "write the path itself" }
         if syntax.contains("date") { return "write ${{ run.stamp }} for the time of the run" }
         guard !name.isEmpty else { return "declare an input for the value, and write ${{ inputs.NAME }}" }

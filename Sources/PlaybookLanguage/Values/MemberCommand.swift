@@ -76,7 +76,7 @@ extension MemberCommand: ArgumentValue {
         guard !placeholders.contains(where: MemberCommand([program]).uses) else {
             return refuse(
                 .invalidText, "the first word of a command is its program, and cannot have a placeholder",
-                help: "write each argument as a word of its own, as in [ssh, \"{host}\", reboot]")
+                help: "write each argument as a separate word, as in [ssh, \"{host}\", reboot]")
         }
         return MemberCommand(words)
     }

@@ -49,7 +49,7 @@ package struct LeaseID: TextArgument, Hashable {
 
     package init(_ id: Int64) { self.id = id }
 
-    package static let expected = "a lease id in hexadecimal, such as 694d71ddacfda227, or 0 for none"
+    package static let expected = "a lease ID in hexadecimal, such as 694d71ddacfda227, or 0 for none"
     package static let pattern: String? = "^[0-9a-fA-F]{1,16}$"
     package static let placeholder = LeaseID(0)
 

@@ -124,7 +124,7 @@ extension String: ScalarValue {
     package static func parse(_ scalar: Scalar) throws(ScalarProblem) -> String {
         guard !scalar.isPlain || Bool(yaml: scalar.text) == nil else {
             throw ScalarProblem(
-                .unquotedText, "expected text, but \(scalar.text) is a boolean",
+                .unquotedText, "expected a string, but \(scalar.text) is a boolean",
                 help: "if you mean the word, write \"\(scalar.text)\" in quotes", replacement: "\"\(scalar.text)\"")
         }
         return scalar.text

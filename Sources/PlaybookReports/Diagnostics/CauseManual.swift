@@ -36,12 +36,23 @@ extension Cause {
         case .heavyWrites:
             "There are 500 writes or 2 MB a second. It is a note unless reads are slow. The prefix is named if the user may watch all keys. In logs: ten slow writes had over 500 kB."
         case .manyLogins:
-            "A member gets three logins a second, or has logged ten slow ones. Measured, it is a note unless the member is slow."
+            """
+            A member gets three logins a second, or has logged ten slow logins. Measured, it is a note unless the \
+            member is slow.
+            """
         case .paused:
-            "Calls that need only a member's process took over 100 ms for a fifth of the time, while this host ran; or reads are slow, and six of the leader's heartbeats were late despite quick syncs. In logs: a heartbeat was 2 s late without a slow sync, a leader noticed its successor only after 3 s, or the others heard nothing from a member that logged nothing."
-        case .slowDisk: "Half of a member's log syncs took over 16 ms, or half of its commits over 32 ms."
+            """
+            Calls that need only a member's process took over 100 ms for a fifth of the time, while this host ran; or \
+            reads are slow, and six of the leader's heartbeats were late despite quick fsyncs. In logs: a heartbeat \
+            was 2 s late without a slow fsync, a leader noticed its successor only after 3 s, or the others heard \
+            nothing from a member that logged nothing.
+            """
+        case .slowDisk: "Half of a member's WAL fsyncs took over 16 ms, or half of its commits over 32 ms."
         case .diskStalls:
-            "One sync took over 512 ms, three took over 128 ms, or none ended, while the process responded. In logs: a sync took over 1 s. Such a sync before the observation is a note."
+            """
+            One fsync took over 512 ms, three took over 128 ms, or none ended, while the process responded. In logs: a \
+            fsync took over 1 s. Such a fsync before the observation is a note.
+            """
         case .slowLink:
             "A round trip between the leader and a follower, or its majority, takes over 30 ms. Up to 150 ms it is a note."
         case .noLink:
@@ -52,14 +63,14 @@ extension Cause {
         case .timingFlags: "`--heartbeat-interval` or `--election-timeout` differs between the members' command lines."
         case .notFound:
             "Reads take over 100 ms or fail, writes take over 300 ms, the leader changes, or a member restarts, and no rule explains it. In logs: three requests fail or are slow, one takes 3 s, a member has no leader for 5 s, or there are three elections in a row."
-        case .unknownFlag: "etcd rejects a flag of this host's member, or its release has removed one."
+        case .unknownFlag: "etcd rejects a flag of this host's member, or its etcd version has removed a flag."
         case .missingFile: "A certificate or a key of this host's member does not exist."
         case .portTaken: "Another program listens on a port of this host's member."
         case .ownCluster: "The data directory has the ID of another cluster."
         case .removed: "The member list has neither the ID in the data directory nor the peer URL."
-        case .oldData: "The member list has the peer URL, with another ID than the data directory."
+        case .oldData: "The member list has the peer URL, with a different ID than the data directory."
         case .addressChanged:
-            "The member list has another peer URL than the settings, or the host lacks an address to listen at."
+            "The member list has a different peer URL than the settings, or the host lacks an address to listen at."
         case .locked: "Another process has locked the database."
         case .damaged:
             "The database is missing or older than the raft snapshot, or it or the write-ahead log is corrupt."
@@ -84,7 +95,10 @@ extension Cause {
         case .restartLoop:
             "A member got a signal to stop three times in a row, each time within ten minutes of its start."
         case .diskOrPause:
-            "A member has logged six late heartbeats, one that was 1 s late, or ten writes that were slow to apply, and no slow sync. The log cannot tell a slow disk from a CPU limit."
+            """
+            A member has logged six late heartbeats, one that was 1 s late, or ten writes that were slow to apply, and \
+            no slow fsync. The log cannot tell a slow disk from a CPU limit.
+            """
         case .failedStart: "etcd has ended with a fatal line that fits no other cause. The finding quotes the line."
         }
     }

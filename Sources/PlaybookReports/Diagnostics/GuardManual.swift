@@ -59,7 +59,7 @@ package enum GuardManual {
         (.file(path: "", source: member), "`snapshot`"), (.revision(0), "`compact`"),
         (.defragment(member, estimate: nil), "`defragment`"), (.restart(member, command: []), "`restart`"),
         (.alarm(name: "NOSPACE", member: member), "`alarm-disarm`"),
-        (.leader(to: member), "a transfer of leadership"),
+        (.leader(to: member), "a leadership transfer"),
         (.memberAdd(peerURLs: [], learner: true), "adding a learner"),
         (.memberAdd(peerURLs: [], learner: false), "adding a voter"), (.memberPromote(member), "`member-promote`"),
         (.memberRemove(member), "`member-remove`"), (.memberUpdate(member, peerURLs: []), "`member-update`"),
@@ -67,14 +67,16 @@ package enum GuardManual {
     ]
 
     private static let entries = [
-        Entry(.leaderAndQuorum, "There is a leader, and a majority of the voters serves."),
+        Entry(.leaderAndQuorum, "There is a leader, and a majority of the voters serves requests."),
         Entry(
             .noCorruption(except: nil),
             "No CORRUPT alarm is raised. That alarm can still be disarmed, and its member removed."),
         Entry(
             .votersHealthy,
-            "Every voter works. A member can be added or promoted if those that work remain a majority; older releases "
-                + "add one only if all work.",
+            """
+            Every voter is healthy. A member can also be added or promoted if the healthy voters remain a majority; \
+            older etcd versions add a member only if all voters are healthy.
+            """,
             override:
                 "for `defragment` and `restart`, `allow-downtime: true`; it only warns under a NOSPACE alarm, or if the member to restart is down"
         ),
@@ -82,29 +84,35 @@ package enum GuardManual {
             .votersCaughtUp, "No voter is more than 5,000 raft entries behind the leader.",
             override: "`allow-downtime: true`; it only warns under a NOSPACE alarm"),
         Entry(
-            .othersHaveQuorum(member), "Without this member, a majority of the voters works and can reach each other.",
+            .othersHaveQuorum(member),
+            "Without this member, a majority of the voters is healthy and can reach each other.",
             override: "`allow-downtime: true`"),
         Entry(
-            .safeToDefragment(member), "The member does not run etcd 3.5.0 to 3.5.5, which can lose data then.",
+            .safeToDefragment(member),
+            "The member does not run etcd 3.5.0 to 3.5.5, which can lose data during a defragmentation.",
             override: "`allow-risky-release: true`"),
         Entry(
             .canLead(member),
-            "The new leader is a healthy voter, and reaches every voter that works. Its disk is not much slower than "
+            "The new leader is a healthy voter, and reaches every healthy voter. Its disk is not much slower than "
                 + "the leader's; in `version: 1`, that only warns.",
-            override: "`move-leader` with `even-if-worse: true`, for links and disks"),
+            override: "`move-leader` with `even-if-worse: true`, for peer connections and disks"),
         Entry(
             .removable(member),
-            "The member is known to be down. A majority of the remaining voters works and can reach each other.",
+            "The member is known to be down. A majority of the remaining voters is healthy and can reach each other.",
             override:
-                "`even-if-healthy: true` if it works; `even-if-unproven: true` if no member can tell; none for the majority"
+                """
+                `even-if-healthy: true` if it is healthy; `even-if-unproven: true` if no member can confirm that it is \
+                down; the majority check has no override
+                """
         ),
         Entry(
             Guard.noLockout,
-            "With the resulting permissions, this run still has the role root, and the API server of Kubernetes can still "
+            "With the resulting permissions, this run still has the role root, and the Kubernetes API server can still "
                 + "read and write its keys.", override: "`even-if-locked-out: true`"),
         Entry(.onlyLearner, "There is no other learner. From etcd 3.6, it only warns."),
         Entry(.notSecondVoter, "A cluster of one member gets its second voter as a learner first."),
         Entry(.learnerCaughtUp(member), "The learner responds, and has caught up. It only warns."),
-        Entry(.sourceAnswers(nil), "The member to read from responds. A lost quorum or an alarm only warns."),
+        Entry(
+            .sourceAnswers(nil), "The member that sends the snapshot responds. A lost quorum or an alarm only warns."),
     ]
 }

@@ -21,7 +21,10 @@ struct ShownFinding {
 
     /// The words that would be valid, with their title.
     var choices: (title: String, names: String)? {
-        finding.choices.flatMap { $0.names.isEmpty ? nil : ($0.title, $0.names.joined(separator: ", ")) }
+        guard let choices = finding.choices, !choices.names.isEmpty else { return nil }
+        // After "did you mean", a long list would only hide the answer.
+        if finding.replacement != nil, choices.names.count > 30 { return nil }
+        return (choices.title, choices.names.joined(separator: ", "))
     }
 
     /// What is wrong, how to fix it, and what would be valid, each on its own line.

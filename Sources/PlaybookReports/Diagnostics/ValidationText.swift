@@ -9,7 +9,7 @@ package enum ValidationText {
     ) -> String {
         var page = TextPage(style)
         for file in record.files { page.line(line(file, style, strict: strict)) }
-        for path in record.skipped ?? [] { page.line("\(VisibleText.line(path)): skipped, it is no playbook") }
+        for path in record.skipped ?? [] { page.line("\(VisibleText.line(path)): skipped, not a playbook") }
         if record.files.count > 1 {
             let tone: ReportStyle.Tone = record.verdict == .done ? .good : .badHead
             page.line(style.paint(ValidationSummary(record: record, strict: strict).text, tone))

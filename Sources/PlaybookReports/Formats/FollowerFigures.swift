@@ -16,11 +16,14 @@ package struct FollowerFigures: Sendable {
         let seconds = { (time: Int64?) in time.map { "\($0 / 1000)" } }
         rows = [
             // An alert needs a value before the first success, too.
-            ("stored_until_timestamp_seconds", "A restore is possible until then.", seconds(storedUntil) ?? "0"),
+            (
+                "stored_until_timestamp_seconds", "The latest point in time that can be restored.",
+                seconds(storedUntil) ?? "0"
+            ),
             ("snapshot_timestamp_seconds", "When the last snapshot was taken.", seconds(snapshot)),
             ("behind_revisions", "How many revisions of the cluster are not stored yet.", "\(behind)"),
-            ("waiting_bytes", "What waits on this host until the place can be written.", "\(waiting)"),
-            ("stored_bytes", "What was stored since the follower was started.", "\(bytes)"),
+            ("waiting_bytes", "Bytes buffered on this host until the destination can be written.", "\(waiting)"),
+            ("stored_bytes", "Bytes stored since the follower was started.", "\(bytes)"),
             ("stored_files", "How many files with changes were stored since the follower was started.", "\(files)"),
             ("gaps", "How often revisions were lost since the follower was started.", "\(gaps)"),
         ]

@@ -85,12 +85,12 @@ package struct PrometheusReport {
         var help: String {
             switch self {
             case .lastRun: "When the last run ended."
-            case .lastSuccess: "When a run last ended with success; 0 where none has yet."
+            case .lastSuccess: "When a run last succeeded; 0 if no run has succeeded yet."
             case .lastExitCode: "The exit code of the last run."
             case .duration: "How long the last run took."
-            case .stepFailures: "How many steps of the last run did not end well."
+            case .stepFailures: "How many steps of the last run did not succeed."
             case .snapshotSize: "The size of the last snapshot that was taken."
-            case .reclaimed: "What a member gave back to its file system in the last run."
+            case .reclaimed: "Bytes that a member returned to its file system in the last run."
             case .recovery: "How long the last rehearsal took from a snapshot to a healthy cluster."
             case .backupTime: "When the backup was taken that the last rehearsal used."
             case .backupKeys: "How many keys that backup has."

@@ -3,10 +3,11 @@ package import PlaybookLanguage
 /// The manual of the actions: a list, a page for each, and the whole manual in Markdown. It is generated from the
 /// declarations that the checker and the JSON Schema use.
 package struct ActionManual {
-    private let actions: [ActionDeclaration]
+    private let jobs: [(title: String, actions: [ActionDeclaration])]
+    private var actions: [ActionDeclaration] { jobs.flatMap(\.actions) }
 
-    /// - Parameter actions: in the order of the manual.
-    package init(_ actions: [ActionDeclaration]) { self.actions = actions }
+    /// - Parameter jobs: the actions under their headings, in the order of the manual.
+    package init(jobs: [(title: String, actions: [ActionDeclaration])]) { self.jobs = jobs }
 
     package var names: [String] { actions.map(\.name) }
 
@@ -14,7 +15,10 @@ package struct ActionManual {
 
     /// All actions with their summaries.
     package func table(style: ReportStyle = .plain) -> String {
-        MessageText.list(actions.map { ($0.name, $0.summary) }, style: style)
+        jobs.map { job in
+            style.paint(job.title, .strong) + "\n"
+                + MessageText.list(job.actions.map { ($0.name, $0.summary) }, style: style)
+        }.joined(separator: "\n")
     }
 
     /// The page of one action; nil if it does not exist.
@@ -76,11 +80,13 @@ package struct ActionManual {
 
             Every argument takes `${{ }}` unless it says "literal". See [Steps](language.md#steps) for the keys of every step.
 
-            | action | what it does |
-            |---|---|
-
             """
-        for action in actions { text += "| [`\(action.name)`](#\(action.name)) | \(Self.cell(action.summary)) |\n" }
+        for job in jobs {
+            text += "\n**\(job.title)**\n\n| action | what it does |\n|---|---|\n"
+            for action in job.actions {
+                text += "| [`\(action.name)`](#\(action.name)) | \(Self.cell(action.summary)) |\n"
+            }
+        }
         for action in actions { text += "\n" + section(action) }
         return text
     }

@@ -77,11 +77,28 @@ enum RecordTable {
         }
         guard !records.isEmpty, records.count == min(items.count, shownRows) else { return nil }
         // A leader hands over before it is defragmented, so that column seldom has news.
-        let noneLed = records.allSatisfy { $0["blocked"] != nil && $0["leader"] == .bool(false) }
+        let noneLed = records.contains { $0["blocked"] != nil } && !records.contains { $0["leader"] == .bool(true) }
         let columns = FieldOrder.sorted(Array(Set(records.flatMap(\.keys)).subtracting(noneLed ? ["leader"] : [])))
         guard !columns.isEmpty else { return nil }
         let rows = byName(records).map { record in columns.map { cell(record[$0]) } }
         return TextTable(titles: columns.map { HumanValue.title($0) }, rows: rows, optional: optional)
+    }
+
+    /// Users or roles, with one line for each role or permission. An audit needs all of them, so nothing is left out. Nil
+    /// for other records.
+    static func ofAccess(_ items: [RecordedValue]) -> TextTable? {
+        var table: TextTable?
+        for item in items {
+            guard case .record(let fields) = item, fields.count == 2, let name = fields["name"],
+                let title = ["permissions", "roles"].first(where: { fields[$0] != nil }),
+                case .list(let grants)? = fields[title]
+            else { return nil }
+            table = table ?? TextTable(titles: ["name", title], isNeverCut: true)
+            for (index, grant) in (grants.isEmpty ? [.list([])] : grants).enumerated() {
+                table?.rows.append([index == 0 ? cell(name) : TextTable.Cell(""), cell(grant)])
+            }
+        }
+        return table
     }
 
     /// Members in the order of their names, as in all other tables. Other records keep their order, and so do

@@ -18,6 +18,8 @@ struct TextTable {
     var rows: [[Cell]] = []
     /// Whether a program that reads the text gets each row whole, in one line.
     var isWholeInPipes = false
+    /// Whether a terminal gets each row whole, too, even if it has to wrap the line.
+    var isNeverCut = false
     /// The columns that a narrow page does without, the least important first. `--verbose` shows them in any case.
     var optional: [String] = []
     /// The columns with numbers, some of which may be missing.
@@ -40,7 +42,7 @@ struct TextTable {
     /// The lines of the table, each indented by `indent` spaces.
     func lines(_ style: ReportStyle, indent: Int) -> [String] {
         var style = style
-        if isWholeInPipes, !style.wrapsResult { style.tableWidth = .max / 2 }
+        if isNeverCut || isWholeInPipes && !style.wrapsResult { style.tableWidth = .max / 2 }
         let room = style.tableWidth - indent
         var table = self
         var moved: [Int] = []

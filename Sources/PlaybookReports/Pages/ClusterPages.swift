@@ -64,7 +64,7 @@ extension Page {
         }
         if let fullest = shares.max(by: { $0.share < $1.share }) {
             let quotas = Set(shares.map(\.quota)).sorted().map(HumanValue.size).joined(separator: " and ")
-            facts.append("quota \(quotas); \(fullest.name) is the fullest, with \(Int(fullest.share * 100))%")
+            facts.append("quota \(quotas); highest usage \(Int(fullest.share * 100))% (\(fullest.name))")
         }
         let certificates = record.members.compactMap { member in
             member.certificateExpires.map { (name: member.shownName, expires: $0) }
@@ -91,7 +91,7 @@ extension Page {
     }
 
     private static func state(_ member: MemberRecord) -> TextTable.Cell {
-        guard !member.worksOutOfReach else { return .init("heard by its peers", .doubtfulHead) }
+        guard !member.worksOutOfReach else { return .init("connected to peers", .doubtfulHead) }
         guard member.isHealthy else {
             return .init(member.isReachable == false ? "NO ANSWER" : "NOT HEALTHY", .badHead)
         }
@@ -109,8 +109,9 @@ extension Page {
         let count = "\(healthy) of \(HumanValue.count(record.members.count, "member")) \(state)"
         let alarms = record.alarms.isEmpty ? "no alarm" : HumanValue.count(record.alarms.count, "alarm")
         let hidden = record.members.count(where: \.worksOutOfReach)
-        let details = [count] + (hidden > 0 ? ["\(hidden) out of reach, but heard by the others"] : []) + [alarms]
-        return Result(subject: "Health", word: record.healthy ? "good" : "NOT GOOD", details: details, tone: tone)
+        let details =
+            [count] + (hidden > 0 ? ["\(hidden) unreachable from here, but connected to peers"] : []) + [alarms]
+        return Result(subject: "Health", word: record.healthy ? "OK" : "NOT OK", details: details, tone: tone)
     }
 }
 
@@ -124,6 +125,9 @@ extension [MemberRecord] {
 extension MemberRecord {
     /// Its name, also if it has none yet.
     var shownName: String { name.isEmpty ? "(not started)" : name }
+
+    /// Its role. A voter that is out of order may be anything, so only a working voter is called a follower.
+    var shownRole: String { role == .voter && (isHealthy || worksOutOfReach) ? "follower" : role.rawValue }
 }
 
 extension TextTable {
@@ -140,7 +144,7 @@ extension TextTable {
         let columns: [(title: String, isShown: Bool, cell: (MemberRecord) -> Cell)] = [
             ("member", true, { .init($0.shownName) }),
             ("state", showsLoad, state),
-            ("role", true, { .init($0.role.rawValue) }),
+            ("role", true, { .init($0.shownRole) }),
             ("endpoint", true, { .init($0.endpoint ?? "-") }),
             ("version", showsVersions, { .init($0.version ?? "-") }),
             ("db size", true, { size($0.dbSize) }),
@@ -199,15 +203,15 @@ extension KubernetesUpgrade {
     fileprivate var words: String {
         if let distribution {
             return
-                "\(distribution) brings its own etcd, so do not upgrade etcd yourself. The check is for the etcd that "
-                + "kubeadm has with Kubernetes \(release), \(etcd)."
+                "\(distribution) ships its own etcd, so do not upgrade etcd yourself. The check is for the etcd that "
+                + "kubeadm ships with Kubernetes \(release), \(etcd)."
         }
         let belongs = "Kubernetes \(release) comes with etcd \(etcd)."
         guard order.count > 1 else {
             return "\(belongs) The members need no upgrade."
         }
         return "\(belongs) Upgrade in this order: \(order.joined(separator: ", ")). If kubeadm manages etcd, it does "
-            + "the last two steps together, with its own release of etcd."
+            + "the last two steps together, with its own etcd version."
     }
 }
 

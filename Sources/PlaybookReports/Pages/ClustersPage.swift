@@ -24,9 +24,9 @@ extension Page {
         let left = record.clusters.count { $0.exitCode == nil }
         result = Result(
             subject: "Clusters",
-            word: failed == 0 ? "\(rows.count - left) of \(rows.count) good" : "\(failed) of \(rows.count) FAILED",
+            word: failed == 0 ? "\(rows.count - left) of \(rows.count) OK" : "\(failed) of \(rows.count) FAILED",
             details: (left == 0 ? [] : ["\(left) not started"])
-                + [hasRuns ? "for details, use etcd-playbook history RUN" : "for details, name one context"],
+                + [hasRuns ? "for details, use etcd-playbook history RUN" : "for details, select one context"],
             tone: failed > 0 ? .badHead : left > 0 ? .doubtfulHead : .good)
     }
 

@@ -13,7 +13,7 @@ extension Page {
         for file in checks.files {
             let (word, tone) =
                 file.isGood
-                ? ("good  ", ReportStyle.Tone.good) : (file.verdict == .failed ? "BAD   " : "?     ", .badHead)
+                ? ("OK    ", ReportStyle.Tone.good) : (file.verdict == .failed ? "BAD   " : "?     ", .badHead)
             let summary = file.snapshot.map { "\(file.path): \(Self.summary($0))" }
             prose(file.error?.message ?? summary ?? file.path, label: word, tone: tone)
             for note in file.snapshot?.notes ?? [] { prose(note, label: "note: ", tone: .doubtfulHead, indent: 6) }
@@ -27,7 +27,7 @@ extension Page {
         result = Result(
             subject: "Verify",
             word: bad == 0
-                ? "\(total), all good"
+                ? "\(total), all OK"
                 : "\(bad) of \(total) "
                     + (damaged == bad ? "BAD" : damaged == 0 ? "not checked" : "BAD or not checked"),
             tone: bad == 0 ? .good : .badHead)
@@ -58,7 +58,7 @@ extension Page {
     }
 
     private static func summary(_ record: SnapshotRecord) -> String {
-        let digest = record.digest == .absent ? ", without a digest" : ""
+        let digest = record.digest == .absent ? ", without a checksum" : ""
         return "\(HumanValue.count(record.keys, "key")), revision \(record.revision), \(HumanValue.size(record.size)), "
             + HumanValue.age(record.age) + digest
     }
@@ -91,9 +91,9 @@ extension Page {
 
     private static func digest(_ record: SnapshotRecord) -> Fact {
         switch record.digest {
-        case .good: Fact("digest", "good, SHA-256 \(record.sha256 ?? "")", .good)
-        case .bad: Fact("digest", "BAD: the file was changed or damaged after it was saved", .badHead)
-        case .absent: Fact("digest", "none, as in a copy of a member's database", .doubtful)
+        case .good: Fact("checksum", "OK, SHA-256 \(record.sha256 ?? "")", .good)
+        case .bad: Fact("checksum", "BAD: the file was changed or corrupted after it was saved", .badHead)
+        case .absent: Fact("checksum", "none, as in a copy of a member's database", .doubtful)
         }
     }
 
@@ -113,7 +113,7 @@ extension Page {
     /// What fills a database.
     package init(_ record: UsageRecord) {
         // The member that has sent its database, or a file.
-        self.init("Usage", title: record.source.replacing(/\s\([0-9a-f]{12,16}\)$/, with: ""))
+        self.init("Usage", title: "Space used in " + record.source.replacing(/\s\([0-9a-f]{12,16}\)$/, with: ""))
         let total = record.total
         result = Result(
             subject: "Usage",
@@ -160,7 +160,7 @@ extension Page {
     }
 
     private static func prefixes(_ record: UsageRecord) -> TextTable {
-        var table = TextTable(titles: ["keys below", "share", "live", "history", "keys", "revisions"])
+        var table = TextTable(titles: ["prefix", "share", "live", "history", "keys", "revisions"])
         let all = max(record.total.live + record.total.history, 1)
         for share in record.prefixes {
             let percent = (share.live + share.history) * 100 / all

@@ -109,11 +109,12 @@ extension Page {
                 member.sends.map { HumanValue.size($0) + "/s" }, member.watchers.map { "\($0)" },
             ]
             let role = TextTable.Cell(
-                member.responds ? member.role.rawValue : "NO ANSWER", member.responds ? nil : .badHead)
+                member.responds ? (member.role == .voter ? "follower" : member.role.rawValue) : "NO ANSWER",
+                member.responds ? nil : .badHead)
             return [.init(member.name, culprits.contains(member.name) ? .badHead : nil), role]
                 + numbers.map { .init($0 ?? "-", isNumber: true) }
         }
         return TextTable(
-            titles: ["member", "role", "log sync", "commit", "paused", "read", "sends", "watchers"], rows: rows)
+            titles: ["member", "role", "WAL fsync", "commit", "paused", "read", "sends", "watchers"], rows: rows)
     }
 }

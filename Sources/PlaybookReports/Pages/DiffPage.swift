@@ -22,7 +22,7 @@ extension Page {
                 BarPicture(legend: [("added", "added"), ("older", "changed"), ("gone", "deleted")], bars: bars).markup))
         gap()
         if record.omitted > 0 {
-            var table = TextTable(titles: ["keys below", "added", "changed", "deleted"])
+            var table = TextTable(titles: ["prefix", "added", "changed", "deleted"])
             table.rows = record.prefixes.map { counts in
                 [.init("\(counts.prefix)")]
                     + [counts.added, counts.changed, counts.deleted].map { .init("\($0)", isNumber: true) }

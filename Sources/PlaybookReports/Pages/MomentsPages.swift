@@ -11,11 +11,11 @@ extension Page {
             add(.heading("History \(history.name)"))
             for span in history.spans {
                 if span.from == span.to, span.firstRevision == span.lastRevision {
-                    prose("\(span.from.second), revision \(span.firstRevision)", label: "one moment ", tone: .good)
+                    prose("\(span.from.second), revision \(span.firstRevision)", label: "restorable at ", tone: .good)
                 } else {
                     prose(
                         "from \(span.from.second) to \(span.to.second), revisions \(span.firstRevision) to \(span.lastRevision)",
-                        label: "any moment ", tone: .good)
+                        label: "restorable ", tone: .good)
                 }
                 for gap in history.gaps where gap.firstRevision == span.lastRevision + 1 {
                     prose(
@@ -38,10 +38,11 @@ extension Page {
         guard !record.backups.isEmpty || record.histories.contains(where: { !$0.spans.isEmpty }) else { return }
         let key = record.backups.last?.path.hasSuffix(".age") == true ? " --decrypt-with KEY-FILE" : ""
         let command = "etcd-playbook snapshot restore \(record.place)\(key)"
-        prose("Nothing was checked: snapshot verify does that.")
+        prose("The files were not verified; use snapshot verify for that.")
         prose(
             record.histories.isEmpty
-                ? "To restore the newest: \(command)" : "To restore one: \(command) --at TIME, or --revision NUMBER")
+                ? "To restore the newest snapshot: \(command)"
+                : "To restore a point in time: \(command) --at TIME, or --revision NUMBER")
     }
 
     private static func result(_ record: MomentsRecord) -> Result {
@@ -50,7 +51,7 @@ extension Page {
         let gaps = record.histories.flatMap(\.gaps).count + record.overdue.count
         return Result(
             subject: "Backups", word: HumanValue.count(snapshots.count, "snapshot"),
-            details: [newest.map { "the newest state is of \($0.minute) UTC" } ?? "nothing can be restored"]
+            details: [newest.map { "the latest restore point is \($0.minute) UTC" } ?? "nothing can be restored"]
                 + (gaps > 0 ? [HumanValue.count(gaps, "gap")] : []),
             tone: newest == nil ? .badHead : gaps > 0 ? .doubtfulHead : .strong)
     }

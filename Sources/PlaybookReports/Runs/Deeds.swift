@@ -26,6 +26,8 @@ struct Deeds {
             if counts[deed] == nil { deeds.append(deed) }
             counts[deed, default: 0] += 1
         }
+        // A range has no count, so it also stands for the single keys.
+        deeds.removeAll { $0.noun == "key" && counts[Deed($0.words + " keys")] != nil }
         var done = deeds.map { deed in
             deed.words + (deed.noun.map { " " + HumanValue.count(counts[deed, default: 0], $0) } ?? "")
         }
@@ -49,7 +51,7 @@ struct Deeds {
         case .lease: Deed(isRemoval ? "revoked" : "granted", "lease")
         case .revision: Deed("compacted the history")
         case .alarm: Deed("disarmed", "alarm")
-        case .leader: Deed("moved the leadership")
+        case .leader: Deed("transferred leadership")
         case .defragment: Deed("defragmented", "member")
         case .restart: Deed("restarted", "member")
         case .memberStart: Deed("started", "member")
@@ -61,7 +63,7 @@ struct Deeds {
         case .memberUpdate: Deed("updated", "member")
         case .auth(.user): Deed("changed users")
         case .auth(.role): Deed("changed roles")
-        case .auth(.enabled): Deed("switched authentication" + (effect.after.map { " to \($0)" } ?? ""))
+        case .auth(.enabled): Deed(effect.after == "off" ? "disabled authentication" : "enabled authentication")
         case .downgrade(let target): Deed(target == nil ? "cancelled the downgrade" : "prepared the downgrade")
         case .file: isRemoval ? Deed("deleted", "old file") : Deed("saved", "file")
         }

@@ -10,6 +10,7 @@ struct EffectText {
         if effect.kind == .blocking { return "!" }
         if case .memberStart = effect.change { return "+" }
         if case .rebuild = effect.change { return "~" }
+        if case .revision = effect.change { return "-" }
         return switch (effect.before, effect.after) {
         case (nil, .some): "+"
         case (.some, nil): "-"
@@ -32,9 +33,12 @@ struct EffectText {
             return "\(member) was defragmented"
         }
         if case .restart(let member, let command, _) = effect.change, effect.outcome == .done {
-            let away = effect.time?.seconds.map { ", away for \(HumanValue.duration($0))" } ?? ""
+            let away = effect.time?.seconds.map { ", unavailable for \(HumanValue.duration($0))" } ?? ""
             return "\(member) was restarted\(away)" + (command.isEmpty ? "" : ": \(CommandWords.line(command))")
         }
+        if case .revision(let revision) = effect.change { return "revisions before \(revision)" }
+        // A member without a name is already called "member ID".
+        if case .memberRemove(let member) = effect.change, member.name.isEmpty { return "\(member)" }
         return effect.change.facts.subject()
     }
 
@@ -55,6 +59,8 @@ struct EffectText {
             return String(state[..<rest.lowerBound])
         }
         guard case .auth = effect.change else { return state }
+        // The permissions of a new role follow on their own lines.
+        if state == "a role without permissions" { return "" }
         for noun in ["a user", "a role"] where state == noun || state.hasPrefix(noun + " ") {
             return String(state.dropFirst(noun.count + 1))
         }
@@ -62,7 +68,7 @@ struct EffectText {
     }
 
     var words: String {
-        subject + (values.map { ": \($0)" } ?? "") + (effect.isIrreversible ? " (cannot be undone)" : "")
+        subject + (values.map { ": \($0)" } ?? "") + (effect.isIrreversible ? " (irreversible)" : "")
     }
 
     /// The outcome, unless it is the expected one.
@@ -143,7 +149,7 @@ enum EffectCount {
     private static func words(_ count: Int, _ kind: EffectKind) -> String {
         switch kind {
         case .blocking: HumanValue.count(count, "member") + " unavailable" + (count == 1 ? "" : " in turn")
-        case .destructive: HumanValue.count(count, "change") + " that cannot be undone"
+        case .destructive: HumanValue.count(count, "irreversible change")
         case .write: HumanValue.count(count, "change")
         case .file: HumanValue.count(count, "file")
         }

@@ -102,7 +102,7 @@ struct QuorumText {
         let voters = "\(moment.available) of \(HumanValue.count(moment.voters, "voter")) available"
         let time = isBeforeChange ? moment.what : "while \(moment.what)"
         guard moment.margin >= 0 else { return "\(voters), \(moment.quorum) required, \(time)" }
-        return "holds \(time): \(voters), \(moment.margin == 0 ? "none" : "\(moment.margin)") to spare"
+        return "holds \(time): \(voters), failure tolerance \(moment.margin)"
     }
 
     // `what` completes "while …", except for the time before a change.
@@ -115,7 +115,7 @@ enum PlanSummary {
         guard record.error == nil else { return "Plan: \(Ending.words(record.verdict)).\(source(record))" }
         guard !record.isOffline else {
             return "Plan: \(HumanValue.count(record.steps.count, "step")). \(confirmation(record)) "
-                + "For the changes themselves, use --against with a recorded state, or the cluster."
+                + "To see the changes, plan against the cluster, or use --against with a recorded state."
         }
         let isTold = record.confirmation == .name || record.against != nil && record.changed == true
         let more = isTold ? " " + confirmation(record) : ""
@@ -142,20 +142,23 @@ enum PlanSummary {
         guard let source = record.against else { return "" }
         let age = (record.run.started.milliseconds - source.recorded.milliseconds) / 1000
         return
-            " The state in \(source.path) is \(age < -60 ? "of a time in the future, \(source.recorded)" : HumanValue.age(max(0, age)))."
-            + (record.cluster == nil ? " It does not show the members, so no guard was checked." : "")
+            """
+             The state in \(source.path) is \
+            \(age < -60 ? "dated in the future, \(source.recorded)" : HumanValue.age(max(0, age))).
+            """
+                + (record.cluster == nil ? " It does not show the members, so no guard was checked." : "")
     }
 
     private static func confirmation(_ record: RunRecord) -> String {
         let isSure = record.steps.contains { $0.effects.contains { $0.kind == .destructive } }
         return switch record.confirmation {
         case .name?: "A run \(isSure ? "needs" : "may need") --confirm \(record.playbook.name)."
-        case .yes?: "At a terminal, a run asks first, unless it has --yes."
+        case .yes?: "At a terminal, a run asks for confirmation unless you pass --yes."
         default: "None of them changes the cluster."
         }
     }
 
-    /// "3 changes, 1 of which cannot be undone"
+    /// "3 changes, 1 of them irreversible"
     private static func changes(_ effects: [EffectRecord], isOpen: Bool) -> String? {
         let final = effects.count(where: \.isIrreversible)
         let all = effects.count { [.write, .destructive].contains($0.kind) }
@@ -163,8 +166,8 @@ enum PlanSummary {
             return effects.contains { $0.kind == .blocking }
                 ? nil : isOpen ? "no known change to the cluster" : "no change to the cluster"
         }
-        let rest = final == 0 ? "" : final == all ? " that cannot be undone" : ", \(final) of which cannot be undone"
-        return HumanValue.count(all, "change") + rest
+        guard final < all else { return HumanValue.count(all, "irreversible change") }
+        return HumanValue.count(all, "change") + (final == 0 ? "" : ", \(final) of them irreversible")
     }
 
     /// "m1, m2 and m3 are unavailable in turn, for 90ms to 2.9s each"
@@ -261,7 +264,7 @@ enum Ending {
         let isCluster = !record.savedFiles.isEmpty
         let isOfBackup = record.steps.contains { $0.error?.kind == Verdict.unreachable.rawValue && $0.usesStore }
         if record.verdict == .unreachable, isOfBackup, record.cluster != nil {
-            return "the store or a member cannot be reached, the cluster is unchanged"
+            return "the object storage or a member cannot be reached, the cluster is unchanged"
         }
         return words(
             record.verdict, record.hasChanges ? "nothing more" : isCluster ? "nothing in the cluster" : "nothing")
@@ -282,7 +285,7 @@ enum Ending {
         case .bug: "an internal error; please report it"
         case .outputUnwritable: "a report cannot be written, \(nothing) was changed"
         case .locked: "another run holds the lock, \(nothing) was changed"
-        case .denied: "login or permission refused, \(nothing) was changed"
+        case .denied: "authentication failed or permission denied, \(nothing) was changed"
         case .configuration: "the configuration cannot be used, \(nothing) was changed"
         case .interrupted: "INTERRUPTED, stopped at a safe point"
         case .terminated: "TERMINATED, stopped at a safe point"

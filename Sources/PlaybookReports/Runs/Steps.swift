@@ -42,7 +42,9 @@ struct ShownStep {
         case .skipped: "skipped"
         case .succeeded: step.changed ? "changed" : step.savedFiles.isEmpty ? "unchanged" : "saved"
         case .rescued: "rescued"
-        case .failed: kind == .plan ? "will fail" : "FAILED" + (step.changed ? ", after changes" : "")
+        case .failed where kind == .plan: "will fail"
+        case .failed:
+            (step.error?.kind == "cancelled" ? "INTERRUPTED" : "FAILED") + (step.changed ? ", after changes" : "")
         case .refused: "REFUSED" + (step.changed && kind != .plan ? ", after changes" : "")
         case .unknown: "OUTCOME UNKNOWN"
         case .notReached: kind == .plan ? "not planned" : "not reached"
@@ -156,6 +158,10 @@ struct ShownOutput {
         title = HumanValue.title(output.name)
         if output.name == Self.command, case .text(let text) = output.value {
             content = .command(text.split(separator: "\n").map { VisibleText.line(String($0)) })
+            return
+        }
+        if case .list(let items) = output.value, let table = RecordTable.ofAccess(items) {
+            content = .table(table, rest: nil)
             return
         }
         guard case .list(let items) = output.value, let table = RecordTable.of(items) else {

@@ -12,7 +12,7 @@ import SystemTools
 struct DiffCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "diff",
-        abstract: "Show which keys were added, changed or deleted between two states.",
+        abstract: "Compare the keys in two backups, or in a backup and the live cluster.",
         discussion: """
             Examples:
               etcd-playbook diff backup.db --prefix /config/
@@ -20,23 +20,25 @@ struct DiffCommand: ReportingCommand {
               etcd-playbook diff s3://backups/etcd/prod --revision 48212 \\
                 --prefix /registry/secrets/
 
-            A state is a backup of any kind, or a file that export has written. Without the second \
-            one, the live cluster is compared, which sends its database. --at and --revision are for the first. Values are \
-            shown only with --show-values.
+            Each argument is a backup of any kind, or a file written by export. Without a second argument, the command \
+            downloads the live cluster's database and compares with that. --at and --revision apply to the first \
+            backup. Values are shown only with --show-values.
 
-            Exit codes: 0 shown, 1 a snapshot is damaged, 66 a file cannot be read, 69 no member answers, 73 no room for \
-            temporary files, 77 login refused, 78 wrong configuration.
+            Exit codes: 0 shown, 1 a snapshot is corrupt, 66 a file cannot be read, 69 no member responds, 73 no space \
+            for temporary files, 77 access denied, 78 invalid configuration.
             """
     )
 
-    @ArgumentParser.Argument(help: "The first state.", completion: .file(), transform: backupOption)
+    @ArgumentParser.Argument(help: "The backup to compare.", completion: .file(), transform: backupOption)
     var from: String
 
     @ArgumentParser.Argument(
-        help: "The second state; otherwise the live cluster.", completion: .file(), transform: backupOption)
+        help: "The backup to compare with (default: the live cluster).", completion: .file(), transform: backupOption)
     var to: String?
 
-    @Option(help: ArgumentHelp("Only keys that begin like this; also \"secret shop\".", valueName: "text"))
+    @Option(
+        help: ArgumentHelp(
+            "Filter by key prefix, or by Kubernetes kind and namespace, such as \"secret shop\".", valueName: "text"))
     var prefix = ""
 
     @Flag(name: [.customLong("show-values"), .long], help: "Show the values, too.")
@@ -89,7 +91,7 @@ struct DiffCommand: ReportingCommand {
         } catch {
             throw SessionFailure(
                 .inputMissing, "\(backup.name) is neither a snapshot nor a file with keys: \(error.message)",
-                help: "name a snapshot, or a file that export has written")
+                help: "specify a snapshot, or a file written by export")
         }
     }
 }

@@ -15,45 +15,51 @@ import SystemTools
 struct FollowCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "follow",
-        abstract: "Store every change within seconds, for point-in-time recovery.",
+        abstract: "Back up every change continuously, for point-in-time recovery.",
         discussion: """
             Examples:
               etcd-playbook follow --to /var/backups/etcd --endpoints http://127.0.0.1:2379
               etcd-playbook follow --to s3://backups/etcd/prod --encrypt-for age1… \\
                 --moments 7d --keep-daily 14
 
-            It runs until it is stopped, and then continues where it was. It takes a snapshot at the start, each day, and \
-            whenever one is needed. If the destination cannot be reached, changes wait in --state-dir. Nothing is deleted \
-            without --moments.
+            The command runs until you stop it. After a restart, it continues where it stopped. It takes a snapshot at \
+            the start, once a day, and after any gap in the changes. If the destination is unreachable, changes are \
+            buffered in --state-dir. Old files are deleted only if you set --moments.
 
             To restore: etcd-playbook snapshot list DESTINATION, then snapshot restore DESTINATION --at TIME.
 
-            Exit codes: 0 stopped, 3 another process follows to this destination, 69 no member answers at the start, 73 \
-            --state-dir or the folder cannot be written, 77 login refused, 78 wrong configuration.
+            Exit codes: 0 stopped, 3 another follow process writes to this destination, 69 no member responds at the \
+            start, 73 --state-dir or the directory cannot be written, 77 access denied, 78 invalid configuration.
             """
     )
 
     @Option(
         help: ArgumentHelp(
-            "Where the changes and snapshots are stored: a folder, s3://BUCKET/NAME or rclone:REMOTE:PATH. Each cluster needs its own.",
+            """
+            Where the changes and snapshots are stored: a directory, s3://BUCKET/NAME or rclone:REMOTE:PATH. Each \
+            cluster needs its own destination.
+            """,
             valueName: "destination"),
         completion: .directory, transform: backupOption)
     var to: String
 
     @Option(
         help: ArgumentHelp(
-            "How long changes are collected. This much can be lost if this host and all members fail at once.",
+            """
+            How often changes are written to the destination. You can lose up to this much data if this host and all \
+            members fail at once.
+            """,
             valueName: "duration"), transform: durationOption)
     var interval = PlaybookDuration.seconds(5)
 
     @Option(
         help: ArgumentHelp(
-            "Encrypt for the owner of this public key, from age-keygen; may be repeated.", valueName: "key"))
+            "Encrypt the backup with this age public key; can be repeated.", valueName: "key"))
     var encryptFor: [String] = []
 
     @Option(
         help: ArgumentHelp(
-            "How long every moment can be restored. Older changes are deleted.", valueName: "duration"),
+            "How long to keep changes for point-in-time recovery. Older changes are deleted.", valueName: "duration"),
         transform: durationOption)
     var moments: PlaybookDuration?
 

@@ -11,20 +11,21 @@ import SystemTools
 struct SnapshotListCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "list",
-        abstract: "Show the backups in a folder or bucket, the times that can be restored, and gaps.",
+        abstract: "List the backups in a directory or bucket, with the time ranges that can be restored.",
         discussion: """
             Examples:
               etcd-playbook snapshot list /var/backups/etcd
               etcd-playbook snapshot list s3://backups/etcd/prod
 
-            Nothing is checked: snapshot verify does that. Of a continuous backup, only the names of the files are read.
+            The files are not verified; use snapshot verify for that. For a continuous backup, only the file names are \
+            read.
 
             Exit codes: 0 shown, 66 the destination cannot be read, or has no backup.
             """
     )
 
     @ArgumentParser.Argument(
-        help: "The folder, s3://BUCKET/NAME or rclone:REMOTE:PATH.", completion: .directory, transform: backupOption)
+        help: "The directory, s3://BUCKET/NAME or rclone:REMOTE:PATH.", completion: .directory, transform: backupOption)
     var place: String
 
     @OptionGroup(title: "Output")
@@ -44,7 +45,7 @@ struct SnapshotListCommand: ReportingCommand {
 struct SnapshotChangesCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "changes",
-        abstract: "Show when keys of a continuous backup changed, and the revision before.",
+        abstract: "List key changes in a continuous backup, with the revision to restore to undo them.",
         discussion: """
             Examples:
               etcd-playbook snapshot changes /var/backups/etcd \\
@@ -52,21 +53,23 @@ struct SnapshotChangesCommand: ReportingCommand {
               etcd-playbook snapshot changes s3://backups/etcd/prod \\
                 --prefix /registry/pods/ --deletions --since 1h
 
-            Values are not shown. The times are those at which follow received the changes.
+            Values are not shown. The times show when follow received each change.
 
-            Exit codes: 0 shown, 1 a file after the last snapshot is damaged, 66 the destination cannot be read, or is not \
-            a continuous backup.
+            Exit codes: 0 shown, 1 a file after the last snapshot is corrupt, 66 the destination cannot be read, or is \
+            not a continuous backup.
             """
     )
 
     @ArgumentParser.Argument(
-        help: "The folder, s3://BUCKET/NAME or rclone:REMOTE:PATH.", completion: .directory, transform: backupOption)
+        help: "The directory, s3://BUCKET/NAME or rclone:REMOTE:PATH.", completion: .directory, transform: backupOption)
     var place: String
 
-    @ArgumentParser.Argument(help: "The key, or an object of Kubernetes, as in: secret shop/database")
+    @ArgumentParser.Argument(help: "The key, or a Kubernetes object, such as: secret shop/database")
     var key: [String] = []
 
-    @Option(help: ArgumentHelp("All keys that begin like this; also \"secret shop\".", valueName: "text"))
+    @Option(
+        help: ArgumentHelp(
+            "Filter by key prefix, or by Kubernetes kind and namespace, such as \"secret shop\".", valueName: "text"))
     var prefix: String?
 
     @Flag(help: "Only deletions.")
@@ -74,7 +77,10 @@ struct SnapshotChangesCommand: ReportingCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Only changes since a time, or of a duration such as 2h. It reads fewer files.", valueName: "when"),
+            """
+            Show only changes since a time, or within a duration such as 2h. This is faster, because fewer files are \
+            read.
+            """, valueName: "when"),
         transform: pastOption)
     var since: Timestamp?
 
@@ -88,7 +94,7 @@ struct SnapshotChangesCommand: ReportingCommand {
     var options: ResultOptions
 
     func validate() throws {
-        guard key.isEmpty != (prefix == nil) else { throw ValidationError("name a key, or --prefix TEXT") }
+        guard key.isEmpty != (prefix == nil) else { throw ValidationError("specify a key, or --prefix TEXT") }
         guard (1...100_000).contains(limit) else { throw ValidationError("--limit takes 1 to 100000") }
     }
 
@@ -97,8 +103,8 @@ struct SnapshotChangesCommand: ReportingCommand {
         return try await SessionFailure.wrapping { () async throws(BackupProblem) in
             guard let followed = try await FollowedPlace(BackupAddress(place), reader.places) else {
                 throw BackupProblem(
-                    .missing, "\(place) has nothing that etcd-playbook follow has written",
-                    advice: "name the destination of follow; to compare two snapshots, use diff")
+                    .missing, "\(place) contains no continuous backup from etcd-playbook follow",
+                    advice: "specify the destination of follow; to compare two snapshots, use diff")
             }
             let selection = prefix.map { KeySelection(prefix: $0) } ?? KeySelection(keys: key)
             return try await KeyChangesRecord(

@@ -18,16 +18,18 @@ struct RehearseCommand: AsyncParsableCommand {
               etcd-playbook rehearse weekly.yaml --down m2
               etcd-playbook rehearse rehearse-backup.yaml --snapshot /var/backups/etcd
 
-            The copy is made from a snapshot, with as many members, as etcd processes on this host. The live cluster only \
-            sends its snapshot, and with --snapshot it is not contacted. Steps that write files or contact others are \
-            skipped: snapshot, export, record-state, restore, mirror, notify.
+            The copy is restored from a snapshot, and runs as etcd processes on this host. It has as many members as \
+            the cluster. The live cluster only sends a snapshot, and with --snapshot it is not contacted at all. Steps \
+            that write files or contact other systems are skipped: snapshot, export, record-state, restore, mirror, \
+            notify.
 
-            The newest backup of a folder must not be overdue: older than the usual time between its backups and two \
-            hours, and older than 26 hours. A playbook can compare run.backup_age itself instead. The backup must also \
-            have at least half of the keys of the previous one. For a playbook of version 1, these are warnings.
+            If --snapshot is a directory, the rehearsal fails when the newest backup is overdue. A backup is overdue \
+            if it is more than 26 hours old, and the next backup is more than two hours late by the usual interval. To \
+            set your own limit, check run.backup_age in the playbook. The rehearsal also fails if the backup has fewer \
+            than half as many keys as the previous backup. For a playbook of version 1, these are warnings.
 
-            Exit codes: those of run, and 1 if the backup is too old, or if the copy differs from the snapshot or cannot be \
-            started.
+            Exit codes: the same as for run, and 1 if the backup is too old, or if the copy differs from the snapshot \
+            or cannot be started.
             """
     )
 
@@ -36,7 +38,7 @@ struct RehearseCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Use this backup, also s3://BUCKET/NAME; of a folder, the newest one.",
+            "The backup to use: a file, a directory or s3://BUCKET/NAME. For a directory, the newest backup is used.",
             valueName: "path"),
         completion: .file(), transform: backupOption)
     var snapshot: String?
@@ -44,13 +46,15 @@ struct RehearseCommand: AsyncParsableCommand {
     @OptionGroup
     var backups: BackupOptions
 
-    @Option(help: ArgumentHelp("How many members the copy has; otherwise as many as the cluster.", valueName: "number"))
+    @Option(
+        help: ArgumentHelp(
+            "The number of members in the copy (default: as many as the cluster has).", valueName: "number"))
     var members: Int?
 
-    @Option(help: ArgumentHelp("Stop this member of the copy before the run; may be repeated.", valueName: "member"))
+    @Option(help: ArgumentHelp("Stop this member of the copy before the run; can be repeated.", valueName: "member"))
     var down: [String] = []
 
-    @Option(help: ArgumentHelp("The etcd program to run; otherwise the one on PATH.", valueName: "path"))
+    @Option(help: ArgumentHelp("The etcd binary to run (default: etcd on PATH).", valueName: "path"))
     var etcd: String?
 
     @OptionGroup(title: "Inputs")
@@ -86,7 +90,8 @@ struct RehearseCommand: AsyncParsableCommand {
                 claim = try FolderClaim(folder)
                 try await claim.deleteAfterKill()
             } catch {
-                throw SessionFailure(.outputUnwritable, "\(error)", help: "set TMPDIR to a folder that can be written")
+                throw SessionFailure(
+                    .outputUnwritable, "\(error)", help: "set TMPDIR to a directory that can be written")
             }
         } catch { throw ExitCode(output.fail(error)) }
         let code = await PlaybookJob(request, options.values, output, state: JobState(folder.path), on: source)

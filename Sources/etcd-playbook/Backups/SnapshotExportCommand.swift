@@ -12,7 +12,7 @@ import PlaybookReports
 struct SnapshotExportCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "export",
-        abstract: "Write keys of a snapshot to a file, which the action import writes back.",
+        abstract: "Export keys from a snapshot to a file that the import action can load.",
         discussion: """
             Examples:
               etcd-playbook snapshot export backup.db --prefix /config/ --to keys.json
@@ -21,7 +21,7 @@ struct SnapshotExportCommand: ReportingCommand {
 
             No server is needed. Leases and revisions are not in the file.
 
-            Exit codes: 0 written, 1 the snapshot is damaged, 3 no key matches, or a running member uses the snapshot, \
+            Exit codes: 0 written, 1 the snapshot is corrupt, 3 no key matches, or a running member uses the snapshot, \
             66 it cannot be read, 73 the file exists or cannot be written.
             """
     )
@@ -30,10 +30,15 @@ struct SnapshotExportCommand: ReportingCommand {
         help: backupHelp, completion: .file(), transform: backupOption)
     var file: String
 
-    @Option(help: ArgumentHelp("Only keys that begin like this; also \"secret shop\".", valueName: "text"))
+    @Option(
+        help: ArgumentHelp(
+            "Filter by key prefix, or by Kubernetes kind and namespace, such as \"secret shop\".", valueName: "text"))
     var prefix: String?
 
-    @Option(help: ArgumentHelp("Only this key; may be repeated; also \"secret shop/database\".", valueName: "text"))
+    @Option(
+        help: ArgumentHelp(
+            "Export only this key, or a Kubernetes object such as \"secret shop/database\"; can be repeated.",
+            valueName: "text"))
     var key: [String] = []
 
     @Option(
@@ -55,7 +60,7 @@ struct SnapshotExportCommand: ReportingCommand {
 
     func record(_ output: CommandOutput) async throws(SessionFailure) -> KeyExportRecord {
         let source = try backups.source(file, output)
-        let (address, places, help) = (BackupAddress(new: to), source.reader.places, "name another file with --to")
+        let (address, places, help) = (BackupAddress(new: to), source.reader.places, "specify another file with --to")
         let backup = try await output.open(source)
         do throws(BackupProblem) { try await places.check(address, replacing: false) } catch {
             throw SessionFailure(writing: StepFailure(error), help: help)
@@ -81,7 +86,7 @@ struct SnapshotExportCommand: ReportingCommand {
             }
         } catch { throw SessionFailure(writing: error, help: help) }
         if let warning = address.warning(encryptedFor: []) {
-            output.warn("\(warning); snapshot export does not encrypt, so use the program age for that")
+            output.warn("\(warning); snapshot export does not encrypt, so encrypt the file with age afterwards")
         }
         return KeyExportRecord(path: to, source: file, keys: keys.count, revision: revision)
     }

@@ -13,7 +13,7 @@ import SystemTools
 struct SnapshotRestoreCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "restore",
-        abstract: "Write the data folder of a member, or of several, from a snapshot.",
+        abstract: "Restore a snapshot into the data directories of one or more members.",
         discussion: """
             Examples:
               etcd-playbook snapshot restore backup.db --data-dir new --bump-revision auto
@@ -23,19 +23,20 @@ struct SnapshotRestoreCommand: AsyncParsableCommand {
               etcd-playbook snapshot restore backup.db --all-members --data-dir restored \\
                 --initial-cluster m1=https://a:2380,m2=https://b:2380,m3=https://c:2380
 
-            The flags mean what they mean to etcdutl. Without --initial-cluster, the members have the names and addresses \
-            that the snapshot has for them; if it has several, and you choose none, the result is a cluster of one member \
-            named default. On each host of a cluster, use the same snapshot and the same flags, except for \
-            --name. The snapshot and the folders are checked first, and nothing remains of a restore that fails. \
-            If the etcd of this host reads another data directory, the result says which: Debian's package reads \
-            /var/lib/etcd/default, and kubeadm /var/lib/etcd.
+            The flags have the same meaning as in etcdutl. Without --initial-cluster, the member names and addresses \
+            come from the snapshot. If the snapshot lists several members and you select none of them, the result is a \
+            single-member cluster whose member is named default. On each host of a cluster, use the same snapshot and \
+            the same flags, except for --name. The snapshot and the directories are checked first, and a failed \
+            restore leaves no files behind. The command warns you if etcd on this host is configured with a different \
+            data directory. Debian's package uses /var/lib/etcd/default, and kubeadm uses /var/lib/etcd.
 
-            Of a folder or a continuous backup, it says which backup it has chosen. If that is doubtful, it asks at a \
-            terminal, and warns otherwise, even with --quiet.
+            For a directory or a continuous backup, the command prints which backup it selected. If the selection is \
+            ambiguous, it asks for confirmation at a terminal. Without a terminal, it prints a warning, even with \
+            --quiet.
 
-            Exit codes: 0 restored, 1 the snapshot is damaged, 3 refused, 64 wrong flags, 66 the snapshot cannot be read, \
-            73 the folder or standard output cannot be written. Except with 0, no data was written, unless only \
-            standard output failed.
+            Exit codes: 0 restored, 1 the snapshot is corrupt, 3 refused, 64 wrong flags, 66 the snapshot cannot be \
+            read, 73 the directory or standard output cannot be written. After an error, no data has been written, \
+            unless the error was about standard output.
             """
     )
 
@@ -66,7 +67,7 @@ struct SnapshotRestoreCommand: AsyncParsableCommand {
             for doubt in backup.choice?.doubts ?? [] where output.isQuiet { output.warnEvenIfQuiet(doubt.text) }
             if backup.choice?.doubts.isEmpty == false, output.environment.inputIsTerminal,
                 output.environment.errorIsTerminal,
-                !["y", "yes"].contains(TerminalQuestion.ask("Restore this one? [y/N]", output.console)?.lowercased())
+                !["y", "yes"].contains(TerminalQuestion.ask("Restore this backup? [y/N]", output.console)?.lowercased())
             {
                 throw SessionFailure(
                     .refused, "nothing was restored", help: "etcd-playbook snapshot list \(file) shows what is stored")
@@ -92,7 +93,7 @@ struct SnapshotRestoreCommand: AsyncParsableCommand {
         switch host.member {
         case .value(let settings): return settings.objection(toRestoringInto: record.members[0].dataDir)
         case .unreadable(let reason):
-            return "it is unknown whether the etcd of this host reads this directory: \(reason)"
+            return "it is unknown whether etcd on this host reads this directory: \(reason)"
         case .absent: return nil
         }
     }
@@ -103,35 +104,38 @@ struct RestoredMemberOptions: ParsableArguments {
     @Option(help: ArgumentHelp("The member to restore. Not needed if the cluster has only one.", valueName: "name"))
     var name: String?
 
-    @Flag(help: "Restore every member of --initial-cluster, each into a folder NAME.etcd in --data-dir.")
+    @Flag(help: "Restore every member of --initial-cluster, each into a directory NAME.etcd in --data-dir.")
     var allMembers = false
 
     @Option(
         help: ArgumentHelp(
-            "The data folder to write; otherwise NAME.etcd. It must be empty or missing.", valueName: "path"),
+            "The data directory to write (default: NAME.etcd). It must be empty or missing.", valueName: "path"),
         completion: .directory, transform: pathOption)
     var dataDir: String?
 
     @Option(
-        help: ArgumentHelp("The folder for the write-ahead log; otherwise in the data folder.", valueName: "path"),
+        help: ArgumentHelp(
+            "The directory for the write-ahead log (default: inside the data directory).", valueName: "path"),
         completion: .directory, transform: pathOption)
     var walDir: String?
 
     @Option(
         help: ArgumentHelp(
-            "All members of the new cluster, with their peer URLs; otherwise those of the snapshot.",
+            "All members of the new cluster, with their peer URLs; by default the members in the snapshot.",
             valueName: "name=url,…"))
     var initialCluster: String?
 
     @Option(
         help: ArgumentHelp(
-            "Keeps clusters with equal URLs apart; otherwise a new one, so that old members cannot join.",
+            "The cluster token. By default, a new token is generated, so that old members cannot join.",
             valueName: "text"))
     var initialClusterToken: String?
 
     @Option(
         help: ArgumentHelp(
-            "The peer URLs of the member. Not needed: --initial-cluster has them.", valueName: "url,…"))
+            """
+            The peer URLs of the member. Optional, because --initial-cluster already contains them.
+            """, valueName: "url,…"))
     var initialAdvertisePeerUrls: String?
 
     func validate() throws {
@@ -174,19 +178,20 @@ struct RestoreFlags: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             """
-            Raise the revision, so that it does not go back for clients of the old cluster. With auto, it becomes higher \
-            than all that clients have seen, also if the cluster was restored before; this is the default if the snapshot \
-            has the keys of Kubernetes, and all members are restored at once.
+            Bump the revision, so that it does not go backwards for clients of the old cluster. auto chooses a \
+            revision higher than any that clients have seen, even if the cluster was restored before. auto is the \
+            default if the snapshot contains Kubernetes objects and all members are restored at once.
             """, valueName: "auto|number"))
     var bumpRevision: RevisionOption?
 
-    @Flag(help: "Tell watchers of the old cluster to read again. Required with --bump-revision NUMBER.")
+    @Flag(
+        help: "Mark the restored revision as compacted, so that watchers resync. Required with --bump-revision NUMBER.")
     var markCompacted = false
 
-    @Flag(help: "Accept a file without a digest, such as a copy of a stopped member's database, or with a wrong one.")
+    @Flag(help: "Accept a file whose checksum is missing or wrong, such as a copy of a stopped member's database.")
     var skipHashCheck = false
 
-    @Flag(help: "Restore what can be read of a damaged snapshot, and list what is lost.")
+    @Flag(help: "Restore what can be read of a corrupt snapshot, and list what is lost.")
     var salvage = false
 
     @Flag(help: "Disable authentication in the new cluster, for example if the password of root is lost.")

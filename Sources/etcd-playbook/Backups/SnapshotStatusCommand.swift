@@ -10,7 +10,7 @@ import PlaybookReports
 struct SnapshotStatusCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "status",
-        abstract: "Show what a snapshot contains, or the data folder of a stopped member.",
+        abstract: "Show the contents of a snapshot, or of a stopped member's data directory.",
         discussion: """
             Examples:
               etcd-playbook snapshot status backup.db
@@ -18,11 +18,12 @@ struct SnapshotStatusCommand: ReportingCommand {
               etcd-playbook snapshot status /var/lib/etcd
               etcd-playbook snapshot status s3://backups/etcd.db.age --decrypt-with age.key
 
-            The whole file is read and checked, and nothing is changed. It can be compressed with gzip, zstd or zip. In the \
-            data folder of a stopped member, the write-ahead log is read, too. The hash is the one that etcdutl shows.
+            The whole file is read and checked, and nothing is changed. It can be compressed with gzip, zstd or zip. \
+            In the data directory of a stopped member, the write-ahead log is read, too. The hash is the same as in \
+            etcdutl snapshot status.
 
-            Exit codes: 0 the file is good, 1 it is damaged or does not match its digest, 3 a running member uses it, 66 \
-            it cannot be read, 73 no room (TMPDIR) to decompress it.
+            Exit codes: 0 the file is valid, 1 it is corrupt or does not match its checksum, 3 a running member uses \
+            it, 66 it cannot be read, 73 no space (TMPDIR) to decompress it.
             """
     )
 

@@ -9,24 +9,26 @@ import PlaybookReports
 struct SnapshotVerifyCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "verify",
-        abstract: "Check snapshots: their digests, every page and every item, and that no change is missing.",
+        abstract: "Verify the checksum and integrity of snapshots.",
         discussion: """
             Examples:
               etcd-playbook snapshot verify backup.db
               etcd-playbook snapshot verify /var/backups/etcd
               etcd-playbook snapshot verify s3://backups/nightly/
 
-            In a folder, all snapshots are checked, also compressed ones, and all files whose names end in .db. The data \
-            folder of a stopped member is checked as one snapshot. A file without a digest, such as a copy of a member's \
-            database, can still be good. Of a continuous backup, the newest moment is restored and checked; it is bad \
-            if later changes are stored and cannot be used.
+            The command reads every page and every key, and checks that no revision is missing. In a directory, it \
+            checks all snapshots, compressed or not, and all files whose names end in .db. The data directory of a \
+            stopped member is checked as one snapshot. A file without a checksum, such as a copy of a member's \
+            database, can still be valid. For a continuous backup, the latest point in time is restored and checked. \
+            The check fails if the backup contains later changes that cannot be restored.
 
-            Exit codes: 0 all files are good, 1 a file is damaged, 3 a running member uses a file, 66 a file cannot be \
-            read, or a folder has none, 73 no room (TMPDIR) to decompress a file.
+            Exit codes: 0 all files are valid, 1 a file is corrupt, 3 a running member uses a file, 66 a file cannot \
+            be read, or a directory contains no backup, 73 no space (TMPDIR) to decompress a file.
             """
     )
 
-    @ArgumentParser.Argument(help: "Files, or folders with files.", completion: .file(), transform: backupOption)
+    @ArgumentParser.Argument(
+        help: "The snapshot files, or directories that contain them.", completion: .file(), transform: backupOption)
     var files: [String]
 
     @OptionGroup

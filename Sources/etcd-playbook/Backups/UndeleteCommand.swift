@@ -9,7 +9,7 @@ import PlaybookRecord
 struct UndeleteCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "undelete",
-        abstract: "List deleted and overwritten keys, and bring them back.",
+        abstract: "List deleted and overwritten keys, and restore them.",
         discussion: """
             Examples:
               etcd-playbook undelete
@@ -20,48 +20,56 @@ struct UndeleteCommand: AsyncParsableCommand {
                 --from s3://backups/etcd/prod/
 
             The keys come from the cluster's own history, which goes back to the last compaction, or from a backup: a \
-            snapshot, a folder with snapshots, or a continuous backup. At a terminal you choose from the list, \
+            snapshot, a directory with snapshots, or a continuous backup. At a terminal you choose from the list, \
             see the plan, and confirm it. Nothing else is changed.
 
-            The command proposes the revision before the last accident, prints it with the other candidates, and \
-            restores the keys as they were then. --revision, --at or a named snapshot choose another state. etcd \
-            records no times, so --at needs --from. --since reaches several accidents, and a key that you name gets \
-            the value that it lost last. Released locks, and keys whose lease has ended, come back only if you name them.
+            The command looks for the most recent burst of deletions, and proposes to restore the keys as they were \
+            just before it. It also lists other candidate revisions. To choose another point in time, use --revision \
+            or --at, or pass a snapshot file. etcd does not record times, so --at needs --from. With --since, the \
+            command includes all deletions since then. If you specify a key, it gets the last value that it lost. \
+            Released locks and keys with an expired lease are restored only if you specify them.
 
-            Exit codes: as with run, and 1 if a named key did not come back. If the keys are only listed, 0.
+            Exit codes: the same as for run, and 1 if a key that you specified was not restored. Listing keys exits \
+            with 0.
             """
     )
 
-    @ArgumentParser.Argument(help: "The keys to bring back, or an object of Kubernetes, as in: secret shop/database")
+    @ArgumentParser.Argument(help: "The keys to restore, or a Kubernetes object, such as: secret shop/database")
     var keys: [String] = []
 
     @Option(
         help: ArgumentHelp(
-            "Only keys that begin like this; also \"secret shop\" or \"namespace shop\".", valueName: "text"))
+            """
+            Filter by key prefix, or by Kubernetes kind and namespace, such as \"secret shop\" or \"namespace shop\".
+            """, valueName: "text"))
     var prefix: String?
 
     @Option(
-        help: ArgumentHelp("The backup to read, or a folder with backups.", valueName: "path"), completion: .file(),
+        help: ArgumentHelp("The backup to read, or a directory with backups.", valueName: "path"), completion: .file(),
         transform: backupOption)
     var from: String?
 
     @Option(
         help: ArgumentHelp(
-            "Propose all that was lost since a revision; with --from, also since a time, or for a duration such as 2h.",
+            """
+            Propose all keys lost since this revision. With --from, you can also pass a time, or a duration such as \
+            2h.
+            """,
             valueName: "when"),
         transform: sinceOption)
     var since: Since?
 
-    @Flag(help: "Only show the plan for the named or proposed keys.")
+    @Flag(help: "Only show the plan for the specified or proposed keys.")
     var dryRun = false
 
-    @Flag(name: [.customLong("yes"), .customShort("y")], help: "Bring back the named or proposed keys without asking.")
+    @Flag(
+        name: [.customLong("yes"), .customShort("y")], help: "Restore the specified or proposed keys without asking.")
     var yes = false
 
-    @Flag(help: "Also replace named keys that exist with another value.")
+    @Flag(help: "Also overwrite specified keys that exist with a different value.")
     var overwrite = false
 
-    @Flag(help: "Give each key the lease that it had, or a new one like it.")
+    @Flag(help: "Attach each key to its original lease, or to a new lease with the same TTL.")
     var leases = false
 
     @Option(help: ArgumentHelp("How many keys to list.", valueName: "number"))
@@ -80,14 +88,14 @@ struct UndeleteCommand: AsyncParsableCommand {
     var options: RunOutputOptions
 
     func validate() throws {
-        guard prefix == nil || keys.isEmpty else { throw ValidationError("name keys or --prefix, not both") }
+        guard prefix == nil || keys.isEmpty else { throw ValidationError("specify keys or --prefix, not both") }
         guard !yes || prefix != nil || !keys.isEmpty else {
-            throw ValidationError("--yes needs the keys to bring back, or --prefix")
+            throw ValidationError("--yes needs the keys to restore, or --prefix")
         }
         guard !keys.contains("") else { throw ValidationError("a key must not be empty") }
         guard from != nil || backups.at == nil else {
             throw ValidationError(
-                "etcd's own history has no times; use --revision instead of --at, or name a backup with --from")
+                "etcd's own history has no times; use --revision instead of --at, or pass a backup with --from")
         }
         if since != nil, backups.moment != nil || !keys.isEmpty {
             throw ValidationError(
@@ -95,7 +103,7 @@ struct UndeleteCommand: AsyncParsableCommand {
         }
         if case .time? = since, from == nil {
             throw ValidationError(
-                "etcd's own history has no times; give --since a revision, or name a backup with --from")
+                "etcd's own history has no times; give --since a revision, or pass a backup with --from")
         }
         if dryRun { try options.refuseFiguresOfPlan() }
         guard (1...100_000).contains(limit) else { throw ValidationError("--limit takes 1 to 100000") }

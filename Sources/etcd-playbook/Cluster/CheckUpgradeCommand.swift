@@ -19,22 +19,24 @@ struct CheckUpgradeCommand: AsyncParsableCommand {
               etcd-playbook check-upgrade --to 3.5.30
               etcd-playbook check-upgrade --kubernetes 1.36
 
-            With --kubernetes, it also says which etcd belongs to that release, and what to upgrade in which order.
+            With --kubernetes, the command also shows the etcd version for that Kubernetes release, and the upgrade \
+            order.
 
-            Each member sends its database, which is kept in a temporary file (TMPDIR) while it is read: some errors are \
-            only there. Before 3.7, the check may also read the list of alarms up to 10,000 times, so that the members \
-            write a raft snapshot; "etcd-playbook explain check-upgrade" says why. No data changes.
+            Each member sends its database, which is kept in a temporary file (TMPDIR) while it is read, because some \
+            problems are visible only in the database. Before 3.7, the check may also read the list of alarms up to \
+            10,000 times, so that the members write a raft snapshot; "etcd-playbook explain check-upgrade" says why. \
+            No data changes.
 
-            Exit codes: 0 nothing prevents the upgrade, 1 something does, 69 no member answers, 77 login refused, 78 \
-            wrong configuration.
+            Exit codes: 0 nothing prevents the upgrade, 1 something does, 69 no member responds, 77 access denied, 78 \
+            invalid configuration.
             """
     )
 
-    @Option(help: ArgumentHelp("The release to upgrade to, such as 3.6 or 3.6.11.", valueName: "release"))
+    @Option(help: ArgumentHelp("The version to upgrade to, such as 3.6 or 3.6.11.", valueName: "release"))
     var to: String?
 
     @Option(
-        help: ArgumentHelp("Check for an upgrade to this release of Kubernetes, such as 1.36.", valueName: "release"))
+        help: ArgumentHelp("Check for an upgrade to this Kubernetes version, such as 1.36.", valueName: "release"))
     var kubernetes: String?
 
     @OptionGroup(title: "Connection")
@@ -48,14 +50,14 @@ struct CheckUpgradeCommand: AsyncParsableCommand {
 
     func validate() throws {
         guard (to == nil) != (kubernetes == nil) else {
-            throw ValidationError("write either --to and a release of etcd, or --kubernetes and one of Kubernetes")
+            throw ValidationError("pass either --to with an etcd version, or --kubernetes with a Kubernetes version")
         }
         if let to, TargetRelease(to) == nil {
-            throw ValidationError("\"\(to)\" is not a release of etcd; write for example --to 3.6 or --to 3.6.11")
+            throw ValidationError("\"\(to)\" is not an etcd version; write for example --to 3.6 or --to 3.6.11")
         }
         if let kubernetes, KubernetesRelease(kubernetes) == nil {
             throw ValidationError(
-                "\"\(kubernetes)\" is not a release of Kubernetes that etcd-playbook knows: \(KubernetesRelease.known)")
+                "\"\(kubernetes)\" is not a Kubernetes version that etcd-playbook knows: \(KubernetesRelease.known)")
         }
     }
 
@@ -89,7 +91,7 @@ struct CheckUpgradeCommand: AsyncParsableCommand {
             kubernetes?.distribution = distribution
             var target = to.flatMap { TargetRelease($0) }
             if let kubernetes { target = kubernetes.target(for: try await reader.view()) }
-            guard let target else { throw StepFailure(.failed, "there is no release to check for") }
+            guard let target else { throw StepFailure(.failed, "there is no version to check for") }
             let facts = try await output.showing("Checking the members") { () throws(StepFailure) in
                 var facts = try await UpgradeFacts.read(to: target, reader)
                 (facts.distribution, facts.local) = (distribution, output.environment.member)

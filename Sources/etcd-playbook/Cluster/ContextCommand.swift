@@ -8,9 +8,10 @@ import PlaybookReports
 struct ContextCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "context",
-        abstract: "Choose one of your clusters by name.",
+        abstract: "List, show and select named cluster connections.",
         discussion: """
-            The clusters are in contexts.yaml, in the folder XDG_CONFIG_HOME/etcd-playbook or ~/.config/etcd-playbook.
+            The clusters are in contexts.yaml, in the directory XDG_CONFIG_HOME/etcd-playbook or \
+            ~/.config/etcd-playbook.
             """,
         subcommands: [ContextListCommand.self, ContextUseCommand.self, ContextShowCommand.self])
 }
@@ -19,7 +20,7 @@ struct ContextCommand: AsyncParsableCommand {
 struct ContextListCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "list",
-        abstract: "List your contexts. The current one has a star.",
+        abstract: "List your contexts. The current context is marked with an asterisk.",
         discussion: """
             Examples:
               etcd-playbook context list
@@ -49,7 +50,7 @@ struct ContextUseCommand: AsyncParsableCommand {
             Examples:
               etcd-playbook context use production
 
-            Commands use this cluster if no flag, no variable and no playbook names another one.
+            Commands use this cluster unless a flag, an environment variable or the playbook specifies another cluster.
 
             Exit codes: 0 chosen, 73 the choice cannot be written, 78 there is no such context.
             """
@@ -81,7 +82,7 @@ struct ContextShowCommand: AsyncParsableCommand {
             """
     )
 
-    @ArgumentParser.Argument(help: "The name of the context; the current one by default.", completion: .contextName)
+    @ArgumentParser.Argument(help: "The name of the context (default: the current context).", completion: .contextName)
     var name: String?
 
     @OptionGroup(title: "Output")

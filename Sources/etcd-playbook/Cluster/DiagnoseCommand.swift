@@ -19,24 +19,27 @@ struct DiagnoseCommand: ReportingCommand {
               etcd-playbook diagnose --etcd-config /etc/default/etcd
               etcd-playbook diagnose --log m1.log --log m2.log --log m3.log.gz
 
-            It observes the members for ten seconds, and changes no data. On the host of a member, it first reads that \
-            member's log, and compares its flags, ports and data directory with the member list. With --log alone, it \
-            reads those logs and contacts no cluster. "etcd-playbook explain causes" lists what it can find.
+            The command observes the members for ten seconds, and changes no data. On the host of a member, it first \
+            reads that member's log, and compares its flags, ports and data directory with the member list. With --log \
+            alone, it reads those logs and contacts no cluster. "etcd-playbook explain causes" lists what it can find.
 
-            Exit codes: 0 no problem was found, 1 one was, 69 no member answers, 77 login refused, 78 wrong \
+            Exit codes: 0 no problem was found, 1 one was, 69 no member responds, 77 access denied, 78 invalid \
             configuration.
             """
     )
 
     @Option(
         name: .customLong("for"),
-        help: ArgumentHelp("How long to observe, in whole periods of 10s.", valueName: "duration"),
+        help: ArgumentHelp("How long to observe the cluster, in multiples of 10s.", valueName: "duration"),
         transform: durationOption)
     var length: PlaybookDuration?
 
     @Option(
         help: ArgumentHelp(
-            "The settings of this host's member: a static pod, a unit of systemd, ETCD_ variables, or etcd's YAML.",
+            """
+            The etcd configuration on this host: a static pod manifest, a systemd unit, an environment file, or etcd's \
+            YAML file.
+            """,
             valueName: "file"), completion: .file(), transform: pathOption)
     var etcdConfig: String?
 

@@ -20,7 +20,7 @@ struct HealthCommand: AsyncParsableCommand {
               etcd-playbook health --context 'prod-*'
 
             Exit codes: 0 every member is healthy and no alarm is raised, 1 otherwise, 3 a member is older than \
-            reject-old-cluster allows, 69 no member answers, 77 login refused, 78 wrong configuration.
+            reject-old-cluster allows, 69 no member responds, 77 access denied, 78 invalid configuration.
             """
     )
 

@@ -25,8 +25,8 @@ struct LockShowCommand: AsyncParsableCommand {
               etcd-playbook lock show --endpoints http://127.0.0.1:2379
               etcd-playbook lock show --format json
 
-            Exit codes: 0 shown, whether or not it is held, 69 no member answers, 77 login refused or the key cannot be \
-            read, 78 wrong configuration.
+            Exit codes: 0 shown, whether or not it is held, 69 no member responds, 77 access denied or the key cannot \
+            be read, 78 invalid configuration.
             """
     )
 
@@ -73,15 +73,18 @@ struct LockBreakCommand: AsyncParsableCommand {
               etcd-playbook lock break 20261121T030405Z-8f3a
 
             If the run is still alive, it notices and stops at its next safe point. The lock of a dead run expires by itself \
-            after its time to live; resume takes over the lock of its own run.
+            after its time to live; resume takes over the lock of the run that it continues.
 
             Exit codes: 0 no run holds the lock any more, 3 another run holds it, 5 the removal was sent and the response was \
-            lost, 69 no member answers, 77 login refused or the key cannot be written, 78 wrong configuration.
+            lost, 69 no member responds, 77 access denied or the key cannot be written, 78 invalid configuration.
             """
     )
 
     @ArgumentParser.Argument(
-        help: "The id of the run that holds the lock, as lock show prints it; the key itself if no run created it.",
+        help: """
+            The ID of the run that holds the lock, as printed by lock show. If the key was not created by a run, pass \
+            the key instead.
+            """,
         completion: .runID)
     var id: String
 
@@ -141,6 +144,6 @@ extension StepFailure {
                 help: "find out who created it; if it is not needed, run: etcd-playbook lock break \(key)")
         }
         return StepFailure(
-            .refused, "the lock is held by \(holder.words)", help: "to remove its lock, give the id of that run")
+            .refused, "the lock is held by \(holder.words)", help: "to remove its lock, give the ID of that run")
     }
 }

@@ -19,16 +19,16 @@ struct SandboxCommand: AsyncParsableCommand {
               etcd-playbook sandbox --members 1 -- sh -c 'etcdctl put greeting hello'
               etcd-playbook sandbox --tls --members 1 -- etcdctl endpoint health
 
-            Without a command, the cluster runs until Ctrl-C. With one, the command gets ETCDCTL_ENDPOINTS, with --tls also \
-            ETCDCTL_CACERT, ETCDCTL_CERT and ETCDCTL_KEY, and the sandbox exits with its code. Data and processes are \
-            removed at the end.
+            Without a command, the cluster runs until you press Ctrl-C. If you pass a command, it runs with \
+            ETCDCTL_ENDPOINTS set, and the sandbox exits with the command's exit code. With --tls, ETCDCTL_CACERT, \
+            ETCDCTL_CERT and ETCDCTL_KEY are set too. Data and processes are removed at the end.
             """
     )
 
     @Option(help: "The number of members.")
     var members = 3
 
-    @Option(help: ArgumentHelp("The etcd program to run; the one on PATH by default.", valueName: "path"))
+    @Option(help: ArgumentHelp("The etcd binary to run (default: etcd on PATH).", valueName: "path"))
     var etcd: String?
 
     @Option(

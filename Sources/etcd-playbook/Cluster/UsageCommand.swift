@@ -11,7 +11,7 @@ import PlaybookReports
 struct UsageCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "usage",
-        abstract: "Show which keys fill the database of a cluster, or a snapshot.",
+        abstract: "Show which keys use the most space in a cluster or a snapshot.",
         discussion: """
             Examples:
               etcd-playbook usage --endpoints http://127.0.0.1:2379
@@ -22,8 +22,8 @@ struct UsageCommand: ReportingCommand {
             Without a file, a member sends its database, which is kept in a temporary file (TMPDIR) while it is read. \
             Nothing is changed.
 
-            Exit codes: 0 shown, 1 the snapshot is damaged, 3 a running member uses the file, 66 it cannot be read, \
-            69 no member answers, 73 no room for the temporary file, 77 login refused, 78 wrong configuration.
+            Exit codes: 0 shown, 1 the snapshot is corrupt, 3 a running member uses the file, 66 it cannot be read, \
+            69 no member responds, 73 no space for the temporary file, 77 access denied, 78 invalid configuration.
             """
     )
 
@@ -33,7 +33,9 @@ struct UsageCommand: ReportingCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Only keys that begin like this; also \"secret shop\" or \"namespace shop\".", valueName: "text"))
+            """
+            Filter by key prefix, or by Kubernetes kind and namespace, such as \"secret shop\" or \"namespace shop\".
+            """, valueName: "text"))
     var prefix = ""
 
     @Option(

@@ -14,13 +14,13 @@ struct BackupOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Use the state at this time, as 2026-12-24T02:15:00Z or \"10m ago\"; needs a continuous backup.",
+            "Use the data as of this time, such as 2026-12-24T02:15:00Z or \"10m ago\". Requires a continuous backup.",
             valueName: "time"), transform: timeOption)
     var at: Timestamp?
 
     @Option(
         help: ArgumentHelp(
-            "Use the state after this revision; a backup must be a continuous one for that.", valueName: "number"))
+            "Use the data as of this revision. For a backup, this requires a continuous backup.", valueName: "number"))
     var revision: Int64?
 
     func validate() throws {
@@ -55,12 +55,12 @@ struct DecryptionOptions: ParsableArguments {
         }
         guard let text else {
             guard AgeSecrets.occur(in: keyFile) else {
-                let reason = isRegularFile(keyFile) ? "cannot be read by this user" : "does not exist, or is no file"
+                let reason = isRegularFile(keyFile) ? "cannot be read by this user" : "does not exist, or is not a file"
                 throw SessionFailure(.inputMissing, "\(keyFile) \(reason)", help: "check --decrypt-with")
             }
             throw SessionFailure(
                 .inputMissing, "--decrypt-with takes the path of a file, not the secret key itself",
-                help: "write the key to a file that only you can read, and remove it from the history of your shell")
+                help: "write the key to a file that only you can read, and remove it from your shell history")
         }
         let reader: BackupReader
         do throws(BackupProblem) {
@@ -93,4 +93,4 @@ func backupOption(_ text: String) throws -> String {
 
 /// What each command says about the address of a backup.
 let backupHelp: ArgumentHelp =
-    "A snapshot, the data folder of a stopped member, a folder of snapshots, or a continuous backup."
+    "A snapshot, the data directory of a stopped member, a directory of snapshots, or a continuous backup."

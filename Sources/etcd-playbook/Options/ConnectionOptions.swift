@@ -20,13 +20,13 @@ struct ConnectionOptions: ParsableArguments {
 
     @Option(
         help: .rare(
-            "Read the connection from a file in clientv3's format; the playbook must not set a cluster then.",
+            "Read the connection from a file in clientv3's format. The playbook must then have no cluster section.",
             valueName: "file"), completion: .file(), transform: pathOption)
     var cluster: String?
 
     @Option(
         help: ArgumentHelp(
-            "Use this cluster of your contexts.yaml; run and plan take several names, separated by commas.",
+            "Use this context from your contexts.yaml. run and plan accept several names, separated by commas.",
             valueName: "name"), completion: .contextName)
     var context: String?
 
@@ -35,23 +35,23 @@ struct ConnectionOptions: ParsableArguments {
     var singleContext: String?
 
     @Option(
-        help: ArgumentHelp("The CA certificates to trust, PEM.", valueName: "file"), completion: .file(),
+        help: ArgumentHelp("The CA certificates to trust, in PEM format.", valueName: "file"), completion: .file(),
         transform: pathOption)
     var cacert: String?
 
     @Option(
-        help: ArgumentHelp("The client's certificate, PEM.", valueName: "file"), completion: .file(),
+        help: ArgumentHelp("The client certificate, in PEM format.", valueName: "file"), completion: .file(),
         transform: pathOption)
     var cert: String?
 
     @Option(
-        help: ArgumentHelp("The key of the client's certificate, PEM.", valueName: "file"), completion: .file(),
+        help: ArgumentHelp("The key of the client certificate, in PEM format.", valueName: "file"), completion: .file(),
         transform: pathOption)
     var key: String?
 
     @Option(
         help: ArgumentHelp(
-            "The user to log in as; the password comes from ETCDCTL_PASSWORD, or is asked for.", valueName: "name"))
+            "The user to log in as. The password is read from ETCDCTL_PASSWORD, or from a prompt.", valueName: "name"))
     var user: String?
 
     @Option(help: .rare("The name expected in the servers' certificates.", valueName: "name"))

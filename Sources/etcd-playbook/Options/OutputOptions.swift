@@ -31,7 +31,7 @@ struct ResultOptions: ParsableArguments {
     @Option(
         name: .customLong("report"),
         help: ArgumentHelp(
-            "Write the result to a file as well; may be repeated. The formats are \(ReportFormat.ofRecords.names).",
+            "Write the result to a file as well; can be repeated. The formats are \(ReportFormat.ofRecords.names).",
             valueName: "format=path"), transform: ReportTarget.ofResult)
     var reports: [ReportTarget] = []
 
@@ -55,7 +55,7 @@ struct RunOutputOptions: ParsableArguments {
         name: .customLong("report"),
         help: ArgumentHelp(
             """
-            Write a report to a file as well; may be repeated. The formats are \
+            Write a report to a file as well; can be repeated. The formats are \
             \(ReportFormat.ofRuns.names).
             """,
             valueName: "format=path"), transform: ReportTarget.ofRun)
@@ -67,7 +67,7 @@ struct RunOutputOptions: ParsableArguments {
         completion: .file(), transform: pathOption)
     var events: String?
 
-    @Option(help: .rare("The CI system to write extra output for: annotations and a job summary on GitHub."))
+    @Option(help: .rare("Write extra output for this CI system. On GitHub, this adds annotations and a job summary."))
     var ci = CIChoice.auto
 
     @Option(help: .rare("How to show progress on standard error."))

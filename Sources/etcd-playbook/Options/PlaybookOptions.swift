@@ -24,7 +24,7 @@ struct PlaybookOptions: ParsableArguments {
         completion: .stepName)
     var skip: [String] = []
 
-    @Flag(help: "Allow the commands of the playbook: those that restart members, and those that print secrets.")
+    @Flag(help: "Allow the playbook to run its commands, such as commands that restart members or print secrets.")
     var allowCommand = false
 
     @Flag(help: .rare("Allow passwords written in the playbook. For sandboxes and tests only."))

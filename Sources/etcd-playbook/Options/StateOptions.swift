@@ -6,7 +6,9 @@ import PlaybookJobs
 struct StateOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "The folder of the journals; XDG_STATE_HOME/etcd-playbook by default.", valueName: "folder"),
+            """
+            The state directory, which holds the journals (default: XDG_STATE_HOME/etcd-playbook).
+            """, valueName: "folder"),
         completion: .directory, transform: pathOption)
     var stateDir: String?
 

@@ -16,12 +16,12 @@ struct DoCommand: AsyncParsableCommand {
               etcd-playbook do member-list --endpoints http://127.0.0.1:2379
               etcd-playbook do restart -- ssh {host} sudo systemctl restart etcd
 
-            The action has the same plan, guards, lock and journal as in a playbook. Its arguments are those that \
-            etcd-playbook explain ACTION lists, and show-values and timeout. Write several values as a,b or [a, b]. \
-            As in a playbook, ${{ begins an expression; write $${{ for these characters. The words after -- are the \
-            command of restart, member-add or rebuild.
+            The action has the same plan, guards, lock and journal as in a playbook. To list its arguments, run \
+            etcd-playbook explain ACTION. You can also set show-values and timeout. Write several values as a,b or [a, \
+            b]. As in a playbook, ${{ begins an expression; write $${{ for these characters. The words after -- are \
+            the command of restart, member-add or rebuild.
 
-            Exit codes: those of run.
+            Exit codes: the same as for run.
             """
     )
 
@@ -60,7 +60,7 @@ struct DoCommand: AsyncParsableCommand {
             let settings = try arguments.dropLast(isCommand ? last.count : 0).map { word in
                 do { return try InputSetting(word) } catch {
                     let hint = action == "restart" ? "; a command comes after --" : SingleStep.example(of: action)
-                    throw ValidationError("\"\(word)\" is no argument: write the name, = and its value\(hint)")
+                    throw ValidationError("\"\(word)\" is not an argument: write the name, = and its value\(hint)")
                 }
             }
             guard !isCommand || !last.contains("--dry-run") else {
@@ -95,10 +95,11 @@ struct SnapshotSaveCommand: AsyncParsableCommand {
               etcd-playbook snapshot save s3://backups/etcd/today.db compress=true
               etcd-playbook snapshot save backup.db encrypt-for="$(age-keygen -y age.key)"
 
-            The snapshot is verified before the file appears. The arguments after the file are those of the action snapshot: \
-            etcd-playbook explain snapshot. With several contexts, write {context} in the name of the file.
+            The snapshot is verified before the file appears. After the file, you can pass any argument of the \
+            snapshot action; etcd-playbook explain snapshot lists them. With several contexts, write {context} in the \
+            name of the file.
 
-            Exit codes: those of run.
+            Exit codes: the same as for run.
             """
     )
 

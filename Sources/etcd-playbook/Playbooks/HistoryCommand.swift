@@ -9,7 +9,7 @@ import PlaybookReports
 struct HistoryCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "history",
-        abstract: "List the runs on this host, or show what one did.",
+        abstract: "List the runs on this host, or show the details of one run.",
         discussion: """
             Examples:
               etcd-playbook history
@@ -19,12 +19,12 @@ struct HistoryCommand: AsyncParsableCommand {
               etcd-playbook history --limit 5 --format json
               etcd-playbook history --prune --keep 50 --older-than 30d
 
-            Every run deletes journals of finished runs if there are more than 500. A run that was interrupted keeps \
-            its journal, so that it can be resumed. --prune deletes it if the same playbook has finished on the same \
-            cluster since then, and the outcome of each change is known.
+            Each run deletes the oldest journals of finished runs if there are more than 500. A run that was \
+            interrupted keeps its journal, so that it can be resumed. --prune deletes it if the same playbook has \
+            finished on the same cluster since then, and the outcome of each change is known.
 
-            Exit codes: 0 shown, 64 the id matches several runs, 66 the folder or the journal cannot be read, 73 a \
-            report cannot be written, 78 there is no folder to look in.
+            Exit codes: 0 shown, 64 the id matches several runs, 66 the directory or the journal cannot be read, 73 a \
+            report cannot be written, 78 there is no directory to look in.
             """
     )
 
@@ -44,7 +44,7 @@ struct HistoryCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Only runs on these contexts; patterns such as 'prod-*' work, too.", valueName: "names"))
     var context: String?
 
-    @Flag(help: "Delete journals that are too many or too old and not needed to resume a run.")
+    @Flag(help: "Delete old journals (see --keep and --older-than). Journals of resumable runs are kept.")
     var prune = false
 
     @Option(help: "With --prune: how many journals to keep; \(JournalLimits().most) by default.")
@@ -52,7 +52,7 @@ struct HistoryCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "With --prune: the greatest age of a journal; \(JournalLimits().days)d by default.",
+            "With --prune: the maximum age of a journal; \(JournalLimits().days)d by default.",
             valueName: "days"), transform: daysOption)
     var olderThan: Int?
 
@@ -63,7 +63,7 @@ struct HistoryCommand: AsyncParsableCommand {
     var options: OutputOptions
 
     func validate() throws {
-        if shown.id == nil, !shown.reports.isEmpty { throw ValidationError("--report needs the id of a run, or last") }
+        if shown.id == nil, !shown.reports.isEmpty { throw ValidationError("--report needs the ID of a run, or last") }
         if shown.id != nil, prune { throw ValidationError("--prune is for all runs: remove the id") }
         if shown.id != nil || prune, since != nil || failed || context != nil {
             throw ValidationError("--since, --failed and --context choose from the list: remove the id, or --prune")
@@ -141,7 +141,7 @@ struct ShowCommand: AsyncParsableCommand {
 
 /// The run to show from its journal, and the reports to write.
 struct ShownRun: ParsableArguments {
-    @Argument(help: "The id of a run, its first characters, or last.", completion: .runID)
+    @Argument(help: "The ID of a run, its first characters, or last.", completion: .runID)
     var id: String?
 
     @Option(
@@ -185,7 +185,7 @@ private func harmed(_ line: Int) -> String {
     "the journal is corrupt at line \(line); what the run did after that is not shown"
 }
 
-private let oldFigures = "a prometheus report describes the latest run, so it cannot be written for an earlier one"
+private let oldFigures = "a prometheus report describes the latest run, so it cannot be written for an earlier run"
 
 extension JournalSummary {
     /// The summary of a run from its journal.

@@ -11,7 +11,7 @@ import SystemTools
 struct InitCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "init",
-        abstract: "Write one of the shipped playbooks, to run or to edit.",
+        abstract: "Create a playbook from a built-in template.",
         discussion: """
             Examples:
               etcd-playbook init
@@ -22,10 +22,10 @@ struct InitCommand: AsyncParsableCommand {
             """
     )
 
-    @ArgumentParser.Argument(help: "The playbook. Without it, all are listed.")
+    @ArgumentParser.Argument(help: "The name of the template. If you omit it, all templates are listed.")
     var job: Starter?
 
-    @ArgumentParser.Argument(help: "The file to write; its name and .yaml by default, - for standard output.")
+    @ArgumentParser.Argument(help: "The file to write, or - for standard output (default: NAME.yaml).")
     var file: String?
 
     @concurrent func run() async throws {

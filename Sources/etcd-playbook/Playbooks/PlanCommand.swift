@@ -23,12 +23,12 @@ struct PlanCommand: AsyncParsableCommand {
               etcd-playbook plan --out reviewed.plan backup.yaml
 
             Exit codes: 0 planned, 1 a step would fail, 3 a guard would refuse, 65 the playbook is not valid, \
-            66 a file is missing, 69 the cluster cannot be reached, 77 login refused, 78 wrong configuration.
+            66 a file is missing, 69 the cluster cannot be reached, 77 access denied, 78 invalid configuration.
             """
     )
 
     @ArgumentParser.Argument(
-        help: "The playbook, or a folder of playbooks; - is standard input.", completion: .playbook)
+        help: "The playbook, or a directory of playbooks; - is standard input.", completion: .playbook)
     var file: String
 
     @Flag(help: "Do not contact the cluster or look up secrets.")
@@ -37,7 +37,7 @@ struct PlanCommand: AsyncParsableCommand {
     @Option(
         name: .customLong("against"),
         help: ArgumentHelp(
-            "Plan against a file of record-state, or a snapshot, instead of the cluster.", valueName: "file"),
+            "Plan against a file written by record-state, or a snapshot, instead of the cluster.", valueName: "file"),
         completion: .file(), transform: backupOption)
     var states: [String] = []
 
@@ -46,7 +46,7 @@ struct PlanCommand: AsyncParsableCommand {
     @OptionGroup(visibility: .hidden)
     var decryption: DecryptionOptions
 
-    @Flag(help: "Show the old and the new values of keys, not only those that are written in the playbook.")
+    @Flag(help: "Show the old and the new values of keys, not only the values that are written in the playbook.")
     var showValues = false
 
     @Flag(name: .customLong("detailed-exitcode"), help: "Exit with 2 if the playbook would change the cluster.")

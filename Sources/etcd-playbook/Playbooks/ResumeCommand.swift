@@ -19,34 +19,39 @@ struct ResumeCommand: AsyncParsableCommand {
               etcd-playbook resume 20261121T030405Z-8f3a
               etcd-playbook resume --assume done
 
-            Completed changes are not repeated. If a change was in progress, the cluster is checked for its result; if that \
-            does not settle it, the command stops with exit code 5, and you answer with --assume. The run continues \
-            with the playbook that it began with, on the same cluster. The flags of the run are taken from the journal; secrets are looked up \
-            again.
+            Completed changes are not repeated. If a change was in progress, the cluster is checked for its result; if \
+            the result is still unknown, the command exits with code 5. Check the cluster yourself, then resume with \
+            --assume. The run continues with the playbook that it began with, on the same cluster. The flags of the \
+            run are taken from the journal; secrets are looked up again.
 
-            Exit codes: those of run; 3 another playbook or cluster, 66 no such journal, 75 the run is still in progress, or \
-            another run holds the lock.
+            Exit codes: the same as for run, and 3 the playbook or the cluster is not the original, 66 no such \
+            journal, 75 the run is still in progress, or another run holds the lock.
             """
     )
 
     @ArgumentParser.Argument(
-        help: "The id of the run, or its first characters; the newest unfinished run by default.", completion: .runID)
+        help: "The ID of the run, or its first characters; the newest unfinished run by default.", completion: .runID)
     var id: String?
 
-    @Option(help: "How to treat a change whose outcome is unknown: done or undone.")
+    @Option(
+        help: "How to treat a change whose outcome is unknown: done if it was applied, undone if it was not applied.")
     var assume: Assumption?
 
-    @Option(help: ArgumentHelp("The playbook's name, to confirm its prompts in advance.", valueName: "name"))
+    @Option(
+        help: ArgumentHelp(
+            "Confirm the playbook's prompts in advance, by passing the playbook's name.", valueName: "name"))
     var confirm: String?
 
     @Option(
         name: .customLong("set"),
         help: ArgumentHelp(
-            "Set an input again that the journal does not hold; can be repeated.", valueName: "name=value"),
+            """
+            Set an input that was not stored in the journal because it contained a secret; can be repeated.
+            """, valueName: "name=value"),
         transform: InputSetting.init)
     var settings: [InputSetting] = []
 
-    @Flag(help: "Allow the commands of the playbook: those that restart members, and those that print secrets.")
+    @Flag(help: "Allow the playbook to run its commands, such as commands that restart members or print secrets.")
     var allowCommand = false
 
     @OptionGroup(title: "Limits")
@@ -82,7 +87,10 @@ struct ResumeCommand: AsyncParsableCommand {
             throw SessionFailure(
                 .refused, "run \(run) did not start, so there is nothing to resume",
                 help:
-                    "see why with etcd-playbook history \(run), then run the playbook again; to continue an earlier one, name its id"
+                    """
+                    see why with etcd-playbook history \(run), then run the playbook again; to resume an earlier run, \
+                    pass its ID
+                    """
             )
         }
         if history.end?.verdict == .done {
@@ -214,6 +222,6 @@ extension SessionFailure {
                 + "done"
             : nil
         return SessionFailure(
-            .inputMissing, "cannot change to the folder in which the run started: \(path)", help: help)
+            .inputMissing, "cannot change to the directory in which the run started: \(path)", help: help)
     }
 }

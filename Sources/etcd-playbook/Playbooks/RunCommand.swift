@@ -18,11 +18,11 @@ struct RunCommand: AsyncParsableCommand {
               etcd-playbook run reviewed.plan
               etcd-playbook run backup.yaml --set keep=4
 
-            Exit codes: 0 done, 1 a step failed, 3 refused and nothing changed, 4 stopped at a safe point, \
-            5 the outcome of a change is unknown, 65 the playbook is not valid, 66 a file is missing, 69 the cluster \
-            cannot be reached, 73 a report cannot be written, 75 another run holds the lock of the cluster, 77 login \
-            refused, 78 wrong configuration, 130 and 143 ended by a signal. With 3, 65, 66, 69, 73, 75, 77 and 78 nothing was \
-            changed.
+            Exit codes: 0 done, 1 a step failed, 3 refused and nothing changed, 4 stopped at a safe point, 5 the \
+            outcome of a change is unknown, 65 the playbook is not valid, 66 a file is missing, 69 the cluster cannot \
+            be reached, 73 a report cannot be written, 75 another run holds the lock of the cluster, 77 access denied, \
+            78 invalid configuration, 130 and 143 ended by a signal. Exit codes 3, 65, 66, 69, 73, 75, 77 and 78 mean \
+            that nothing was changed.
             """
     )
 
@@ -72,12 +72,12 @@ struct ConfirmationOptions: ParsableArguments {
     @Flag(help: "Only show what would be done, like plan.")
     var dryRun = false
 
-    @Flag(name: [.customLong("yes"), .customShort("y")], help: "Do not ask before changes that can be undone.")
+    @Flag(name: [.customLong("yes"), .customShort("y")], help: "Skip the confirmation prompt for reversible changes.")
     var yes = false
 
     @Option(
         help: ArgumentHelp(
-            "The playbook's name, to confirm changes that cannot be undone without a prompt.", valueName: "name"))
+            "Confirm irreversible changes without a prompt, by passing the playbook's name.", valueName: "name"))
     var confirm: String?
 
     func check(_ options: RunOutputOptions) throws { if dryRun { try options.refuseFiguresOfPlan() } }

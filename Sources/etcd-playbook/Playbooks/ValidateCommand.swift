@@ -27,7 +27,7 @@ struct ValidateCommand: AsyncParsableCommand {
     )
 
     @ArgumentParser.Argument(
-        help: "The playbooks; a folder stands for those in it and below it, - for standard input.",
+        help: "The playbook files, directories to search recursively, or - for standard input.",
         completion: .playbook)
     var files: [String]
 
@@ -47,13 +47,13 @@ struct ValidateCommand: AsyncParsableCommand {
         name: .customLong("report"),
         help: ArgumentHelp(
             """
-            Write the findings to a file as well; may be repeated. The formats are \
+            Write the findings to a file as well; can be repeated. The formats are \
             \(ReportFormat.ofFindings.names).
             """,
             valueName: "format=path"), transform: ReportTarget.ofFindings)
     var reports: [ReportTarget] = []
 
-    @Option(help: "The CI system to write extra output for: annotations and a job summary on GitHub.")
+    @Option(help: "Write extra output for this CI system. On GitHub, this adds annotations and a job summary.")
     var ci = CIChoice.auto
 
     @Option(help: "Whether to use colours.")

@@ -11,7 +11,7 @@ import PlaybookReports
 struct ExplainCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "explain",
-        abstract: "Explain an action, a guard or a code, or print the schema.",
+        abstract: "Explain an action, a guard or an error code, or print the JSON Schema.",
         discussion: """
             Examples:
               etcd-playbook explain actions
@@ -55,7 +55,7 @@ struct ActionsCommand: ParsableCommand {
         shouldDisplay: !ShortHelp.isRequested
     )
 
-    @ArgumentParser.Argument(help: "The action. Without one, all are listed.", completion: .actionName)
+    @ArgumentParser.Argument(help: "The action. If you omit it, all actions are listed.", completion: .actionName)
     var name: String?
 
     @OptionGroup var options: ManualOptions
@@ -125,7 +125,8 @@ enum ManualTopic {
 
     func show(_ format: ManualFormat, _ colours: ColourChoice) throws {
         let (output, declarations) = (CommandOutput(colours), Catalog.all.declarations)
-        let (actions, codes) = (ActionManual(declarations), DiagnosticManual(actions: declarations))
+        let actions = ActionManual(jobs: Catalog.jobs.map { ($0.title, Catalog($0.actions).declarations) })
+        let codes = DiagnosticManual(actions: declarations)
         let style = output.style
         switch self {
         case .actions: try output.finish(showing: format == .text ? actions.table(style: style) : actions.markdown())

@@ -114,7 +114,7 @@ extension Command {
                     ],
                     folder: folder.path)
                 try await eventually("the first snapshot is stored") {
-                    try await folder.run("snapshot", "list", "followed").output.contains(" moment ")
+                    try await folder.run("snapshot", "list", "followed").output.contains("restorable ")
                 }
                 let deleted = try await client.delete(DeleteRequest(key: "/config/mode")).header.revision
                 try await eventually("the deletion is stored") {

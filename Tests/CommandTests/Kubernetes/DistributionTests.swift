@@ -21,7 +21,7 @@ struct DistributionTests {
             let node = plane.nodes[0]
             try await plane.fragment()
             let health = try await plane.patiently("etcd-playbook health", on: node)
-            health.expect(0, "Using the etcd of \(distribution.rawValue) on this host", "Health: good", "quota 2GiB")
+            health.expect(0, "Using the etcd of \(distribution.rawValue) on this host", "Health: OK", "quota 2GiB")
 
             // On k0s all nodes run it, at the same time.
             try await plane.weekly(on: distribution == .k0s ? plane.nodes : [node])
@@ -41,7 +41,7 @@ struct DistributionTests {
                 .expect(0, "\(distribution.prefix)/secrets/shop/database")
 
             let upgrade = try await plane.patiently("etcd-playbook check-upgrade --kubernetes v1.33.6", on: node)
-            upgrade.expect(0, distribution.bringsEtcd ? "brings its own etcd" : "comes with etcd 3.5.24")
+            upgrade.expect(0, distribution.bringsEtcd ? "ships its own etcd" : "comes with etcd 3.5.24")
         }
     }
 

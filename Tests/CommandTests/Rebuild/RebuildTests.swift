@@ -37,7 +37,7 @@ struct RebuildTests {
             (try await hosts.tool(own + ["--confirm", "rebuild"])).expect(78, "--allow-command")
             (try await hosts.rebuild("from=b.db")).expect(3, "has a quorum and serves", "go-back=true")
             (try await hosts.rebuild("from=b.db", "go-back=true", "gone=m2")).expect(3, "m2 is listed as gone")
-            (try await hosts.rebuild("from=b.db", "go-back=true", "gone=m9")).expect(3, "m9, which is no member")
+            (try await hosts.rebuild("from=b.db", "go-back=true", "gone=m9")).expect(3, "m9, which is not a member")
             #expect(try hosts.calls.isEmpty)
         }
     }
@@ -90,7 +90,7 @@ struct RebuildTests {
             var bytes = try Data(contentsOf: URL(filePath: hosts.folder.file("b.db")))
             bytes[bytes.count - 1] ^= 1
             try bytes.write(to: URL(filePath: hosts.folder.file("b.db")))
-            (try await hosts.rebuild("from=b.db", "go-back=true")).expect(1, "does not match the digest")
+            (try await hosts.rebuild("from=b.db", "go-back=true")).expect(1, "does not match the checksum")
             try await hosts.destroy(keeping: 1)
             try hosts.corrupt(hosts.cluster.members[0])
             (try await hosts.rebuild(hosts.initialCluster)).expect(3, "no host has usable data")

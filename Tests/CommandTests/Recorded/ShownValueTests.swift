@@ -81,7 +81,7 @@ extension Command {
         func replacing() async throws {
             for _ in 0..<2 { (try await run("do record-state to=new/state.yaml")).expect(0) }
             try folder.write("mine", to: "other.yaml")
-            (try await run("do record-state to=other.yaml")).expect(1, "is no recorded state")
+            (try await run("do record-state to=other.yaml")).expect(1, "is not a recorded state")
             #expect(try folder.read("other.yaml") == "mine")
         }
     }

@@ -65,7 +65,7 @@ struct WithoutClusterTests {
             #expect([0, 1].contains(plan.code), "\(plan)")
             #expect(try await JSONSchemaCheck.problems(in: [plan.output], against: "report.schema.json") == [])
             steps += plan.output.ranges(of: "\"action\": ").count
-            unknown += plan.output.ranges(of: "the recorded state does not have").count
+            unknown += plan.output.ranges(of: "the recorded state does not contain").count
         }
         #expect(steps > 20 && 10 * unknown <= steps, "\(unknown) of \(steps)")
     }
@@ -94,7 +94,7 @@ struct WithoutClusterTests {
             """
         let missing = try await plan(steps, "--offline")
         missing.expect(
-            0, "prefix: /tenants/blue/", "cannot be undone", "user: ann", "warning: keys.yaml does not exist",
+            0, "prefix: /tenants/blue/", "irreversible", "user: ann", "warning: keys.yaml does not exist",
             "--confirm change")
         #expect(!missing.output.contains("bluex"))
         try folder.write("/config/mode: green\n", to: "keys.yaml")
@@ -102,8 +102,8 @@ struct WithoutClusterTests {
         try folder.write("/config/mode: [green\n", to: "keys.yaml")
         (try await plan(steps, "--offline")).expect(1, "keys.yaml cannot be imported")
         try folder.write("/other: green\n", to: "keys.yaml")
-        (try await plan(steps, "--offline")).expect(1, "not below /config/")
-        (try await plan("  - {action: delete, with: {key: a}}", "--offline")).expect(0, "unless it has --yes")
+        (try await plan(steps, "--offline")).expect(1, "not under /config/")
+        (try await plan("  - {action: delete, with: {key: a}}", "--offline")).expect(0, "unless you pass --yes")
         (try await plan("  - {action: check-health}", "--offline")).expect(0, "None of them changes the cluster")
     }
 
@@ -117,7 +117,7 @@ struct WithoutClusterTests {
         (try await put("/config/limit", "8")).expect(0, "no change to the cluster")
         (try await put("/config/limit", "9")).expect(2, "~ key /config/limit", "+ 9")
         let other = try await put("/other", "9")
-        other.expect(2, "the recorded state does not have the key /other", "key: /other, value: 9")
+        other.expect(2, "the recorded state does not contain the key /other", "key: /other, value: 9")
         #expect(!other.output.contains("+ key"))
     }
 
@@ -135,7 +135,7 @@ struct WithoutClusterTests {
             ),
             ("state: up", "state: dwn", "status", 65, "state must be one of up,"),
             ("state: up", "stat: up", "status", 65, "did you mean \"state\"?"),
-            ("etcd-state: 1", "etcd-state: 2", "status", 65, "another version"),
+            ("etcd-state: 1", "etcd-state: 2", "status", 65, "a format version other than"),
         ] as [(String, String, String, Int32, String)])
     func edited(old: String, new: String, step: String, code: Int32, words: String) async throws {
         try folder.write(state.replacing(old, with: new, maxReplacements: 1), to: "copy.yaml")

@@ -14,7 +14,7 @@ struct RestartTests {
             let (hosts, leader) = (try MemberHosts(cluster), try await cluster.leader().name)
             let plan = try await hosts.restart("--dry-run")
             #expect(plan.code == 0 && plan.text.contains("host.sh \(leader)") && hosts.calls == [], "\(plan.text)")
-            #expect(plan.text.contains("2 of 3 voters available, none to spare"), "\(plan.text)")
+            #expect(plan.text.contains("2 of 3 voters available, failure tolerance 0"), "\(plan.text)")
             try await hosts.serving(hosts.restartProcess) {
                 let run = try await hosts.tool(
                     ["do", "restart", "--report", "html=run.html", "--report", "json=run.json", "--"] + hosts.command,
@@ -104,7 +104,7 @@ struct RestartTests {
             let (code, text) = try await run.value
             #expect(code == 1 && text.contains("--force-new-cluster") && !text.contains("To resume"), "\(text)")
             let resumed = try await hosts.tool(["resume", "--endpoints", member.clientURL])
-            #expect(resumed.code == 1 && resumed.text.contains("a cluster of its own"), "\(resumed.text)")
+            #expect(resumed.code == 1 && resumed.text.contains("a separate cluster"), "\(resumed.text)")
         }
     }
 
@@ -176,8 +176,8 @@ struct RestartTests {
             #expect(run.code == 1 && run.text.contains("exit code 1: no route to host"), "\(run.text)")
             #expect(run.text.contains("the cluster is unchanged") && hosts.calls.count == 1, "\(run.text)")
             let planned = try await hosts.tool(["do", "restart", "--dry-run", "--", "no-such-program", "{name}"])
-            #expect(planned.code == 0 && planned.text.contains("has no program no-such-program"), "\(planned.text)")
-            #expect(!run.text.contains("has no program"))
+            #expect(planned.code == 0 && planned.text.contains("no-such-program was not found"), "\(planned.text)")
+            #expect(!run.text.contains("was not found on this host"))
             let missing = try await hosts.tool(["do", "restart", "--", "no-such-program", "{name}"])
             #expect(missing.code == 1 && missing.text.contains("no-such-program cannot be started"), "\(missing.text)")
             #expect(try await hosts.tool(["do", "restart", "--"] + hosts.command + ["--dry-run"]).code == 64)

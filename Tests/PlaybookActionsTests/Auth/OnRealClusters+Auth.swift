@@ -58,7 +58,7 @@ extension OnRealClusters.Auth {
                 let steps =
                     Self.bootstrap + "\n- {action: put, with: {key: /orders/1, value: v}}\n- action: check-health\n"
                 let told = try await session.plan(steps).record.steps[0].notes
-                #expect(told.contains { $0.contains("rejects every client that does not log in") }, "\(told)")
+                #expect(told.contains { $0.contains("rejects every client that has neither a password") }, "\(told)")
                 #expect(told.contains { $0.contains("--user root") }, "\(told)")
                 let record = try await session.run(steps)
                 #expect(record.verdict == .done, "\(record.problems)")

@@ -36,7 +36,7 @@ struct ExampleTrial: Sendable {
         "Fail if something slows the cluster down during ten seconds.": ExampleTrial(suite: "DiagnoseTests"),
         "Rebuild from the surviving disk after two hosts were lost.": ExampleTrial(suite: "RebuildTests"),
         "Restart every member over ssh.": ExampleTrial(suite: "RestartTests"),
-        "Ask the operator to install a newer release on each member that needs it.": ExampleTrial(
+        "Ask the operator to install a newer version on each member that needs it.": ExampleTrial(
             suite: "UpgradeRunTests"),
         "Fail if a certificate expires within 60 days.": ExampleTrial(suite: "ReplacedAuthorityTests"),
         "Check whether the cluster can be upgraded to etcd 3.5.": ExampleTrial(next: "3.6"),
@@ -50,7 +50,9 @@ struct ExampleTrial: Sendable {
         "Fail if a v2 key is missing in v3.": ExampleTrial(options: .oneWithV2, next: "3.6"),
         "Copy all v2 keys that etcd lists.": ExampleTrial(
             options: .oneWithV2, setUp: { try await $0.writeV2(["/shop/a", "/shop/b"]) }, next: "3.6"),
-        "Copy a directory with a hidden one in it, and follow changes until the writers have moved.": ExampleTrial(
+        """
+        Copy a directory that contains a hidden directory, and follow changes until the writers have moved.
+        """: ExampleTrial(
             options: .oneWithV2, setUp: { try await $0.writeV2(["/shop/a", "/shop/_state/b", "/other"]) },
             changesAgain: true, next: "3.6"),
         "Delete all v2 keys that were copied.": ExampleTrial(
@@ -80,7 +82,7 @@ struct ExampleTrial: Sendable {
                 - {action: export, with: {prefix: /config/, to: backups/config.json}}
                 - {action: delete, with: {key: /config/mode}}
                 """),
-        "Bring back the keys of a prefix that are missing.": ExampleTrial(
+        "Restore the keys of a prefix that are missing.": ExampleTrial(
             steps: """
                 - {action: put, with: {key: /config/mode, value: green}}
                 - {action: snapshot, with: {to: backups/etcd.db}}

@@ -80,7 +80,7 @@ extension OnRealClusters {
                 _ = await running.value
             }
             #expect(record.verdict == .interrupted, "\(record.problems)")
-            #expect(record.error?.message.hasSuffix("the run was told to stop") == true, "\(record.problems)")
+            #expect(record.error?.message.hasSuffix("the run was interrupted") == true, "\(record.problems)")
             #expect(readFile(path, limit: 1) == nil)
         }
     }

@@ -56,7 +56,7 @@ extension OnRealClusters {
                 let record = try await session.run(step)
                 #expect(record.verdict == .done, "\(record.problems)")
                 #expect(
-                    record.steps[0].notes.contains("2 keys had a lease, which is left out"),
+                    record.steps[0].notes.contains("2 keys had a lease, which is not restored"),
                     "\(record.steps[0].notes)")
                 #expect(
                     try await pairs(session, prefix) == [
@@ -114,7 +114,7 @@ extension OnRealClusters {
                 let copy = folder.file("copy.db")
                 try bytes.write(to: URL(filePath: copy))
                 let record = try await session.run("- {action: restore-keys, with: {from: \(copy), prefix: damaged/}}")
-                #expect(record.problems.contains("does not match the digest"), "\(record.problems)")
+                #expect(record.problems.contains("does not match the checksum"), "\(record.problems)")
                 #expect(record.problems.contains(copy), "\(record.problems)")
             }
         }

@@ -98,7 +98,7 @@ struct PutPredictionTests {
             ),
             (
                 "{key: k, value: a, lease: lease}",
-                "\"lease\" is not a lease id in hexadecimal, such as 694d71ddacfda227, or 0 for none"
+                "\"lease\" is not a lease ID in hexadecimal, such as 694d71ddacfda227, or 0 for none"
             ),
             ("{key: k, value: a, only-if: revision 0}", "\"revision 0\" is not absent, present, or revision N"),
             (

@@ -178,7 +178,7 @@ struct TransactionTests {
             TransactionStep(path: $1, operation: $0, answer: .read([], count: 2))
         }
         let effects = try action.predict(seen(steps)).effects
-        #expect(effects.map(\.certainty) == [.will, .may("some of the keys are deleted before, by then[0]")])
+        #expect(effects.map(\.certainty) == [.will, .may("some of the keys are deleted earlier, by then[0]")])
     }
 
     @Test("No count that a server claims is too much", arguments: [Int64.min, -1, .max])

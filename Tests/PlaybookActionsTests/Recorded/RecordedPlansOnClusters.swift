@@ -124,7 +124,7 @@ struct RecordedPlansOnClusters {
             var isKnown = true
             for (real, recorded) in zip(truth.steps, plan.steps) {
                 let words = (recorded.notes + [recorded.error?.message ?? ""]).joined()
-                guard !words.contains("the recorded state does not have") else {
+                guard !words.contains("the recorded state does not contain") else {
                     (isKnown, unknown) = (false, unknown + 1)
                     if real.status == .failed || real.status == .refused || real.action == StepRecord.groupAction {
                         break

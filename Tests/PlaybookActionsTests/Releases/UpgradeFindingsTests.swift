@@ -89,7 +89,7 @@ struct UpgradeFindingsTests {
     func mixed() throws {
         let facts = try Self.facts("3.6.12", "3.6.12", "3.6.2", to: "3.7")
         #expect(Self.problems(facts, .blocker).first?.hasSuffix("but m3 (3) runs 3.6.2") == true)
-        #expect(Self.problems(facts, .warning).contains { $0.hasPrefix("the members run different releases") })
+        #expect(Self.problems(facts, .warning).contains { $0.hasPrefix("the members run different versions") })
     }
 
     @Test("A minor version cannot be skipped, and a downgrade is no upgrade")

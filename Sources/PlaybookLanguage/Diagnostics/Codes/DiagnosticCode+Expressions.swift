@@ -20,7 +20,7 @@ extension DiagnosticCode {
     package static let unknownName = error(
         "EP0302", "unknown name",
         """
-        An expression can use inputs, run, steps (only earlier ones) and cluster. where and for-each can also use \
+        An expression can use inputs, run, steps (only earlier steps) and cluster. where and for-each can also use \
         member, and cluster: can use only inputs. The message lists the available names. Names are written with \
         underscores, because "-" means subtraction.
         """,
@@ -39,7 +39,7 @@ extension DiagnosticCode {
     package static let wrongResultType = error(
         "EP0304", "an expression of the wrong type",
         """
-        The expression has another type than this key requires. A condition must be true or false. An expression \
+        The expression does not have the type that this key requires. A condition must be true or false. An expression \
         that is the whole value keeps its type; text that contains an expression is always a string.
         """,
         wrong: .steps("- action: defragment\n  when: cluster.alarms"),
@@ -153,7 +153,7 @@ extension DiagnosticCode {
         "EP0313", "an expression where none is allowed",
         """
         Some values must be written directly in the playbook, so that a reader can see them: the action, the name of \
-        a step, its time limit, and references to secrets. To write the characters ${{ literally, double the dollar \
+        a step, its timeout, and references to secrets. To write the characters ${{ literally, double the dollar \
         sign: $${{.
         """,
         wrong: .steps("- action: check-health\n  name: Health at ${{ run.stamp }}"),

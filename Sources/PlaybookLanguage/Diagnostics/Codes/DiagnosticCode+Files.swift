@@ -10,7 +10,7 @@ extension DiagnosticCode {
         "EP0001", "the file cannot be read",
         """
         The file does not exist, you have no permission to read it, or it is not a regular file but a pipe, device \
-        or socket. If you name a folder, all YAML files in it are read. For standard input, write "-".
+        or socket. If you pass a directory, all YAML files in it are read. For standard input, write "-".
         """,
         wrong: PageExample(nil, arguments: ["validate", "playbok.yaml"]),
         right: .steps("- action: check-health"))
@@ -94,7 +94,7 @@ extension DiagnosticCode {
         "EP0007", "more than one YAML document in a file",
         """
         A playbook is one YAML document. Some tools would read the text after a second "---", and others would \
-        ignore it. Put each playbook into its own file; validate accepts several files and folders.
+        ignore it. Put each playbook into its own file; validate accepts several files and directories.
         """,
         wrong: """
             version: 2

@@ -19,7 +19,7 @@ extension DiagnosticCode {
         "EP0402", "an invalid step id",
         """
         The id of a step starts with a lower-case letter, followed by lower-case letters, digits and underscores, at \
-        most 64 characters. "-" is not allowed, because it means subtraction in expressions. Use name for a free \
+        most 64 characters. "-" is not allowed, because it means subtraction in expressions. Use name for free-form \
         text that is shown in reports.
         """,
         wrong: .steps("- id: health-check\n  action: check-health"),
@@ -153,9 +153,9 @@ extension DiagnosticCode {
         "EP0422", "a file that cannot be included",
         """
         The steps of the included file replace the include. Its path is relative to the file that includes it, and \
-        must lead to a file in the playbook's folder or below it. A file must not include itself, directly or \
+        must lead to a file in the playbook's directory or below it. A file must not include itself, directly or \
         through other files. Only a playbook that is a file can include others, because standard input has no \
-        folder.
+        directory.
         """,
         wrong: .steps("- include: ../look.yaml", files: ["look.yaml": included]),
         right: .steps("- include: look.yaml", files: ["look.yaml": included]))
@@ -164,7 +164,7 @@ extension DiagnosticCode {
         "EP0423", "a step that may wait forever",
         """
         This action waits for an event that may never happen. The run would then hold its lock forever, and \
-        scheduled runs could not start. Set a time limit: timeout at the step, at a group around it, or in defaults. \
+        scheduled runs could not start. Set a timeout: timeout at the step, at a group around it, or in defaults. \
         If the time is exceeded, the step fails, and a rescue can handle it.
         """,
         wrong: .steps("- action: wait-for\n  with: {until: cluster.healthy}"),

@@ -121,7 +121,7 @@ extension DiagnosticCode {
         """
         Playbooks are not read by a shell, so $(date), `date`, $NAME and ${NAME} would become part of the file name. \
         Use expressions instead: ${{ run.stamp }} is the time at which the run started, and ${{ inputs.NAME }} is \
-        the value of an input. A leading ~ or ~user stands for the home folder.
+        the value of an input. A leading ~ or ~user stands for the home directory.
 
         If the file name really contains such a character, write ${{ '$' }} or ${{ '`' }} for it, and ./~ for a \
         leading tilde. An input of type path does not accept such names; use type string.
@@ -134,7 +134,7 @@ extension DiagnosticCode {
         """
         Playbooks are not read by a shell or a template engine, and etcd has no wildcards. So ${STAGE}, {{ stage }} \
         and * would become part of the key. Use ${{ inputs.NAME }} for the value of an input, and prefix for all keys \
-        that start with a text. If the key really contains such characters, write ${{ '$' }} or ${{ '*' }} for them.
+        that start with a string. If the key really contains such characters, write ${{ '$' }} or ${{ '*' }} for them.
         """,
         wrong: .steps("- action: get\n  with: {key: /config/*}"),
         right: .steps("- action: get\n  with: {prefix: /config/}"))

@@ -28,7 +28,7 @@ extension HTMLReport {
         let isOpen = picture.lanes.contains { !$0.away.allSatisfy(\.isOver) }
         let open: Markup = isOpen ? " <span class=\"lost\"></span> not seen to come back" : ""
         return section(
-            "Who was away", "lanes",
+            "Member downtime", "lanes",
             """
             <p class="legend"><span class="away"></span> away <span class="leads"></span> leader\(open)</p>
             <ol class="timeline lanes">

@@ -33,7 +33,7 @@ extension HTMLReport {
         let text = EffectText(effect: effect, style: .plain)
         let values: Markup = text.values.map { "<span class=\"values\">\($0)</span>" } ?? ""
         let remark: Markup = text.remark.map { " <em>\($0.0)</em>" } ?? ""
-        let warning: Markup = effect.isIrreversible ? " <em>cannot be undone</em>" : ""
+        let warning: Markup = effect.isIrreversible ? " <em>irreversible</em>" : ""
         let lines = (effect.diff ?? []).map { line -> Markup in
             "<span class=\"\(line.hasPrefix("+") ? "good" : line.hasPrefix("-") ? "bad" : "faint")\">\(VisibleText.line(line))</span>\n"
         }

@@ -45,9 +45,15 @@ package struct TextReport {
         if !isPlain {
             page.line()
             let table = TextTable.members(cluster.members, hasVersions) { member in
-                member.isHealthy ? .init("healthy", .good) : .init(member.problem ?? "not healthy", .bad)
+                member.isHealthy
+                    ? .init("healthy", .good)
+                    : member.worksOutOfReach ? .init("connected to peers", .doubtful) : .init("not healthy", .bad)
             }
             for line in table.lines(style, indent: 2) { page.line(line) }
+            for member in cluster.members.byName where !member.isHealthy {
+                guard let problem = member.problem else { continue }
+                page.prose(problem, head: "\(member.shownName): ", tone: .bad, indent: 2)
+            }
         }
         for alarm in cluster.alarms { page.prose(alarm, head: "alarm: ", tone: .badHead, indent: 2) }
         page.line()
@@ -88,6 +94,10 @@ extension TextReport {
         guard record.kind == .plan || step.status != .notReached else {
             // For a run that never started, show what it would have done.
             if record.verdict == .refused { addEffects(of: step, withRemarks: false) }
+            // Whoever confirms it needs to know, for example, what a rebuild would lose.
+            if record.error?.next == .confirm, plan == nil {
+                for note in shown.notes { page.prose(note, head: "note: ", tone: .faint, indent: Self.indent) }
+            }
             addError(shown)
             return
         }
