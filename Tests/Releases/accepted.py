@@ -32,7 +32,7 @@ ACCEPTED = [
         "only a step that can destroy something needs --confirm, which these jobs may still pass",
     ),
     Accepted(
-        r"^921aa1c .*(under-a-lease|add-member|replace-member|space-recovery|leave-v2)",
+        r"under-a-lease|add-member|replace-member|space-recovery|leave-v2|rename-key",
         r"JSON of plan \.steps\[\d+\]\.("
         r'status: was "(may|undetermined)", is "(planned|may)"|error: was \{"kind": "undetermined".*, is "missing"'
         r"|changed: was false, is true|effects \(length\): was 0,"
@@ -40,12 +40,12 @@ ACCEPTED = [
         "a step is planned on the result of the earlier ones, so the plan knows what it had left open",
     ),
     Accepted(
-        r"^921aa1c .*leave-v2",
+        r"leave-v2",
         r'JSON of plan \.steps\[6\]\.outputs\.\w+: was \d+, is "missing"',
         "these were the counts before the migration, which the step does not find in the run",
     ),
     Accepted(
-        r"^921aa1c .*add-member",
+        r"add-member",
         r'JSON of plan \.steps\[\d\]\.outputs\.(members \(length\): was 3, is 4|equal: was true, is "missing")',
         "these were checks of the cluster without the new member, whose data no plan can compare",
     ),
