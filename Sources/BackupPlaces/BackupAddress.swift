@@ -86,16 +86,19 @@ package enum BackupAddress: Sendable, Hashable, CustomStringConvertible {
         if case .remote(let remote, let path) = self {
             return Rclone.problem(remote)
                 ?? (path.isEmpty || path.hasSuffix("/")
-                    ? "the address names no file; write rclone:\(remote):PATH" : nil)
+                    ? "the address has no file path; write rclone:\(remote):PATH" : nil)
         }
         guard case .object(let bucket, let name) = self else { return nil }
         // Stores differ in the names that they allow.
         if bucket.wholeMatch(of: /[A-Za-z0-9_][A-Za-z0-9._-]{0,254}/) == nil {
             return "\"\(bucket)\" is not the name of a bucket; write s3://BUCKET/NAME"
         }
-        if name.isEmpty || name.hasSuffix("/") { return "the address names no object; write s3://\(bucket)/NAME" }
+        if name.isEmpty || name.hasSuffix("/") { return "the address has no object name; write s3://\(bucket)/NAME" }
         if name.contains("//") || name.split(separator: "/").contains(where: { $0 == "." || $0 == ".." }) {
-            return "the name \"\(name)\" has an empty part, \".\" or \"..\", which some object storage services reject"
+            return """
+                the name \"\(name)\" contains a path segment that is empty, \".\" or \"..\", which some object storage \
+                services reject
+                """
         }
         return name.utf8.count > 1_024 ? "the name is longer than 1,024 bytes" : nil
     }

@@ -97,7 +97,8 @@ extension Places {
                 folder.aside.append(.init(address: file, reason: archive.words(about: "\(file)")))
             case .absent: break
             case .unreadable(let reason):
-                folder.gaps.append("\(reason); it may be a backup, and is left out: check its permissions and its disk")
+                folder.gaps.append(
+                    "\(reason); the file is skipped, although it may be a backup. Check its permissions and its disk")
             }
         }
         folder.gaps.forEach(noteGap)

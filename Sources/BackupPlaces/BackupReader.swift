@@ -168,7 +168,7 @@ package struct BackupReader: Sendable {
                 advice: "if the text was pasted, remove indentation and added lines; otherwise use another backup")
         case .damaged, .notEncrypted:
             BackupProblem(
-                .damaged, "\(name) is corrupt: a part of it was changed, or its end is missing",
+                .damaged, "\(name) is corrupt: the file was modified or truncated",
                 advice: "use another backup")
         }
     }

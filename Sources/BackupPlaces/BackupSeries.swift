@@ -84,7 +84,12 @@ package struct BackupSeries: Sendable {
     ) async throws(BackupProblem) -> (files: [Surplus], notes: [String]) {
         let all = try await files(places).filter { isOne($0.name) }
         let alike = all.filter { $0.name < ownName }
-        var others = [(all.count { $0.name > ownName }, "with a later time in the name: check the clock")]
+        var others = [
+            (
+                all.count { $0.name > ownName },
+                "with a later timestamp in the file name than the new backup; check the clock"
+            )
+        ]
         guard alike.count >= retention.newest else { return ([], Self.notes(others)) }
         let found = try await places.identities(of: alike.map { address(of: $0.name) })
         let fitting = found.filter {
@@ -101,7 +106,7 @@ package struct BackupSeries: Sendable {
         others += [
             (
                 asked.count - surplus.count,
-                "with a higher revision than the cluster has: it was restored, or has lost data"
+                "with a higher revision than the cluster's current revision: the cluster was restored, or has lost data"
             ),
             (found.count - own.count - unread, "from another cluster, or from this cluster before a restore"),
             (

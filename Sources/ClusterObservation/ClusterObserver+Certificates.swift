@@ -25,7 +25,8 @@ extension ClusterObserver {
         guard member.isStarted, (member.endpoint ?? client.endpoints.first)?.usesTLS == true else { return .absent }
         guard let endpoint = member.endpoint ?? member.failedHandshake else { return .unreadable(member.healthProblem) }
         let chain = Certificate.all(pem: await client.certificate(of: endpoint, within: patience) ?? "")
-        return chain.isEmpty ? .unreadable("no TLS handshake with \(endpoint) presented it") : .value(chain)
+        return chain.isEmpty
+            ? .unreadable("no certificate was received in a TLS handshake with \(endpoint)") : .value(chain)
     }
 
     /// The certificates in a file; none if it cannot be read.

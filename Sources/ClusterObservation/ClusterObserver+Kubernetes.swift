@@ -47,8 +47,10 @@ extension ClusterObserver {
         let share = Double(bytes) / Double(sample.keyValues.count) * Double(sample.count) / Double(used)
         guard share > 0.5 else { return nil }
         return
-            "\(sample.count) Kubernetes events fill about \(min(Int(share * 100), 100))% of the database: shorten "
-            + "--event-ttl of the API server, or give them their own etcd with --etcd-servers-overrides"
+            """
+            \(sample.count) Kubernetes events fill about \(min(Int(share * 100), 100))% of the database: shorten \
+            --event-ttl of the API server, or move the events to a separate etcd cluster with --etcd-servers-overrides
+            """
     }
 
     /// The members whose databases take a quarter of their quota or more.

@@ -48,7 +48,7 @@ extension ClusterObserver {
                 if page.memberID ?? id == id { return .value(page) }
             } catch { return .unreadable(error.message) }
         }
-        return .unreadable("another member serves them at \(endpoint)")
+        return .unreadable("a different member serves the metrics at \(endpoint)")
     }
 
     /// Adds what only the members' metrics show: which members have a vote, and what they have done with their raft logs.

@@ -50,9 +50,9 @@ extension ClusterObserver {
                 guard error.outcome == .notSent, error.code != .tls else { continue }
                 return
                     """
-                    nothing responds at \(url); if etcd exits there immediately, it was started before member-add, or \
-                    its data directory was not empty: empty it and start etcd again with --initial-cluster-state \
-                    existing
+                    nothing responds at \(url); if etcd exits there immediately, either etcd was started before \
+                    member-add, or its data directory was not empty. Empty the data directory and start etcd again \
+                    with --initial-cluster-state existing
                     """
             }
         }

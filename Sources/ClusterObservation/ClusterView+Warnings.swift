@@ -49,7 +49,7 @@ extension ClusterView {
                 were not checked, because /metrics cannot be read: \(reason)
                 """)
         }
-        if !knowsAlarms { gaps.append("alarms were not checked: the members do not show them to this user") }
+        if !knowsAlarms { gaps.append("alarms were not checked: this user has no permission to list alarms") }
         return gaps
     }
 }
@@ -62,8 +62,11 @@ extension ClusterView {
         return members.compactMap { member in
             guard let status = member.status, status.dbQuota == nil, status.dbSize >= quota / 5 * 4 else { return nil }
             return
-                "the quota of \(member.reference) is not known here; its database has \(ByteSize(status.dbSize)), and "
-                + "\(whose) is \(ByteSize(quota)): run etcd-playbook health on its host"
+                """
+                the quota of \(member.reference) cannot be determined from this host; its database size is \
+                \(ByteSize(status.dbSize)), and \(whose) is \(ByteSize(quota)). Run etcd-playbook health on that \
+                member's host
+                """
         }
     }
 }

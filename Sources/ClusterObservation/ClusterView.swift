@@ -71,7 +71,7 @@ package struct ClusterView: Sendable, Equatable {
         }
         let telling = voters.count { $0.status?.leader ?? 0 != 0 }
         guard telling > 0 else { return "there is no leader" }
-        return "cannot determine the leader: \(telling) of \(voters.count) voters report one, and \(quorum) must"
+        return "cannot determine the leader: \(telling) of \(voters.count) voters report a leader, and \(quorum) must"
             + " agree"
     }
 
@@ -80,7 +80,8 @@ package struct ClusterView: Sendable, Equatable {
         "the cluster has no quorum: start the missing members; if they are gone for good, " + recovery
 
     /// The ways to recover from the loss of a majority.
-    package static let recovery = "use etcd-playbook do rebuild, or by hand, etcd-playbook init recover-quorum"
+    package static let recovery =
+        "use etcd-playbook do rebuild, or, for a manual recovery, etcd-playbook init recover-quorum"
 
     /// What to do if the cluster is not known to have a quorum.
     package var helpWithoutQuorum: String {
@@ -94,9 +95,9 @@ package struct ClusterView: Sendable, Equatable {
     /// What to do if members accept connections and do not respond.
     package static let silentMembers =
         """
-        a member that starts without a quorum responds to no client: start the missing members. If they are gone for \
-        good, stop this member and restore from its data directory: etcd-playbook snapshot restore DATA-DIR --data-dir \
-        NEW-DIR --name m1 --initial-cluster m1=PEER-URL
+        a member that starts without a quorum does not respond to clients, so start the missing members. If those \
+        members are gone for good, stop this member and restore from its data directory: etcd-playbook snapshot \
+        restore DATA-DIR --data-dir NEW-DIR --name m1 --initial-cluster m1=PEER-URL
         """
 
     /// What to do about a cluster without space.

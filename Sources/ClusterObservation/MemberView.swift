@@ -203,6 +203,6 @@ extension MemberView {
         guard answersReads != false else { return "it does not serve linearizable reads" }
         let isCorrupt = status.errors.contains { AlarmView(.corrupt, member: id).isTold(by: $0) }
         let own = status.errors.filter { !AlarmView.isOne($0) }
-        return (own + (isCorrupt ? ["CORRUPT is raised at it"] : [])).joined(separator: "; ")
+        return (own + (isCorrupt ? ["it has an active CORRUPT alarm"] : [])).joined(separator: "; ")
     }
 }

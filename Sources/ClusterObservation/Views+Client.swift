@@ -34,7 +34,7 @@ extension MemberView {
         }
         if let reason = answer.ownReason {
             if parts.isEmpty { parts.append("it sees no leader") }
-            parts.append("its health page says \(reason)")
+            parts.append("its health endpoint reports \(reason)")
         }
         return parts.isEmpty ? nil : parts.joined(separator: "; ")
     }

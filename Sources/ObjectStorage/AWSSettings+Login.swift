@@ -37,7 +37,9 @@ extension AWSSettings {
     private func allowedInstanceRole(for profile: Profile) throws(StoreError) -> Login {
         guard metadataDisabled == "true" else { return instanceRole }
         throw profile.problem(
-            "requires the EC2 instance profile, and AWS_EC2_METADATA_DISABLED forbids that", "unset that variable")
+            """
+            requires the EC2 instance profile, but AWS_EC2_METADATA_DISABLED disables access to the instance metadata
+            """, "unset that variable")
     }
 
     /// A login that needs no other profile.

@@ -38,7 +38,7 @@ package struct AWSSettings: Sendable {
         } else if isProfileChosen || name != "default" {
             throw StoreError(
                 .configuration, "there is no profile \"\(name)\" in \(configFile) or \(keysFile)",
-                advice: isProfileChosen ? "check profile: under s3:" : "check AWS_PROFILE")
+                advice: isProfileChosen ? "check the setting profile: in the section s3:" : "check AWS_PROFILE")
         }
     }
 
@@ -71,7 +71,7 @@ package struct AWSSettings: Sendable {
         if ignoresWebIdentity {
             warnings.append(
                 "AWS_WEB_IDENTITY_TOKEN_FILE is ignored, because the profile \"\(profile.name)\" has credentials; "
-                    + "remove them to use the web identity")
+                    + "remove those credentials to use the web identity")
         }
         if let styleInProfile, Self.known(styleInProfile) == nil {
             warnings.append("addressing_style = \(styleInProfile) is ignored; write path, virtual or auto")
@@ -79,7 +79,8 @@ package struct AWSSettings: Sendable {
         for name in ["region", "endpoint_url", "ca_bundle"] where setting(name) != profile[name] {
             warnings.append(
                 """
-                the profile \"\(profile.name)\" has another \(name) in each file; the value in the config file is used
+                the profile \"\(profile.name)\" has different values for \(name) in the config file and the \
+                credentials file; the value in the config file is used
                 """)
         }
         return warnings

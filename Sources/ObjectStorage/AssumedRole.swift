@@ -69,8 +69,8 @@ package struct AssumedRole: Sendable, Equatable {
     private func request() throws(StoreError) -> HTTPRequest {
         guard var request = HTTPRequest(.post, url: service.url) else {
             throw StoreError(
-                .configuration, "the role \(name) cannot be assumed: the endpoint of STS is not an address",
-                advice: "set AWS_ENDPOINT_URL_STS as in https://sts.example")
+                .configuration, "the role \(name) cannot be assumed: the STS endpoint is not a valid URL",
+                advice: "set AWS_ENDPOINT_URL_STS to a URL such as https://sts.example")
         }
         request.fields = [HTTPField("content-type", "application/x-www-form-urlencoded; charset=utf-8")]
         return request

@@ -38,7 +38,7 @@ package struct BucketOptions: Sendable, Equatable {
             problems.append(("server-side-encryption", message, "write AES256, aws:kms or aws:kms:dsse"))
         }
         if encryption == "AES256", kmsKeyID != nil {
-            let message = "the server-side encryption AES256 uses no KMS key"
+            let message = "the server-side encryption AES256 cannot be combined with a KMS key"
             problems.append(("kms-key-id", message, "choose aws:kms, or remove the key"))
         }
         for case (let name, let value?) in [("kms-key-id", kmsKeyID), ("storage-class", storageClass)]

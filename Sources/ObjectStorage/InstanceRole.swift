@@ -17,8 +17,8 @@ package struct InstanceRole: Sendable, Equatable {
     func keys() async throws(StoreError) -> IssuedKeys {
         guard let origin = HTTPOrigin(url: endpoint) else {
             throw StoreError(
-                .configuration, "AWS_EC2_METADATA_SERVICE_ENDPOINT is not an address",
-                advice: "write it as in http://HOST:PORT, or unset it")
+                .configuration, "AWS_EC2_METADATA_SERVICE_ENDPOINT is not a valid URL",
+                advice: "set the variable to http://HOST:PORT, or unset it")
         }
         do throws(StoreError) { return try await keys(at: origin) } catch {
             // Most often, this is not an Amazon machine.

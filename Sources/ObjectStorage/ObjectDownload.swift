@@ -41,7 +41,10 @@ package final class ObjectDownload {
                 let piece = if let pending { pending } else { try await stream.next() }
                 pending = nil
                 if piece == nil, bytes == nil { return nil }
-                guard let piece else { throw HTTPError(.connectionLost, "the object ended early", sent: .unknown) }
+                guard let piece else {
+                    throw HTTPError(
+                        .connectionLost, "the download ended before the whole object was received", sent: .unknown)
+                }
                 place += Int64(piece.count)
                 return piece
             } catch {

@@ -31,7 +31,7 @@ package struct ObjectListing {
         let new = listed.compactMap(Bucket.Entry.init)
         guard page.text.contains("</ListBucketResult>") || page.text.contains(/<ListBucketResult[^>]*\/>/),
             new.count == listed.count
-        else { throw incomplete("the response is not a whole listing") }
+        else { throw incomplete("the response is not a complete object listing") }
         if let last = continuesAfter.take(), new.contains(where: { $0.name == last }) {
             throw incomplete("the server keeps sending the same page")
         }
@@ -52,7 +52,7 @@ package struct ObjectListing {
         guard next != token else {
             throw StoreError(
                 .failed, "the listing of \(name) never ends: the server keeps sending the same page",
-                advice: "check the endpoint, and that no proxy removes the query of a request")
+                advice: "check the endpoint, and that no proxy strips the query string from requests")
         }
         return next
     }

@@ -71,7 +71,8 @@ package final class ObjectUpload {
         self.id = nil
         // An upload is often given up because its task is cancelled.
         let removal = Task { [bucket, name] in
-            _ = try? await bucket.send("removing the parts of \(name)", .delete, name, query: [("uploadId", id)])
+            _ = try? await bucket.send(
+                "removing the uploaded parts of \(name)", .delete, name, query: [("uploadId", id)])
         }
         let limit = Task {
             try await Task.sleep(for: .seconds(10))
@@ -113,7 +114,7 @@ package final class ObjectUpload {
         let response = try await bucket.send(
             "beginning \(name)", .post, name, query: [("uploads", "")], fields: bucket.newObjectFields(metadata))
         guard let id = response.text(of: "UploadId") else {
-            throw StoreError(.failed, "beginning \(name): the server returned no upload ID")
+            throw StoreError(.failed, "starting the upload of \(name): the server returned no upload ID")
         }
         self.id = id
         return id

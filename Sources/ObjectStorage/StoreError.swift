@@ -71,7 +71,11 @@ extension StoreError {
         case "RequestTimeTooSkewed":
             let difference = response.seconds.map { "by \(abs($0 - now) / 60) minutes " } ?? ""
             self.init(
-                .denied, "the clocks of this host and of \(place) differ \(difference)and 15 are allowed",
+                .denied,
+                """
+                the clocks of this host and of \(place) differ \(difference)and the allowed difference is at most \
+                15 minutes
+                """,
                 advice: "correct the clock of this host")
         case "AuthorizationHeaderMalformed", "PermanentRedirect", "IllegalLocationConstraintException":
             let region = response.value(of: "x-amz-bucket-region") ?? response.text(of: "Region")
@@ -81,20 +85,27 @@ extension StoreError {
         case "PreconditionFailed", "ConditionalRequestConflict":
             self.init(.exists, "\(what): an object with this name exists in \(place)")
         case "BadDigest", "XAmzContentSHA256Mismatch", "XAmzContentChecksumMismatch", "InvalidDigest":
-            self.init(.damaged, "\(what): \(place) received other data than was sent", isTemporary: true)
+            self.init(
+                .damaged, "\(what): \(place) received data that differs from the data that was sent", isTemporary: true)
         case "XMinioStorageFull", "InsufficientStorage", "QuotaExceeded", "ServiceQuotaExceeded",
             _ where response.status == 507:
             self.init(.full, "\(what): \(place) has no space left", advice: "free space there, or use another bucket")
         case "InvalidObjectState":
             self.init(
-                .configuration, "\(what): the object is archived in \(place), and cannot be read at once",
-                advice: "fetch it from the archive first, as with aws s3api restore-object, or use a newer backup")
+                .configuration, "\(what): the object is archived in \(place), and cannot be read immediately",
+                advice: """
+                    restore the object from the archive first, for example with aws s3api restore-object, or use a \
+                    newer backup
+                    """)
         case "InvalidStorageClass", "InvalidRequest", "InvalidArgument", "MalformedXML", "NotImplemented":
             self.init(.configuration, "\(what): \(place) rejects the request: \(response.errorText)")
         case _ where response.status == 401 || response.status == 403:
             self.init(
-                .denied, "\(what): \(place) denies this to the access key \(settings.keyID): \(response.errorText)",
-                advice: "allow it in the policy of the bucket or of the user; "
+                .denied,
+                """
+                \(what): \(place) denies this request for the access key \(settings.keyID): \(response.errorText)
+                """,
+                advice: "allow the request in the bucket policy or the user's policy; "
                     + "without the permission to list the bucket, a missing object is also reported as denied")
             isOfPolicy = response.status == 403
         case _ where response.status == 404: self.init(.missing, "\(what): there is no such object in \(place)")
@@ -102,7 +113,7 @@ extension StoreError {
             self.init(
                 .unreachable,
                 "\(what): \(place) is busy or failing, with status \(response.status): \(response.errorText)",
-                advice: "try again later; this says nothing about the backups", isTemporary: true)
+                advice: "try again later; this error does not indicate a problem with the backups", isTemporary: true)
         default: self.init(.failed, "\(what): \(place) failed with status \(response.status): \(response.errorText)")
         }
         status = response.status

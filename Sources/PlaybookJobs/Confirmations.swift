@@ -37,7 +37,7 @@ package struct Confirmations: Sendable {
     ) throws(SessionFailure) {
         guard !edits.isEmpty else { return }
         let problem =
-            "a destructive step was edited after the run began, and resume would run it as it was: "
+            "a destructive step was edited after the run began, and resume would run the unedited step: "
             + edits.joined(separator: "; ")
         if let terminal {
             terminal.say(VisibleText.of(problem))
@@ -68,7 +68,7 @@ private func nameQuestion(_ name: String, _ plan: Plan) -> String {
         plan.rebuilds
         ? "This replaces the cluster"
         : plan.strongestEffect == .destructive
-            ? "This is irreversible" : "A step is unknown, and may make irreversible changes"
+            ? "This is irreversible" : "A step's effects are not known yet, and it may make irreversible changes"
     return "\(what). Type the playbook's name, \(VisibleText.of(name)), to apply this plan:"
 }
 
@@ -87,13 +87,13 @@ extension FailureRecord {
             ? "the plan replaces the cluster"
             : plan.strongestEffect == .destructive
                 ? "the plan has irreversible changes"
-                : "a step is unknown, and may make irreversible changes"
+                : "a step's effects are not known yet, and it may make irreversible changes"
         return FailureRecord(kind: "refused", message: what, help: "confirm it with --confirm \(name)", next: .confirm)
     }
 
     fileprivate static func wrongName(_ given: String, _ name: String) -> FailureRecord {
         FailureRecord(
-            kind: "refused", message: "--confirm says \"\(given)\", and the playbook is called \"\(name)\"",
+            kind: "refused", message: "--confirm specifies \"\(given)\", but the playbook's name is \"\(name)\"",
             help: "check that this is the right playbook, then confirm its name")
     }
 }

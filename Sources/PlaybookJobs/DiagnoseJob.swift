@@ -123,7 +123,7 @@ package struct DiagnoseJob: Sendable {
     ) async throws(StepFailure) -> LocalMember? {
         let found: Readout<MemberSettings> =
             if let settingsFile { .value(try MemberSettings(path: settingsFile)) } else { output.environment.member }
-        if let gap = found.gap { unchecked.append("the member of this host: \(gap)") }
+        if let gap = found.gap { unchecked.append("the member on this host: \(gap)") }
         if !logs.isEmpty { past = try await namedLogs(of: found.found?.name) }
         guard let settings = found.found else { return nil }
         if past == nil, let root = output.environment.nodeRoot {
@@ -135,7 +135,7 @@ package struct DiagnoseJob: Sendable {
         }
         do throws(StepFailure) { return try await LocalMember.read(settings, logged: past?.findings) } catch {
             guard settingsFile == nil else { throw error }
-            unchecked.append("the member of this host: \(error.message)")
+            unchecked.append("the member on this host: \(error.message)")
             return nil
         }
     }

@@ -45,7 +45,10 @@ extension Fleet {
     /// The warning for a path with `{context}` in a command without a context; nil if there is no such path.
     package static func warning(aboutUnnamed paths: [String]) -> String? {
         paths.first { $0.contains(placeholder) }.map {
-            "no context is in use, so {context} stays in the path \($0) as it is; add --context NAME, or change the path"
+            """
+            no context is in use, so {context} is not replaced in the path \($0); add --context NAME, or change the \
+            path
+            """
         }
     }
 
@@ -77,7 +80,11 @@ extension Fleet {
                 let other = String(decoding: name[..<length].map(UInt8.init(bitPattern:)), as: UTF8.self)
                 guard other != context else { continue }
                 throw SessionFailure(
-                    .outputUnwritable, "\(path) is written for the context \(other), and this cluster would replace it",
+                    .outputUnwritable,
+                    """
+                    \(path) is the output file for the context \(other), and this cluster's output would overwrite \
+                    it
+                    """,
                     help: "give each cluster its own file: write {context} in the path on the command line, or "
                         + "${{ run.context }} in a playbook")
             }

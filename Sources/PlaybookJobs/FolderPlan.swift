@@ -55,7 +55,7 @@ package struct FolderPlan: Sendable {
         job.showsResult = output.format == .text || output.format == .github
         let code = await job.plan(detailed: detailed, saving: file)
         if output.format == .text, output.shows(resultWith: code) { try? output.show(text: { "\n" }) }
-        let unwritten = SessionFailure(.outputUnwritable, "a file for its plan cannot be written")
+        let unwritten = SessionFailure(.outputUnwritable, "an output file for its plan cannot be written")
         var record = result.record.withLock { $0 } ?? PlaybookJob.record(of: unwritten, .plan, request)
         if record.exitCode != code { (record.verdict, record.error) = (unwritten.verdict, unwritten.failure) }
         record.exitCode = code
@@ -70,13 +70,20 @@ package struct FolderPlan: Sendable {
         let paths = options.reports.map(\.path) + [options.events, file?.path].compactMap(\.self)
         if let path = paths.first(where: { !$0.contains(Self.placeholder) }) {
             throw SessionFailure(
-                .usage, "the plans of a directory cannot all be written to \(path)",
+                .usage, "the plans for a directory of playbooks cannot all be written to the same file \(path)",
                 help: "write \(Self.placeholder) in the path, to insert the name of each playbook")
         }
         guard [.text, .json, .markdown, .html, .github].contains(output.format) else {
             throw SessionFailure(
-                .usage, "the plans of a directory have no common report in the format \(output.format.rawValue)",
-                help: "write one for each playbook, with --report '\(output.format.rawValue)=\(Self.placeholder).xml'")
+                .usage,
+                """
+                the plans for a directory of playbooks cannot be combined into one report in the format \
+                \(output.format.rawValue)
+                """,
+                help: """
+                    write a separate report for each playbook, with --report \
+                    '\(output.format.rawValue)=\(Self.placeholder).xml'
+                    """)
         }
         guard request.inputsPath != "-" else {
             throw SessionFailure(.usage, "standard input can be read only once", help: "put the inputs into a file")
@@ -99,7 +106,7 @@ package struct FolderPlan: Sendable {
                 let names = StepSelection.names(in: playbook)
                 (own.only, own.skip) = (own.only.filter(names.contains), own.skip.filter(names.contains))
                 let isLeftOut = own.only.isEmpty && !request.only.isEmpty
-                if let reason = isLeftOut ? "--only names none of its steps" : missingInputs(of: playbook, inputs) {
+                if let reason = isLeftOut ? "--only matches none of its steps" : missingInputs(of: playbook, inputs) {
                     skipped.append(.init(path: path, reason: reason))
                     continue
                 }

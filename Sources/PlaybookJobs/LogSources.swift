@@ -12,14 +12,14 @@ enum LogSources {
         guard reader.records.contains(where: { $0.first != nil }) else {
             let counts = reader.records.map { "\($0.source) (\(HumanValue.count($0.lines, "line")))" }
             throw StepFailure(
-                .configuration, "no line of etcd was found in \(HumanValue.list(counts))",
-                help: "give the log of an etcd member, as text or compressed with gzip or zstd, with one entry on each "
+                .configuration, "\(HumanValue.list(counts)) contains no etcd log entries",
+                help: "pass the log of an etcd member, as text or compressed with gzip or zstd, with one entry on each "
                     + "line. Use journalctl without -o json: journalctl -u etcd | etcd-playbook diagnose --log -")
         }
         if let mixed = reader.interleaved.first {
             throw StepFailure(
                 .configuration,
-                "\(mixed) mixes the lines of several members, and no prefix says which member wrote which",
+                "\(mixed) contains log entries from several members, with no prefix that identifies the member",
                 help: "pass each member's log as a separate file, or use kubectl logs --prefix")
         }
         return LogDiagnosis(reader, name: name)
@@ -37,10 +37,11 @@ enum LogSources {
             }
         } catch {
             let help =
-                isFolder(error.path) ? "pass each file in it with --log" : "check the path, or run this with sudo"
+                isFolder(error.path)
+                ? "pass each file in the directory with --log" : "check the path, or run this with sudo"
             throw StepFailure(.configuration, error.description, help: help)
         }
-        guard !Task.isCancelled else { throw StepFailure(.cancelled, "stopped while the logs were read") }
+        guard !Task.isCancelled else { throw StepFailure(.cancelled, "stopped while reading the logs") }
         return reader
     }
 
@@ -60,7 +61,8 @@ enum LogSources {
             return .absent
         }
         guard reader.records.contains(where: { $0.first != nil }) else {
-            return .unreadable("\(reader.records.last?.source ?? "it") shows no line of etcd to this user")
+            return .unreadable(
+                "\(reader.records.last?.source ?? "it") contains no etcd log entries that this user can read")
         }
         let diagnosis = LogDiagnosis(reader, name: settings.name, until: .now())
         // The settings may be a copy from another host.

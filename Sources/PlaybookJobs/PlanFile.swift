@@ -16,8 +16,12 @@ package struct PlanFile: Sendable {
     func check(_ request: SessionRequest) throws(SessionFailure) {
         guard request.path != "-" else {
             throw SessionFailure(
-                .usage, "the plan of a playbook on standard input cannot be saved: a run reads the playbook again",
-                help: "give the playbook as a file")
+                .usage,
+                """
+                the plan cannot be saved, because the playbook comes from standard input and the run must read it \
+                again
+                """,
+                help: "pass the playbook as a file")
         }
         guard !FileIdentity.isSame(path, request.path) else { throw .replacesPlaybook(path) }
     }
@@ -27,8 +31,8 @@ package struct PlanFile: Sendable {
         guard inputs.haveSecret(of: output.redactor) else { return }
         if !version.has(.keyInSavedPlan), !inputs.haveSecret(of: output.redactor.keepingAgeKeys) {
             return output.warn(
-                "an input holds an age secret key, so \(path) will have it. Keep that file secret; "
-                    + "version 2 of the language refuses to save it")
+                "an input holds an age secret key, so \(path) will contain that key. Keep that file secret; with "
+                    + "version: 2, such a plan is not saved")
         }
         throw SessionFailure(
             .configuration, "an input holds a secret, which cannot be stored in a saved plan",

@@ -140,7 +140,8 @@ package struct PlaybookJob: Sendable {
             let record = output.forText(Runner.record(of: plan, session.setting))
             let render = { try ReportFormat.text.render(record, output.redactor, style: output.messageStyle) }
             guard let text = try? render() else {
-                throw SessionFailure(.outputUnwritable, "the plan cannot be shown without the secrets in it")
+                throw SessionFailure(
+                    .outputUnwritable, "the plan cannot be shown, because its secrets cannot be redacted")
             }
             terminal?.show(text)
         }

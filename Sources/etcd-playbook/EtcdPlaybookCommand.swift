@@ -169,7 +169,7 @@ struct EtcdPlaybookCommand: AsyncParsableCommand {
     /// Shows the help for a command line that names no command. It is a mistake, for example in a script.
     private static func missingCommand(in parent: any ParsableCommand.Type) -> ExitCode {
         let words = Array(
-            "\(ProgramName.typed(helpMessage(for: parent)))\nerror: the command line names no command\n".utf8)
+            "\(ProgramName.typed(helpMessage(for: parent)))\nerror: no command was specified\n".utf8)
         _ = write(STDERR_FILENO, words, words.count)
         return ExitCode(Verdict.usage.exitCode)
     }

@@ -205,7 +205,7 @@ extension Command {
                 for name in maps { try await app.put("configmaps/shop/\(name)", object(name, #","generation":2"#)) }
                 for name in maps { try await app.delete("configmaps/shop/\(name)") }
                 try await app.delete("namespaces/shop")
-                (try await app.undelete("--yes")).expect(0, "restored without that write")
+                (try await app.undelete("--yes")).expect(0, "restored without that update")
                 #expect(try await app.keys() == app.keys(at: before))
             }
         }

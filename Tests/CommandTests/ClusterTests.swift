@@ -99,7 +99,7 @@ extension Command {
                 """)
             (try await folder.run(["plan", "open.yaml"] + flags)).expect(0, "A run may need --confirm open.")
             (try await folder.run(["run", "open.yaml", "--yes"] + flags)).expect(
-                3, "a step is unknown", "--confirm open")
+                3, "a step's effects are not known yet", "--confirm open")
         }
 
         @Test("What is too large to be sent or taken is a failure of the step: the cluster can be reached")
@@ -301,7 +301,7 @@ extension Command {
             let run = try await folder.run(
                 "run", "put.yaml", "--yes", "--endpoints", try TestCluster.current.endpoints[0],
                 "--user", "root:by-mistake", "--state-dir", "state", environment: ["ETCDCTL_PASSWORD": "meant-one"])
-            run.expect(0, "all of --user is taken as the user name")
+            run.expect(0, "the whole value of --user is treated as the user name")
             #expect(!run.description.contains("by-mistake"))
             (try await folder.shell("grep -rq put.yaml state && ! grep -rE 'by-mistake|meant-one' state")).expect(0)
         }

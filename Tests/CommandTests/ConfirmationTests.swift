@@ -80,7 +80,7 @@ struct ConfirmationTests {
                 try await $0.put("\(name)/go", "now")
             }
             let resumed = try await run("resume --confirm job")
-            resumed.expect(code, code == 0 ? "is used as it was then" : "was edited after the run began")
+            resumed.expect(code, code == 0 ? "run uses the earlier contents" : "was edited after the run began")
         }
         #expect(isKept == (code == 3))
     }

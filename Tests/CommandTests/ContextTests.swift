@@ -70,7 +70,8 @@ extension Command {
             try folder.playbook("own", cluster: "cluster: {endpoints: [\"\(endpoints)\"]}\n", Steps.status)
             (try await run("context", "use", "new")).expect(0)
             (try await run("plan", "own.yaml")).expect(0, version(.v34))
-            (try await run("plan", "own.yaml", "--context", "new")).expect(65, "--context new sets another")
+            (try await run("plan", "own.yaml", "--context", "new")).expect(
+                65, "--context new specifies another cluster")
         }
 
         @Test("list and show name the clusters, and no secret")
@@ -94,7 +95,7 @@ extension Command {
             (try await run("health", "--context", "nwe")).expect(78, "has no context \"nwe\"", "did you mean \"new\"?")
             (try await run("context", "use", "other")).expect(78, "has no context \"other\"")
             (try await run("lock", "break", "id", "--context", "old,new")).expect(
-                64, "works on one cluster", "take several")
+                64, "works on one cluster", "several contexts are accepted only by")
             (try await run("health", "--context", "old", "--cluster", "c.yaml")).expect(64, "cannot be combined")
             (try await run("health", "--context", ",")).expect(64, "--context is empty")
             try folder.write(
@@ -106,7 +107,7 @@ extension Command {
             #expect(!"\(literal)".contains("pa55word"))
             try FileManager.default.removeItem(atPath: folder.file("configuration/etcd-playbook/contexts.yaml"))
             (try await run("health", "--context", "a")).expect(
-                78, "contexts.yaml cannot be read", "describe your clusters")
+                78, "contexts.yaml cannot be read", "define your clusters")
         }
 
         // MARK: Several clusters

@@ -55,7 +55,7 @@ extension Command {
                 let login = ["ETCDCTL_ENDPOINTS": own, "ETCDCTL_USER": "root:Zq4-rT9x"]
                 (try await folder.run("plan", "both.yaml", environment: login)).expect(0)
                 (try await folder.run("plan", "both.yaml", environment: login.merging(request) { $1 }))
-                    .expect(77, "the plan of a pull request")
+                    .expect(77, "for a pull request")
                 // The playbook has another spelling of this host.
                 let spelt = "cluster: {endpoints: [\"\(own.replacing("127.0.0.1", with: "localhost"))\"]}\n"
                 try folder.playbook("spelt", cluster: spelt, Steps.put)

@@ -37,7 +37,7 @@ extension Command {
                 try folder.read("out/a.json").contains("fleet/{context}") && isRegularFile(folder.file("out/b.json")))
             try folder.playbook(
                 "same", "  - {action: export, with: {prefix: fleet/, to: new/one.json, overwrite: true}}")
-            try await run("run", "same.yaml").expect(73, "new/one.json is written for the context a")
+            try await run("run", "same.yaml").expect(73, "new/one.json is the output file for the context a")
         }
 
         @Test("The commands that only read take a fleet, and write a report for each cluster or for all")

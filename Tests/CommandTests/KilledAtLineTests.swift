@@ -159,7 +159,7 @@ extension Command {
         /// Without a journal, nothing was changed except the lock, which is acquired while the first line is written.
         /// The lock is free, or the dead run holds it.
         private func beginAnew(_ name: String) async throws -> Ended {
-            (try await folder.run(resume(name))).expect(66, "holds no journals of runs")
+            (try await folder.run(resume(name))).expect(66, "contains no run journals")
             let endpoints = ["--endpoints", try TestCluster.current.endpoints[0]]
             let shown = try await folder.run(["lock", "show", "--format", "json"] + endpoints)
             let lock = try JSONDecoder().decode(LockRecord.self, from: Data(shown.output.utf8))

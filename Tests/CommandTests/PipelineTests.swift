@@ -95,7 +95,7 @@ extension Command {
                 ),
                 (
                     "{for-each: [a], action: put, with: {key: a, value: b, only-if: present, batch: 9}}",
-                    "cannot have this only-if"
+                    "cannot be used this way only-if"
                 ),
             ])
         func invalidBatch(step: String, words: String) async throws {

@@ -87,7 +87,7 @@ extension Command {
             (try await folder.run(command)).expect(1, "the newest backup, \(old), is 3 days old")
             #expect(try folder.read("r.json").contains("\"age\": 2700"))
             (try await folder.run(lenient)).expect(
-                0, "is 3 days old, and was due after 26 hours; with version: 2, the rehearsal fails")
+                0, "is 3 days old; a new backup was due after 26 hours; with version: 2, the rehearsal fails")
 
             let playbook = "\(DocumentedPage.root)/playbooks/rehearse-backup.yaml"
             let shipped = ["rehearse", playbook, "--snapshot", "backups", "--members", "1"]
@@ -95,7 +95,7 @@ extension Command {
             (try await folder.run(shipped + ["--set", "max_age=4d"])).expect(0, "3 days old", "Rehearsal: done")
             // A backup of the week before shows that this is the schedule.
             _ = try await save(hoursAgo: 75 + 7 * 24, keys: 40)
-            (try await folder.run(shipped)).expect(0, "two backups do not show", "Rehearsal: done")
+            (try await folder.run(shipped)).expect(0, "two backups are too few to tell", "Rehearsal: done")
 
             let new = try await save(hoursAgo: 1, keys: 4)
             (try await folder.run(command)).expect(1, "\(new) has", "and the previous backup, \(old), has")

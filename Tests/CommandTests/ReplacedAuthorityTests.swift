@@ -34,7 +34,7 @@ extension ShippedPlaybookRunTests {
             // Messages are broken into lines.
             let words = before.outputText.split(whereSeparator: \.isWhitespace).joined(separator: " ")
             #expect(before.status == .exited(1), "\(words)")
-            #expect(words.contains("does not accept certificates of New CA from clients"), "\(words)")
+            #expect(words.contains("does not accept certificates issued by New CA from clients"), "\(words)")
             let first = try await trust.start(["run", path("replace-ca")])
             let members = try await trust.restart(.system, 3, for: first) { try folder.join([both], to: trusted) }
             let status = await first.wait(within: .seconds(240))

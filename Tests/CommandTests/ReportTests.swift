@@ -182,9 +182,9 @@ extension Command {
             ] { #expect(try folder.read(name).contains(words), "\(name)") }
             #expect(try folder.read("f.txt") == ended.output)
             (try await folder.run("validate", "look.yaml", "--report", "prometheus=f.prom")).expect(
-                64, "validate does not write prometheus", "html")
+                64, "validate does not support the prometheus", "html")
             (try await folder.run("run", "look.yaml", "--report", "sarif=f.sarif")).expect(
-                64, "only validate writes sarif")
+                64, "the sarif format is available only for validate")
             (try await folder.run("validate", "look.yaml", "--report", "html")).expect(64, "html=report.html")
             (try await folder.run("validate", ".", "--report", "html=look.yaml")).expect(
                 73, "would replace the playbook")

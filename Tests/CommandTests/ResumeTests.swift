@@ -85,7 +85,7 @@ extension Command {
                 command.status != nil || (try? folder.read("e.jsonl"))?.contains("\"event\":\"waiting\"") == true
             }
             #expect(command.status == nil, "\(command.errors)")
-            (try await folder.run(["resume"] + (try flags))).expect(75, "another process is running it")
+            (try await folder.run(["resume"] + (try flags))).expect(75, "another process is executing this run")
             (try await folder.run("history", "--state-dir", "state")).expect(0, "running")
             (try await folder.run("show", "--state-dir", "state")).expect(0, "STILL RUNNING")
             await command.kill()
@@ -127,7 +127,7 @@ extension Command {
             let text = harmed.joined(separator: "\n") + "\n"
             try folder.write(text, to: path)
             (try await folder.run(["resume"] + (try flags))).expect(
-                66, "corrupt at line \(intent + 1)", "could repeat changes")
+                66, "corrupt at line \(intent + 1)", "could apply completed changes")
             #expect(try folder.read(path) == text)
             (try await folder.run("show", "--state-dir", "state")).expect(0, "corrupt at line \(intent + 1)")
             #expect(try await client { try await $0.get(GetRequest(key: "harmed")).keyValues.first?.version } == 1)
@@ -381,7 +381,7 @@ extension Command {
                 environment: ["RESUMED_PASSWORD": secret])
             let text = try folder.read("state/runs/\(try journals[0])")
             #expect(!text.contains("s3cret") && text.contains("user-add"))
-            (try await folder.run(["resume"] + (try flags))).expect(78, "set it again with --set")
+            (try await folder.run(["resume"] + (try flags))).expect(78, "pass that input again with --set")
         }
     }
 }

@@ -101,11 +101,11 @@ extension Command {
             let text = try folder.read("reviewed.plan")
             try folder.write(text.replacing("\"valueDigests\"", with: "\"others\""), to: "old.plan")
             (try await folder.run(["run", "--dry-run", "old.plan"] + flags)).expect(
-                0, "an earlier version of this tool saved this plan")
+                0, "an earlier version of etcd-playbook")
             try folder.write(
                 text.replacing("\"settings\": []", with: "\"settings\": [{\"name\": \"a\", \"text\": \"b\"}]"),
                 to: "changed.plan")
-            (try await folder.run(["run", "changed.plan"] + flags)).expect(3, "were changed after it was made")
+            (try await folder.run(["run", "changed.plan"] + flags)).expect(3, "were changed after the plan was made")
             (try await folder.run(["run", "reviewed.plan", "--yes"] + flags)).expect(0)
             #expect(try await value(of: "reviewed/mode") == "safe")
         }
@@ -138,9 +138,10 @@ extension Command {
                 ["run", "key.yaml", "--yes", "--allow-command"] + flags,
                 environment: ["AWS_SESSION_TOKEN": "Long-Token-0123"])
             if version == 1 {
-                ended.expect(0, "receives S3 credentials: AWS_SESSION_TOKEN; with version: 2, it does not")
+                ended.expect(
+                    0, "receives S3 credentials: AWS_SESSION_TOKEN; with version: 2, these credentials are withheld")
             } else {
-                ended.expect(78, "it does not get AWS_SESSION_TOKEN")
+                ended.expect(78, "the command does not receive AWS_SESSION_TOKEN")
             }
         }
 
@@ -172,7 +173,7 @@ extension Command {
             (try await folder.run(["run", "--yes"] + words + state + flags, environment: environment)).expect(1)
             if source == "lost" { try FileManager.default.removeItem(atPath: folder.file("state/runs-playbooks")) }
             let resumed = try await folder.run(["resume"] + state)
-            resumed.expect(1, source == "lost" ? "this run sends no messages" : "Resuming")
+            resumed.expect(1, source == "lost" ? "this run sends no notifications" : "Resuming")
             #expect(hook.calls.count { $0.head.hasPrefix("POST /T0KEN ") } == (source == "lost" ? 2 : 3))
             for name in try FileManager.default.contentsOfDirectory(atPath: folder.file("state/runs")) {
                 #expect(try !folder.read("state/runs/\(name)").contains("T0KEN"))
@@ -230,7 +231,7 @@ extension Command {
             let ended = try await folder.run(
                 "run", "users.yaml", "--yes", "--report", "prometheus=users.prom", "--state-dir", "state",
                 environment: ["WORD": "users"])
-            ended.expect(0, "is not removed from output; choose a long random value", "users.yaml")
+            ended.expect(0, "is not redacted from output; choose a long random value", "users.yaml")
             #expect(!"\(ended)".contains("***"), "\(ended)")
             #expect(try folder.read("users.prom").contains("playbook=\"users\""))
         }

@@ -67,7 +67,7 @@ struct SingleStepTests {
             // A colon in a sentence stays.
             try await run("do", "auth-enable", "i-know-the-root-password=true", "--confirm", "auth-enable", on: cluster)
                 .expect(
-                    1, "set root-password: the step")
+                    1, "set root-password so that the step")
 
             try folder.playbook(
                 "both", "  - {action: snapshot, with: {to: a.db}}\n  - {action: defragment, with: {min-reclaim: 0B}}")

@@ -53,7 +53,7 @@ extension Command {
             damaged[damaged.count - 1] ^= 1
             try write(damaged, to: newer)
             let warned = try await folder.run("snapshot", "restore", "nights", "--data-dir", "b", "--quiet")
-            warned.expect(0, "a newer backup is left out")
+            warned.expect(0, "a newer backup is skipped")
             #expect(warned.output.isEmpty)
         }
 

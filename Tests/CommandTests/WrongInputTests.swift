@@ -77,7 +77,7 @@ extension Command {
                 (["run", "put.yaml", "--bogus"], 64, "--bogus"),
                 (["run"], 64, "<file>"),
                 (["frobnicate"], 64, "frobnicate"),
-                ([], 64, "names no command"), (["lock"], 64, "names no command"),
+                ([], 64, "no command was specified"), (["lock"], 64, "no command was specified"),
                 (["history", "--keep", "5"], 64, "require --prune"),
                 (["run", "put.yaml", "--report", "xml=a"], 64, "--report"),
                 (["run", "put.yaml", "--report", "json=a", "--report", "text=a"], 64, "same path"),

@@ -177,7 +177,7 @@ struct CompressedFilesOnClusters {
         try Data(Self.zstd(Array("no snapshot".utf8))).write(to: URL(filePath: folder.file("a.zst")))
         #expect(!EtcdDatabase.isSnapshot(folder.file("a.zst")))
         let error = #expect(throws: SnapshotError.self) { try EtcdDatabase(path: folder.file("a.zst")) }
-        #expect(error?.message.contains("is compressed, but has no etcd database") == true)
+        #expect(error?.message.contains("is compressed, but its content is not an etcd database") == true)
     }
 
     /// Writes whole, changed and cut snapshots as gzip in random parts, and prints what hashlib says of each.

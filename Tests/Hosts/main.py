@@ -164,7 +164,7 @@ def reboots(command):
 @trial
 def patch_and_reboot():
     output = reboots(block("members.md", "apt-get"))
-    assert "warning: a new package" not in output, output
+    assert "warning: a package upgrade" not in output, output
 
 
 @trial

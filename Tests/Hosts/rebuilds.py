@@ -265,10 +265,10 @@ def rebuild_wrong_path():
     """A script installs where etcd does not look, so that etcd starts an empty cluster."""
     saved, later = backup_between_writes()
     write("op", "wrong.sh", block("recovery.md", "stop_etcd()").replace("/data/etcd", "/var/lib/etcd"))
-    refused("from=backup.db go-back=true script=wrong.sh", "no etcd uses /var/lib/etcd on its host")
+    refused("from=backup.db go-back=true script=wrong.sh", "no etcd process uses /var/lib/etcd on its host")
     crash(*MEMBERS)
     each(f"rm -r {DATA}/member")
-    expect(rebuild("from=backup.db script=wrong.sh", 1), "does not run with the new data in m1:/var/lib/etcd")
+    expect(rebuild("from=backup.db script=wrong.sh", 1), "is not running with the new data in m1:/var/lib/etcd")
     each("! systemctl is-active etcd && rm -r /var/lib/etcd/member")
     write("op", "right.sh", block("recovery.md", "stop_etcd()").replace("/data/etcd", DATA))
     rebuild("from=backup.db script=right.sh go-back=true")

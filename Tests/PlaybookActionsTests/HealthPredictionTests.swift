@@ -25,10 +25,10 @@ struct HealthPredictionTests {
     @Test("An alarm is told once, in words, with what disarms it")
     func alarms() throws {
         let corrupt = try Self.failure("{}", Self.view(AlarmView(.corrupt, member: 2)))
-        #expect(corrupt?.message == "the cluster is not healthy: CORRUPT is raised at m2 (2)")
+        #expect(corrupt?.message == "the cluster is not healthy: the CORRUPT alarm is raised on m2 (2)")
         #expect(corrupt?.help?.contains("allow-corrupt: true") == true)
         let gone = try Self.failure("{}", Self.view(AlarmView(.noSpace, member: 9)))
-        #expect(gone?.message == "the cluster is not healthy: NOSPACE is raised at a removed member")
+        #expect(gone?.message == "the cluster is not healthy: NOSPACE alarm is active on a removed member")
         #expect(gone?.help?.contains("a removed member") == true)
     }
 
@@ -37,7 +37,7 @@ struct HealthPredictionTests {
         let view = Self.view(AlarmView(.corrupt, member: 2), AlarmView(.noSpace, member: 3))
         #expect(try Self.failure("{ignore-alarms: [CORRUPT, NOSPACE]}", view) == nil)
         let left = try Self.failure("{ignore-alarms: [CORRUPT]}", view)
-        #expect(left?.message == "the cluster is not healthy: NOSPACE is raised at m3 (3)")
-        #expect(view.members[1].healthProblem == "CORRUPT is raised at it")
+        #expect(left?.message == "the cluster is not healthy: NOSPACE alarm is active on m3 (3)")
+        #expect(view.members[1].healthProblem == "it has an active CORRUPT alarm")
     }
 }

@@ -114,7 +114,7 @@ extension OnRealClusters {
                         + steps.joined(separator: "\n")
                         .replacing(/id:\$\{\{.*\}\}/, with: "name:n${{ steps.mark.outputs.revision }}"), on: cluster)
                 #expect(open.error == nil, "\(open.problems)")
-                #expect(open.steps.last?.notes.contains { $0.hasPrefix("without the voter that") } == true)
+                #expect(open.steps.last?.notes.contains { $0.hasPrefix("not counting the voter that") } == true)
                 let hasty = try await Rig.plan(
                     (1...3).map { "- action: member-remove\n  with: {member: \"name:m\($0)\", even-if-healthy: true}" }
                         .joined(separator: "\n"), on: cluster)

@@ -90,7 +90,7 @@ extension OnRealClusters {
                     try await key.look()
                 } throws: { ($0 as? StepFailure)?.kind == .unreachable }
                 try await withEtcdClient(cluster.clientConfiguration) { other in
-                    try await eventually("it has ended") { try await LockKey(key.name, other).look() == nil }
+                    try await eventually("the lease has ended") { try await LockKey(key.name, other).look() == nil }
                 }
             }
         }

@@ -87,7 +87,7 @@ import YAMLSyntax
                 description: "went on behind an unknown outcome",
                 lines: [step(1, .unknown, .unknown), entered, step(3)], kept: 3),
             Case(
-                description: "its group fails before it",
+                description: "its group fails before this step is reached",
                 lines: [
                     step(1), .group(JournalGroup(StepPath(2), record(2, .notReached), .failed)), step(3, .skipped),
                     step(2, .failed, .failed),

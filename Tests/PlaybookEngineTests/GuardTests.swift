@@ -215,6 +215,6 @@ struct GuardTests {
         let apart = Fixture.cluster(voters: 3, dead: [2, 3])
         #expect(apart.leader == nil)
         #expect(
-            apart.missingLeader == "cannot determine the leader: 1 of 3 voters report one, and 2 must agree")
+            apart.missingLeader == "cannot determine the leader: 1 of 3 voters report a leader, and 2 must agree")
     }
 }

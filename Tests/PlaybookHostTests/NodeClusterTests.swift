@@ -111,7 +111,8 @@ import Testing
         ])
         #expect(try found() == nil)
         let plan = try ConnectionPlan(flags: ConnectionSettings(), clusterFile: nil, environment(), Redactor())
-        #expect(plan.warnings.contains { $0.hasPrefix("Kubernetes has no etcd on this host") && $0.contains(reason) })
+        #expect(
+            plan.warnings.contains { $0.hasPrefix("Kubernetes does not run etcd on this host") && $0.contains(reason) })
         let failure = #expect(throws: SessionFailure.self) { try self.plan("this-node", environment()) }
         #expect(failure?.failure.message.contains(reason) == true)
     }

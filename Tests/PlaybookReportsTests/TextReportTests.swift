@@ -123,11 +123,11 @@ import Testing
     @Test("A refusal names the guard and says that nothing was changed")
     func refusal() {
         var refused = SampleRecords.step(1, "Defragment", "defragment", .refused)
-        refused.guards = [GuardVerdict("no-corruption", .refuses, "CORRUPT is raised at m2")]
+        refused.guards = [GuardVerdict("no-corruption", .refuses, "the CORRUPT alarm is raised on m2")]
         refused.effects = [SampleRecords.occupation(SampleRecords.m2, .refused)]
         let text = TextReport.render(SampleRecords.run([refused], verdict: .refused))
         #expect(text.contains("✗  1. Defragment  defragment  REFUSED, 12ms\n"))
-        #expect(text.contains("guard no-corruption refuses: CORRUPT is raised at m2\n"))
+        #expect(text.contains("guard no-corruption refuses: the CORRUPT alarm is raised on m2\n"))
         #expect(text.hasSuffix("Run: REFUSED, nothing was changed; 3.4s.\n"))
     }
 

@@ -60,11 +60,6 @@ ACCEPTED = [
         "since 4b2da17, `defragment` moves the leadership before the leader's turn, which is one more effect",
     ),
     Accepted(
-        r"^a4e2f9e .*space-recovery",
-        r'\.status: was "planned", is "may"',
-        "a plan does not know what a defragmentation after a compaction will gain, and now says so",
-    ),
-    Accepted(
         r"^a4e2f9e protection: a defragmentation would cost the quorum",
         r'\.error\.help: was "name its client URL|\.effects \(length\): was 0',
         "since 4b2da17, a guard refuses this, and the report lists the refused changes; the help was for a wrong cause",

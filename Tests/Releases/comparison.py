@@ -9,7 +9,10 @@ from typing import Any
 from outcome import Call, Outcome, steady
 
 # Of these fields only the type is compared. They are patterns for the end of a path, without its indexes.
-FOR_PEOPLE = "message notes warnings what reason summary problems? detail help cure effects.before effects.after"
+FOR_PEOPLE = (
+    "message notes warnings what reason summary problems? detail help cure effects.before effects.after"
+    " findings.figures findings.now findings.later"
+)
 TIMES = r"\w*[sS]econds started ended at expires latency blocked waited took age"
 IDS = "process sequence digest sha256 hash"
 # What etcd decides differently each time: the layout of pages, which of equal members is chosen, and how far it is.

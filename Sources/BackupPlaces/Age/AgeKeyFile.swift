@@ -36,7 +36,7 @@ struct AgeKeyFile {
         if isEncrypted {
             return BackupProblem(
                 .configuration, "\(name) is itself encrypted, and only the age tool can ask for its passphrase",
-                advice: "decrypt it, use plain.key instead, and delete that afterwards:\n"
+                advice: "decrypt the key file to plain.key, use plain.key instead, and delete plain.key afterwards:\n"
                     + "(umask 077; age -d -o plain.key \(CommandWords.quoted(path)))")
         }
         guard let other else { return nil }
@@ -48,6 +48,6 @@ struct AgeKeyFile {
         guard other.isMistyped else { return nil }
         return BackupProblem(
             .configuration, "the secret key in line \(other.line) of \(name) has a typo",
-            advice: "compare it with the original; it has 74 characters, on a line of its own")
+            advice: "compare the key with the original; a secret key is 74 characters long and is on a line of its own")
     }
 }

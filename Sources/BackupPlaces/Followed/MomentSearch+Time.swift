@@ -41,11 +41,14 @@ extension MomentSearch {
             let other = chosen.revisions.lowerBound
             chosen = first
             chosen.doubt = Doubt(
-                "a clock has jumped, or the clocks of two follow hosts differ: \(time) can also be --revision \(other)")
+                """
+                a clock has jumped, or the clocks of two follow hosts differ: \(time) may also correspond to \
+                --revision \(other)
+                """)
         }
         let others = Set(certain.map(\.lineage)).sorted().filter {
             $0 != chosen.lineage && !lineages[$0].overlaps(lineages[chosen.lineage])
-        }.map { Doubt("another history has this time too; \(alternative($0))") }
+        }.map { Doubt("another history also covers this point in time; \(alternative($0))") }
         return ways(
             to: chosen.revisions.lowerBound, at: time, in: chosen.lineage, [chosen.doubt].compactMap(\.self) + others
         ).filter { $0.history.hadBegun(at: time) }
@@ -85,9 +88,12 @@ extension MomentSearch {
             return reading
         }
         reading.doubt = Doubt(
-            "follow was stopped or behind between \(known) and \(arrived), so the times of the changes in between are not "
-                + "known. This is the state before them; at \(time), the cluster had one of the revisions \(revision) to "
-                + "\(reading.revisions.upperBound). Choose with etcd-playbook snapshot changes, and --revision")
+            """
+            follow was stopped or behind between \(known) and \(arrived), so the times of the changes in between are \
+            not known. The state before those changes is used; at \(time), the cluster was at a revision between \
+            \(revision) and \(reading.revisions.upperBound). Find the revision with etcd-playbook snapshot changes, \
+            then specify it with --revision
+            """)
         return reading
     }
 

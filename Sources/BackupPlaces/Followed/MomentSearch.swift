@@ -39,7 +39,7 @@ package struct MomentSearch: Sendable {
         guard let newest = newest() else {
             throw BackupProblem(
                 .place, "\(place.address) has no snapshot, so nothing can be restored",
-                advice: "wait until etcd-playbook follow has stored one, or look in a copy of the backup")
+                advice: "wait until etcd-playbook follow has stored a snapshot, or look in a copy of the backup")
         }
         switch moment {
         case .newest: return newest
@@ -127,7 +127,11 @@ package struct MomentSearch: Sendable {
         var all: [StoredMoment] = []
         for index in found {
             let doubts = found.filter { $0 != index && !lineages[$0].overlaps(lineages[index]) }.map { other in
-                Doubt("another history has revision \(revision) too, as after a restore; \(alternative(other))")
+                Doubt(
+                    """
+                    another history also contains revision \(revision), which can happen after a restore; \
+                    \(alternative(other))
+                    """)
             }
             all += ways(to: revision, at: try await time(of: revision, in: lineages[index]), in: index, doubts)
         }
@@ -151,8 +155,9 @@ package struct MomentSearch: Sendable {
         }
         return BackupProblem(
             .place,
-            "\(moment) is not stored in \(place.address); the newest that can be restored: "
+            "\(moment) is not stored in \(place.address); the most recent time ranges that can be restored are: "
                 + spans.joined(separator: ", "),
-            advice: "choose one of these; etcd-playbook snapshot list \(place.address) shows all")
+            advice:
+                "choose a point in one of these ranges; etcd-playbook snapshot list \(place.address) shows all ranges")
     }
 }

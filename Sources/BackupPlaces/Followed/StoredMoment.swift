@@ -61,7 +61,10 @@ extension BackupReader {
     }
 
     private static func refusal(_ revision: Int64, because problem: BackupProblem?, reached: Int64?) -> BackupProblem {
-        guard let problem else { return BackupProblem(.place, "no snapshot leads to revision \(revision)") }
+        guard let problem else {
+            return BackupProblem(
+                .place, "there is no snapshot from which to replay the changes up to revision \(revision)")
+        }
         guard problem.kind != .configuration else { return problem }
         let end = reached.map { "; the usable changes end at revision \($0)" } ?? ""
         return BackupProblem(
@@ -69,7 +72,7 @@ extension BackupReader {
             "revision \(revision) cannot be restored: \(problem.message)\(end)",
             advice:
                 "use \(reached.map { "--revision \($0), or " } ?? "")a time after the next snapshot, or specify"
-                + " a snapshot file: etcd-playbook snapshot list shows them")
+                + " a snapshot file. To see the snapshots, run etcd-playbook snapshot list")
     }
 
     private func restore(

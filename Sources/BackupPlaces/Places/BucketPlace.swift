@@ -122,7 +122,7 @@ private final class NewObject: UnfinishedFile {
             }
             guard stored != written else { return }
             throw StoreError(
-                .damaged, "\(name) has \(stored) bytes in \(bucket.settings.name), and \(written) were written",
+                .damaged, "\(name) has \(stored) bytes in \(bucket.settings.name), but \(written) bytes were uploaded",
                 advice: "run the step again; the earlier backups are unchanged")
         }
     }

@@ -55,8 +55,8 @@ package struct StoreChoices: Sendable {
             settings.spareKeys = SpareKeys(own) { [self] in
                 warnOnce(
                     """
-                    \(name) denies access to the profile's role or credential_process; the profile's access key \
-                    \(own.id) is used instead
+                    \(name) denies access with the credentials from the profile's role or credential_process; the \
+                    profile's access key \(own.id) is used instead
                     """
                 )
             }

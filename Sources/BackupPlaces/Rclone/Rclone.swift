@@ -107,8 +107,10 @@ struct Rclone: Sendable {
         let errors = String(decoding: (try? command.errors.lastLines(within: 64 << 10)) ?? [], as: UTF8.self)
         if errors.contains("Failed to save config") {
             warn(
-                "rclone cannot save what it has learnt about \"\(remote)\", and each start waits while it tries; "
-                    + "set RCLONE_CONFIG to a file in a directory that this user can write")
+                """
+                rclone cannot save its updated configuration for \"\(remote)\", and its retries delay every rclone \
+                call; set RCLONE_CONFIG to a file in a directory that this user can write
+                """)
         }
         switch status {
         case .exited(0): return true
@@ -131,7 +133,10 @@ struct Rclone: Sendable {
         if last.contains("in config file") {
             return BackupProblem(
                 .configuration, "rclone has no remote \"\(remote)\" for this user",
-                advice: "define it with rclone config, or set RCLONE_CONFIG to the file that has it")
+                advice: """
+                    define the remote with rclone config, or set RCLONE_CONFIG to the config file that defines the \
+                    remote
+                    """)
         } else if says("no space left", "quota exceeded", "insufficient storage", "storagefull") {
             return BackupProblem(full: words)
         } else if says("knownhosts:", "x509:", "private key file", "failed to load config", "decrypt configuration") {

@@ -4,7 +4,9 @@ extension RclonePlace: BatchPlace {
     func send(_ names: [String], from local: String, to folder: String) async throws(BackupProblem) {
         // The caller deletes its files after a success.
         guard ["", "0", "f", "false"].contains(rclone.environment["RCLONE_DRY_RUN"]?.lowercased() ?? "") else {
-            throw BackupProblem(.configuration, "rclone stores nothing with RCLONE_DRY_RUN", advice: "unset it")
+            throw BackupProblem(
+                .configuration, "the environment variable RCLONE_DRY_RUN is set, so rclone would not upload any files",
+                advice: "unset it")
         }
         let habits = try await habits(of: folder)
         // One after the other, so that a reader never finds a file without the one before it.

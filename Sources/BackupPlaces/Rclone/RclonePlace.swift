@@ -113,7 +113,8 @@ final class RclonePlace: Place {
         guard try await rclone.finish(command) else { throw missing(name) }
         guard received < facts.bytes else { return }
         throw BackupProblem(
-            away: "rclone gave \(received) of the \(facts.bytes) bytes of \(rclone.address(name))", advice: "try again")
+            away: "rclone returned \(received) of the \(facts.bytes) bytes of \(rclone.address(name))",
+            advice: "try again")
     }
 
     func check(_ name: String, replacing: Bool) async throws(BackupProblem) {
@@ -147,7 +148,7 @@ final class RclonePlace: Place {
 
     func unwritten(_ name: String) -> BackupProblem {
         BackupProblem(
-            .place, "rclone has not stored all of \(rclone.address(name))",
+            .place, "rclone did not finish uploading \(rclone.address(name))",
             advice: "check that the directory or bucket exists, and try again")
     }
 

@@ -98,7 +98,13 @@ final class RcloneUpload: UnfinishedFile {
             guard !remains || !renames, let found = try await place.size(of: name), found.bytes == written,
                 !replaces || stored.modified != nil && found.modified == stored.modified
             else { throw error }
-            if remains { rclone.warn("\(rclone.address(part)) is a second copy that rclone cannot delete; delete it") }
+            if remains {
+                rclone.warn(
+                    """
+                    \(rclone.address(part)) is a leftover copy of the upload that rclone cannot delete; delete this copy \
+                    manually
+                    """)
+            }
         }
     }
 }

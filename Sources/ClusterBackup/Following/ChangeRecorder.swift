@@ -44,7 +44,7 @@ package struct ChangeRecorder: Sendable {
         }
         // Every revision has a change. Old servers leave some out for a slow reader.
         guard update.revision <= segment.last + 1 else {
-            throw EtcdError(.compacted, "the server left out revision \(segment.last + 1)", outcome: .refused)
+            throw EtcdError(.compacted, "the server skipped revision \(segment.last + 1)", outcome: .refused)
         }
         (isConfirmed, self.digest) = (true, digest)
         guard update.revision > segment.last else { return }
@@ -73,7 +73,8 @@ package struct ChangeRecorder: Sendable {
                 || answered.since(max(arrived, awaited.first?.asked ?? arrived)) <= .seconds(60)
         else {
             throw EtcdError(
-                .watchCancelled, "the watch is silent although the cluster has new changes", outcome: .refused)
+                .watchCancelled, "the watch delivers no events, although the cluster has new changes", outcome: .refused
+            )
         }
         segment.look(look.revision, at: asked.milliseconds)
         if look.revision == segment.last { segment.mark(answered.milliseconds) }

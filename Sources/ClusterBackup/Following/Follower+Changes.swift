@@ -58,9 +58,9 @@ extension Follower {
         case .behind(let delay):
             report(
                 """
-                \(place) is behind: changes of the last \(delay.components.seconds) seconds are not there yet, and \
-                would be lost with this host and the cluster; check the network connection to it, or use a nearer \
-                destination
+                \(place) is behind: the changes of the last \(delay.components.seconds) seconds have not been uploaded \
+                yet, and would be lost if both this host and the cluster were lost; check the network connection to \
+                the destination, or use a nearer destination
                 """,
                 true)
         case .caughtUp: report("\(place) has caught up", false)
@@ -156,7 +156,7 @@ extension Follower {
         report(
             """
             \(HumanValue.size(settings.limit)) are waiting to be uploaded to \(place); no more changes are read until \
-            that succeeds
+            the upload succeeds
             """, true)
         while status.waiting > settings.limit, !Task.isCancelled { try? await Task.sleep(for: .seconds(1)) }
     }

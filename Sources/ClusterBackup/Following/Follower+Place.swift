@@ -64,7 +64,8 @@ extension Follower {
             return (surplus.count, try await places.delete(all: surplus))
         }
         if locked > 0 {
-            report("object lock still protects \(HumanValue.count(locked, "older file")), so they remain", false)
+            report(
+                "object lock still protects \(HumanValue.count(locked, "older file")), so they are not deleted", false)
         }
         return surplus > locked
     }
@@ -77,10 +78,14 @@ extension Follower {
         let hasBase = folder.state?.base != nil
         let words = [
             "stopped after revision \(folder.state?.revision ?? 0)",
-            status.restorableUntil.map { "times up to \($0) can be restored" },
-            hasBase ? nil : "the newest changes cannot be restored, because they have no snapshot",
+            status.restorableUntil.map { "any point in time up to \($0) can be restored" },
+            hasBase ? nil : "the newest changes cannot be restored, because they have no base snapshot",
             waiting == 0
-                ? nil : "\(waiting.map { HumanValue.count($0, "file") } ?? "files may") wait in \(folder.address)",
+                ? nil
+                : """
+                \(waiting.map { HumanValue.count($0, "file") } ?? "files may") remain buffered in \
+                \(folder.address)
+                """,
         ]
         report(words.compactMap(\.self).joined(separator: "; "), waiting != 0 || !hasBase)
     }
@@ -122,7 +127,7 @@ extension Follower {
             guard let look = try? await cluster.look(countingKeys: false), let now = folder.state,
                 now.history == state.history,
                 now.contradiction(in: look) == nil, board.value.isConfirmed
-            else { throw StepFailure(.failed, "the change stream was interrupted when the snapshot arrived") }
+            else { throw StepFailure(.failed, "the change stream was interrupted when the snapshot download finished") }
         }
         let bytes = try await offer.send(download) { report($0, true) }
         let base = FollowerState.Base(name: name, bytes: bytes, recipients: recipients)

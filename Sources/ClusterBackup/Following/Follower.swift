@@ -186,7 +186,7 @@ package struct Follower: Sendable {
     @discardableResult
     package func tend(deletes: Bool = true) async -> (isTended: Bool, hasFreed: Bool) {
         let isTended = await reporting(
-            \.snapshotTrouble, "a snapshot is due, or the destination must be checked, and that failed"
+            \.snapshotTrouble, "failed to take the snapshot that is due, or to check the destination"
         ) { () async throws(StepFailure) in try await keepBase() }
         guard deletes else { return (isTended, false) }
         var hasFreed = false

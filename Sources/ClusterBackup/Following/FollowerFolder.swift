@@ -48,7 +48,7 @@ package final class FollowerFolder: Sendable {
             close(lock)
             throw StepFailure(
                 .refused, "another follow process on this host writes to \(place)",
-                help: "stop it first, or use another destination or another --state-dir")
+                help: "stop that process first, or use another destination or another --state-dir")
         }
         return await FollowerFolder(.file(path), places, lock: lock)
     }

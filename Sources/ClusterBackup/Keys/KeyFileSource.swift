@@ -115,7 +115,8 @@ package struct KeyFileSource: Sendable {
     private static func files(in folder: String, depth: Int = 0) throws(StepFailure) -> [String] {
         guard depth < 32, let all = try? namesInFolder(folder) else {
             throw StepFailure(
-                .file, "the directory \(folder) cannot be read", help: depth < 32 ? nil : "remove links to it")
+                .file, "the directory \(folder) cannot be read",
+                help: depth < 32 ? nil : "remove the symlinks that point to this directory")
         }
         let names = all.filter { !$0.hasPrefix(".") && !$0.lowercased().hasSuffix(".md") }
         var files: [String] = []
@@ -127,7 +128,7 @@ package struct KeyFileSource: Sendable {
                 files.append(path)
             } else {
                 throw StepFailure(
-                    .file, "\(path) is not a file of keys",
+                    .file, "\(path) is not in a supported format for importing keys",
                     help:
                         """
                         its name must end in \(KeyFile.endings.joined(separator: ", ")); move other files out of the \

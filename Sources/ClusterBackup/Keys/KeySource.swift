@@ -55,7 +55,9 @@ package struct KeySource: Sendable {
                 throw StepFailure(
                     .failed,
                     "\(file.from) contains \(KeyText(pairs[other].key)), which is not under \(KeyText(prefix))",
-                    help: "write complete keys in the file, or set add-prefix, or another prefix")
+                    help: """
+                        write the full key names in the file, or set add-prefix. Alternatively, choose another prefix
+                        """)
             }
             // A file is read in several parts only if it is sorted.
             var places = Array(pairs.indices)

@@ -129,7 +129,7 @@ extension LostKeysSearch {
             own = [.changes(stretch)]
         } catch {
             guard error.kind == .denied else { throw error }
-            display.warn("the cluster's own history is left out, because this user may not read all keys")
+            display.warn("the cluster's own history is not searched, because this user may not read all keys")
         }
         return own
             + (stretches.map(LossSource.changes) + states.map { .state($0.state) } + snapshots).sorted {
@@ -152,8 +152,8 @@ extension LostKeysSearch {
             failure.message = "permission denied: searching the cluster's history needs permission to read all keys"
             failure.help =
                 """
-                use a user who may read all keys; or specify a point in time with --revision, or a snapshot with \
-                --from, so that only the chosen keys are read
+                log in as a user who may read all keys. Alternatively, specify a point in time with --revision, or a \
+                snapshot with --from, so that only the chosen keys are read
                 """
             throw failure
         }

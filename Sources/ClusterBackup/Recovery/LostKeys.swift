@@ -27,7 +27,7 @@ package struct LostKey: Sendable {
 
         package var words: String {
             switch self {
-            case .earlier: "not in the last burst"
+            case .earlier: "not part of the last burst of deletions"
             case .before: "lost before the proposed revision"
             case .later: "created after the proposed revision"
             case .exists: "exists; add --overwrite"
@@ -35,7 +35,7 @@ package struct LostKey: Sendable {
             case .endedLease: "its lease has ended; specify the key to restore it without a lease"
             case .fleeting: "Kubernetes recreates it automatically"
             case .notStored: "no snapshot contains its value"
-            case .wasEnding: "its deletion began before the history; use --from"
+            case .wasEnding: "its deletion began before the start of the available history; pass a backup with --from"
             }
         }
     }
@@ -168,7 +168,7 @@ package struct LostKeys: Sendable {
             by: \.leftOut)
         let lines = LostKey.Reason.allCases.compactMap { reason -> String? in
             guard let keys = groups[reason], let next = keys.first else { return nil }
-            let more = keys.count > limit ? ", and \(keys.count - limit) more, which --limit shows" : ""
+            let more = keys.count > limit ? ", and \(keys.count - limit) more; raise --limit to show them" : ""
             let since =
                 next.times.map { "\($0.lowerBound)" } ?? (next.origin.isState ? next.notBefore?.description : nil)
             let advice =

@@ -54,7 +54,7 @@ extension LostKeysSearch {
                 to use the last snapshot before that point\(snapshot.time.map { ", of \($0)," } ?? "") specify only \
                 that file: --from \(snapshot.origin.backup ?? from.name); \(list)
                 """
-            } ?? "none is known to be earlier, so look for an older backup; \(list)")
+            } ?? "no snapshot is known to be older than that point, so look for an older backup; \(list)")
     }
 
     private func isKept(_ revision: Int64) async throws(StepFailure) -> Bool {
@@ -79,7 +79,7 @@ extension LostKeysSearch {
             guard error.code == .futureRevision else { throw error }
             throw StepFailure(
                 .failed, "the cluster has not reached revision \(revision)",
-                help: "check the number; if it refers to a backup, pass that backup with --from")
+                help: "check the number; if the revision comes from a backup, pass that backup with --from")
         }
     }
 }

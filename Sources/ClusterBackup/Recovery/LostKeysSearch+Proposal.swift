@@ -40,8 +40,10 @@ extension LostKeysSearch {
         }
         if !older.isEmpty {
             found.doubts.append(
-                "written after revision \(revision), and restored without that write: \(Self.names(older)). "
-                    + "To restore the last value of a key, specify that key")
+                """
+                these keys were updated after revision \(revision), and are restored without that update: \
+                \(Self.names(older)). To restore the last value of a key, specify that key
+                """)
         }
     }
 

@@ -208,7 +208,7 @@ package struct LostKeysSearch: Sendable {
         } else {
             do throws(BackupProblem) { (keys, opened) = try await read(state) } catch {
                 guard !isOnly, [.damaged, .database(.damaged)].contains(error.kind) else { throw StepFailure(error) }
-                return display.warn("\(error.message); it is left out")
+                return display.warn("\(error.message); this source is skipped")
             }
         }
         let origin = opened.origin

@@ -90,7 +90,7 @@ struct BackupCandidates {
             let more = newer.count > 1 ? " (and \(newer.count - 1) more)" : ""
             return
                 """
-                a newer file is skipped\(more): \(file.path), of \(Timestamp(milliseconds: file.taken)), \
+                a newer file is skipped\(more): \(file.path), dated \(Timestamp(milliseconds: file.taken)), \
                 \(file.reason)
                 """
         }
@@ -114,7 +114,7 @@ struct BackupCandidates {
         } catch {
             if !isFirst {
                 let advice = error.advice.isEmpty ? "" : "; \(error.advice)"
-                gaps.append("an earlier backup cannot be compared with the newest: \(error.message)\(advice)")
+                gaps.append("an earlier backup cannot be compared with the newest backup: \(error.message)\(advice)")
             } else if fetched?.path != backup.path {
                 fetched = (backup.path, .failure(error))
             }

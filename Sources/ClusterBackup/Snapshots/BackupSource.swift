@@ -106,8 +106,8 @@ struct NewestBackups {
             doubts.append(
                 Doubt(
                     """
-                    the earlier backup \(before.path) has a higher revision, \(before.revision): the cluster was \
-                    restored since, or started empty. To use that backup, specify its path
+                    the earlier backup \(before.path) has a higher revision, \(before.revision): since then, the \
+                    cluster was restored or was started with no data. To use that backup, specify its path
                     """))
         }
         return doubts

@@ -67,7 +67,7 @@ extension OpenedBackup {
         func completed(_ choice: Choice) -> Choice {
             var choice = choice
             choice.doubts.insert(
-                contentsOf: damaged.map { Doubt("a newer backup is left out: \($0.message)", isLoss: true) }, at: 0)
+                contentsOf: damaged.map { Doubt("a newer backup is skipped: \($0.message)", isLoss: true) }, at: 0)
             choice.gaps =
                 folder.gaps + candidates.gaps + [candidates.passedOver(for: choice, without: left)].compactMap(\.self)
             return choice

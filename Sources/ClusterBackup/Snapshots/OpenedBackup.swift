@@ -181,8 +181,8 @@ extension SnapshotError {
         SnapshotError(
             .damaged, "\(name) does not match the checksum at its end: it was changed or corrupted after it was saved",
             advice: """
-                use another snapshot, or take a new snapshot. If there is no other, restore the readable part of this \
-                file with etcd-playbook snapshot restore --salvage
+                use another snapshot, or take a new snapshot. If this is the only snapshot, restore the readable part \
+                of this file with etcd-playbook snapshot restore --salvage
                 """)
     }
 }

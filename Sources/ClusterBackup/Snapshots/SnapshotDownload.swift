@@ -37,8 +37,10 @@ package struct SnapshotDownload: Sendable {
         for _ in 0..<Self.timesToGiveWay {
             if let saved = try await attempt(client, endpoint, source, givesWay: true, progress) { return saved }
             places.warn(
-                "\(source) stopped answering, as in a defragmentation, while its snapshot waited for \(address); the "
-                    + "snapshot was cancelled and is being retried")
+                """
+                \(source) stopped responding (as happens during a defragmentation) while its snapshot was waiting to \
+                be written to \(address); the snapshot was cancelled and is being retried
+                """)
             _ = await SnapshotPace.isSilent(client, endpoint, for: .seconds(600))
         }
         // No member is defragmented so often. This one stalls for another reason, and still needs its backup.

@@ -73,7 +73,7 @@ final class BoltFile: Sendable {
         var facts = stat()
         guard fstat(descriptor, &facts) == 0, Version(facts) != version else { return }
         throw SnapshotError(
-            .inUse, "\(path) changed while it was read: a member or another program writes to it",
+            .inUse, "\(path) changed while it was being read: a member or another program is writing to the file",
             advice: "take a snapshot of that member, or stop it first")
     }
 
@@ -130,7 +130,7 @@ final class BoltFile: Sendable {
         }
         guard let pageSize else {
             throw SnapshotError(
-                .damaged, "\(path) has no pages of an etcd database", advice: "use another snapshot")
+                .damaged, "\(path) contains no etcd database pages", advice: "use another snapshot")
         }
         return BoltMeta(pageSize: pageSize, root: .max, pageCount: UInt64(size / pageSize), transaction: 0)
     }
@@ -142,7 +142,7 @@ final class BoltFile: Sendable {
                 advice: "use a snapshot file, or the member/snap/db of a stopped member")
         }
         guard newest.pageCount <= UInt64(size / newest.pageSize) else {
-            throw damage(path, "its end is missing; it has \(size / newest.pageSize) of \(newest.pageCount) pages")
+            throw damage(path, "it is truncated and has only \(size / newest.pageSize) of \(newest.pageCount) pages")
         }
         return newest
     }

@@ -134,7 +134,7 @@ final class PageBuffer {
         guard page.overflow > 0 else { return page }
         let size = (page.overflow + 1) * pageSize
         guard UInt64(page.overflow) < file.meta.pageCount - number else {
-            throw file.damage("page \(number) continues after its end")
+            throw file.damage("page \(number) extends past the end of the database")
         }
         guard size <= Self.longest else {
             throw file.damage("page \(number) has \(size) bytes, more than etcd writes")

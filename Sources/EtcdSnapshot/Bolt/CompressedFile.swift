@@ -115,7 +115,7 @@ struct CompressedFile {
     private func limit(ofDatabase start: ArraySlice<UInt8>) throws(SnapshotError) -> Int {
         guard let first = start.withUnsafeBytes({ BoltMeta($0) }) else {
             throw SnapshotError(
-                .damaged, "\(path) is compressed, but has no etcd database, or a corrupt database",
+                .damaged, "\(path) is compressed, but its content is not an etcd database, or is corrupt",
                 advice: "use a snapshot file")
         }
         let second = start.dropFirst(first.pageSize).withUnsafeBytes { BoltMeta($0) }
@@ -283,7 +283,9 @@ private struct ZipEntry {
         while true {
             var head = [UInt8](repeating: 0, count: 1 << 16)
             let count = pread(source, &head, head.count, off_t(start))
-            guard count >= 30, head.starts(with: [0x50, 0x4B, 3, 4]) else { throw damage("it has no file") }
+            guard count >= 30, head.starts(with: [0x50, 0x4B, 3, 4]) else {
+                throw damage("the archive contains no files")
+            }
             let (flags, method, size, nameSize, extraSize) = head.withUnsafeBytes {
                 (
                     $0.integer16(at: 6), $0.integer16(at: 8), $0.integer32(at: 22), Int($0.integer16(at: 26)),

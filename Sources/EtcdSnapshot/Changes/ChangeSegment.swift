@@ -222,7 +222,10 @@ package struct ChangeSegment: Sendable {
 
     /// What to do if a segment cannot be read.
     package static let adviceIfDamaged =
-        "choose a point in time before it, or after the next snapshot: etcd-playbook snapshot list shows them"
+        """
+        choose a point in time before the changes in this file, or after the next snapshot. To see the snapshots, run \
+        etcd-playbook snapshot list
+        """
 
     /// Whether each change has its bytes.
     private var isWhole: Bool {

@@ -86,8 +86,10 @@ package final class LaterChanges: Sendable {
         guard let (expected, count) = state.withLock({ $0.counts.first { $0.key != keys } }) else { return }
         throw SnapshotError(
             .damaged,
-            "etcd counted \(count.keys) keys at revision \(count.revision), and \(path) with its changes has "
-                + "\(count.keys &+ keys &- expected)", advice: "use another snapshot")
+            """
+            etcd counted \(count.keys) keys at revision \(count.revision), but replaying the changes onto \(path) \
+            results in \(count.keys &+ keys &- expected)
+            """, advice: "use another snapshot")
     }
 
     /// The keys that were changed, each with the version that the snapshot must have of it.
@@ -176,7 +178,11 @@ extension EtcdDatabase {
 
     private var otherPast: SnapshotError {
         SnapshotError(
-            .damaged, "the changes after \(path) do not match its keys, so they belong to another cluster",
+            .damaged,
+            """
+            the changes after \(path) do not match the keys in that snapshot, so the changes belong to another \
+            cluster
+            """,
             advice: "use another snapshot")
     }
 

@@ -104,8 +104,10 @@ extension EtcdDatabase {
         case .absent:
             throw .invalid(
                 "\(path) has no checksum at its end, which is normal for a copy of a member's database",
-                "if it is such a copy, made while the member was stopped, use --skip-hash-check (in a playbook: "
-                    + "skip-hash-check: true)")
+                """
+                if the file is such a copy and was made while the member was stopped, use --skip-hash-check (in a \
+                playbook: skip-hash-check: true)
+                """)
         }
     }
 

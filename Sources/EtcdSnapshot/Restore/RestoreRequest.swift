@@ -52,7 +52,7 @@ package struct RestoreRequest: Sendable {
                 let named = members.map { RestoredCluster.Member(name: $0.name, peerURLs: $0.peerURLs) }
                 return try RestoredCluster(named, token: token ?? "")
             }
-            problem = "\(database.path) does not have the addresses of members"
+            problem = "\(database.path) contains no member addresses"
         } catch {
             // Up to etcd 3.5, it can list members that were removed.
             problem = "the members that \(database.path) lists cannot form a cluster: \(error.message)"
@@ -168,10 +168,15 @@ package struct RestoreRequest: Sendable {
 
     private func needsToken(_ token: String) -> SnapshotError {
         .invalid(
-            "this restores one of several members, and all of them must be bumped to the same revision",
-            "on each host, \(chosen.map { "restore \($0), and " } ?? "")use this token, whose number becomes the revision: "
-                + "--initial-cluster-token \(token) (in a playbook: "
-                + "initial-cluster-token: \(token)); or restore all members at once with --all-members")
+            """
+            this restores only one member of a multi-member cluster, and all members must be bumped to the same \
+            revision
+            """,
+            """
+            on each host, \(chosen.map { "restore \($0), and " } ?? "")use this token, which contains the new revision \
+            number: --initial-cluster-token \(token) (in a playbook: initial-cluster-token: \(token)); or restore all \
+            members at once with --all-members
+            """)
     }
 }
 
@@ -248,7 +253,9 @@ enum RestoreNotes {
     private static func log(_ log: MemberLog?) -> [String] {
         guard let log else { return [] }
         let newer = log.requests == 1 ? "1 request was" : "\(log.requests) requests were"
-        let included = log.requests > 0 ? ["\(newer) only in the write-ahead log, and the result is included."] : []
+        let included =
+            log.requests > 0
+            ? ["\(newer) only in the write-ahead log, and the restored data includes the resulting changes."] : []
         let open =
             log.unconfirmed > 0 && log.requests > 0
             ? [
@@ -266,7 +273,7 @@ enum RestoreNotes {
             .joined(separator: ",")
         let old = summary.members.filter { !$0.isLearner && !$0.name.isEmpty }.map(\.name)
         if request.initialCluster == nil, Set(old) == Set(cluster.members.map(\.name)) {
-            notes.append("The members have the addresses of the snapshot: \(members)")
+            notes.append("The members keep the addresses that are recorded in the snapshot: \(members)")
         } else if request.initialCluster == nil, old.count > 1 {
             notes.append(
                 "This is a cluster of one member, and the snapshot has \(old.count): \(old.sorted().joined(separator: ", ")). "
@@ -275,12 +282,17 @@ enum RestoreNotes {
         let others = cluster.members.map(\.name).filter { name in !folders.contains { $0.member == name } }
         if !others.isEmpty {
             notes.append(
-                "Restore \(others.joined(separator: " and ")), too: from \(request.chosen ?? "the same snapshot"), with the same flags"
+                """
+                Also restore \(others.joined(separator: " and ")) from \(request.chosen ?? "the same snapshot"), with \
+                the same flags
+                """
                     + (namesToken ? ", and with --initial-cluster-token \(cluster.token)" : ""))
         } else if cluster.members.count == 1, let url = cluster.members[0].peerURLs.first(where: isLocal) {
             notes.append(
-                "Other hosts cannot reach \(url). Before you add members, change it: etcdctl member update ID "
-                    + "--peer-urls=URL")
+                """
+                Other hosts cannot reach \(url). Before you add members, change this peer URL: etcdctl member update \
+                ID --peer-urls=URL
+                """)
         }
         return notes
     }
@@ -295,13 +307,18 @@ enum RestoreNotes {
         var notes: [String] = []
         for alarm in summary.alarms {
             notes.append(
-                "The alarm \(summary.words(alarm)) is still active. After the start, free some space if it is NOSPACE, "
-                    + "and run: etcdctl alarm disarm")
+                """
+                The alarm \(summary.words(alarm)) is still active. After etcd has started, free some space if the \
+                alarm is NOSPACE, then run: etcdctl alarm disarm
+                """)
         }
         if summary.isAuthEnabled, options.disablesAuthentication {
             notes.append(
-                "Authentication is disabled: every client can read and write all keys. The users and roles are still there. "
-                    + "Set a new password for root, and enable it again: etcdctl user passwd root, etcdctl auth enable")
+                """
+                Authentication is disabled: every client can read and write all keys. The users and roles are still \
+                there. Set a new password for root, and enable authentication again: etcdctl user passwd root, etcdctl \
+                auth enable
+                """)
         } else if summary.isAuthEnabled {
             notes.append("Authentication is enabled, with the users and passwords of the snapshot.")
         }
@@ -310,8 +327,10 @@ enum RestoreNotes {
         }
         if let target = summary.downgradeTarget {
             notes.append(
-                "A downgrade to \(target) was in progress. To stay with the present version, run after the start: "
-                    + "etcdctl downgrade cancel")
+                """
+                A downgrade to \(target) was in progress. To keep the current version, run this after etcd has \
+                started: etcdctl downgrade cancel
+                """)
         }
         if options.bumpRevision == 0, !isStale(summary, options, request) {
             notes.append(

@@ -44,7 +44,7 @@ struct Salvage {
         let lost = salvage.read()
         guard !salvage.places.isEmpty || !salvage.others[.key].isEmpty else {
             throw SnapshotError(
-                .damaged, "\(file.path) has no key that can be read", advice: "use another snapshot")
+                .damaged, "\(file.path) contains no readable keys", advice: "use another snapshot")
         }
         let path = "\(UnnamedFile.folder)/etcd-playbook-\(UInt64.random(in: 0 ... .max))"
         defer { unlink(path) }

@@ -106,7 +106,9 @@ struct AuthBootstrap: Action {
     func predict(_ seen: AuthSeen) throws(StepFailure) -> Prediction<Outputs> {
         try expectRolesExist(seen)
         let changes = AuthDifference(declared: self, seen: seen).changes
-        var notes = changes.filter(\.endsSessions).compactMap(\.subject).map { "the sessions of \($0) end" }
+        var notes = changes.filter(\.endsSessions).compactMap(\.subject).map {
+            "the existing sessions of \($0) are invalidated"
+        }
         if !seen.isOn, changes.contains(where: \.setsPassword) { notes.append(Self.passwordsUnread) }
         var lockout = LockoutGuard(seen: seen, override: override, continuesAsRoot: rootPassword != nil)
         if !seen.isOn { lockout.mayBeAPIServer = mayHaveCertificate }
@@ -200,11 +202,14 @@ struct AuthBootstrap: Action {
     private static let noRoot = FieldProblem(
         "users", with: ["enable"], "enabling authentication requires the user root",
         help: "declare {name: root, password: {env: NAME}, roles: [root]}, with no-password: true if root has a client "
-            + "certificate, or write enable: false")
+            + "certificate. To skip enabling authentication, write enable: false")
     private static let onlyCertificates =
         "\(StepNote.warning)root gets no password, so the members must run with --client-cert-auth"
     private static let passwordsUnread =
-        "authentication is off, so existing passwords cannot be checked: the declared passwords are set"
+        """
+        authentication is off, so existing passwords cannot be checked; the step sets the declared passwords \
+        regardless
+        """
 }
 
 extension AuthChange {
@@ -279,7 +284,7 @@ struct RoleFields: ArgumentSet {
             return [
                 FieldProblem(
                     "permissions", with: ["name"], "two permissions of role \(name) are for the same keys",
-                    help: "keep one; readwrite allows both")
+                    help: "keep only one of the permissions; readwrite allows both reading and writing")
             ]
         }
         return []

@@ -186,8 +186,10 @@ extension StepFailure {
             failure.kind,
             "authentication is on now, and etcd does not accept the certificate of \(name): \(failure.message)",
             help:
-                "etcd takes the user from a certificate only with --client-cert-auth, and not through its JSON gateway: "
-                + "restart the members with that flag")
+                """
+                etcd takes the user from a certificate only with --client-cert-auth, and never for requests through \
+                its JSON gateway. Restart the members with that flag
+                """)
     }
 
     fileprivate static func emptyPassword(_ reference: SecretReference, _ user: String?) -> StepFailure {

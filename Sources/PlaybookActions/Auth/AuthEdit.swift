@@ -91,8 +91,11 @@ extension StepFailure {
         StepFailure(
             .failed, "user \(name) cannot log in with the password that was set",
             help:
-                "etcd accepts no password for a user that was created without one. Its certificate still works; to log "
-                + "in with a password, add another user, or delete this user with user-delete and add it again")
+                """
+                etcd accepts no password for a user that was created without one. The user's certificate still works. \
+                To log in with a password, add another user, or delete this user with user-delete and add the user \
+                again
+                """)
     }
 
     static func noRole(_ name: String) -> StepFailure {

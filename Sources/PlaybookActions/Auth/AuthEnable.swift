@@ -45,7 +45,9 @@ struct AuthEnable: Action {
     func validate() -> [FieldProblem] {
         guard rootPassword == nil, !iKnowTheRootPassword else { return [] }
         return [
-            FieldProblem("i-know-the-root-password", with: ["root-password"], "set it to true, or set root-password")
+            FieldProblem(
+                "i-know-the-root-password", with: ["root-password"],
+                "set this argument to true, or set root-password instead")
         ]
     }
 
@@ -102,5 +104,5 @@ struct AuthEnable: Action {
 extension StepFailure {
     fileprivate static let noRootThere = StepFailure(
         .failed, "there is no user root with the role root",
-        help: "set root-password: the step then creates root")
+        help: "set root-password so that the step creates the user root")
 }

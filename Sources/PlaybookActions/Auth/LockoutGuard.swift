@@ -30,10 +30,11 @@ struct LockoutGuard {
         let lockouts = [ownLockout(before, after), kubernetesLockout(before, after)].compactMap(\.self)
         if let lockout = lockouts.first, !override.evenIfLockedOut {
             var failure = StepFailure.refused(by: GuardVerdict(Guard.noLockout, .refuses, lockout.problem))
-            failure.help = lockout.help + ". If that is wrong or intended, set even-if-locked-out: true"
+            failure.help =
+                lockout.help + ". If this is a false alarm or the lockout is intended, set even-if-locked-out: true"
             throw failure
         }
-        return lockouts.map { "\(StepNote.warning)\($0.problem); even-if-locked-out accepts that" }
+        return lockouts.map { "\(StepNote.warning)\($0.problem); this is allowed because even-if-locked-out is set" }
             + kubernetesNotes(before, after)
     }
 
@@ -47,7 +48,7 @@ struct LockoutGuard {
             guard !continuesAsRoot, own.map(after.isRoot) != true else { return nil }
             return (
                 "root gets no password, and this run "
-                    + (own.map { "is \($0), who would not have the role root" }
+                    + (own.map { "is authenticated as \($0), who would not have the role root" }
                         ?? "has neither a password nor a client certificate, so it could not administer the cluster"),
                 "connect with the certificate of a user with the role root, using --cert and --key, or declare a password "
                     + "for root"
@@ -56,7 +57,9 @@ struct LockoutGuard {
         guard after.isOn || keepsUnusedLogin, let own = seen.ownUser ?? (after.isOn ? seen.ownCertificate : nil),
             before.users[own] != nil
         else { return nil }
-        let who = seen.ownUser == nil ? "the run has the certificate of \(own)" : "the run is logged in as \(own)"
+        let who =
+            seen.ownUser == nil
+            ? "the run authenticates with the certificate of \(own)" : "the run is logged in as \(own)"
         if after.users[own] == nil {
             return (
                 "\(who), and would delete that user", "keep the user, or connect as another user with the role root"
@@ -93,10 +96,10 @@ struct LockoutGuard {
                 start + (knownUser.map { "user \($0) may not" } ?? "no certificate user may")
                     + " read and write \(keys)",
                 """
-                create a user with the role root for the common name of its certificate. In auth-bootstrap, declare \
-                {name: \(name), no-password: true, roles: [root]}; before auth-enable, use user-add with no-password: \
-                true and user-grant-role. To see the name, run openssl x509 -noout -subject -in FILE with the file of \
-                its --etcd-certfile
+                create a user with the role root for the common name of the API server's certificate. In \
+                auth-bootstrap, declare {name: \(name), no-password: true, roles: [root]}; before auth-enable, use \
+                user-add with no-password: true and user-grant-role. To see the common name, run openssl x509 -noout \
+                -subject -in FILE, where FILE is the API server's --etcd-certfile
                 """
             )
         }
@@ -105,22 +108,29 @@ struct LockoutGuard {
         guard !lost.isEmpty else { return nil }
         return (
             start + "\(Self.words(lost)) could no longer read and write \(keys)",
-            "keep that permission. If the API server now has another certificate, whose user has the role root, this guard "
-                + "cannot see that"
+            """
+            keep that permission. This guard cannot detect whether the API server has switched to another certificate \
+            whose user has the role root
+            """
         )
     }
 
     private func kubernetesNotes(_ before: AccessRules, _ after: AccessRules) -> [String] {
         let left = seen.servesKubernetes && after.isOn ? writers(in: after) : []
         guard !left.isEmpty else { return [] }
-        let condition = "the Kubernetes API server keeps working only as \(Self.words(left, "or"))"
+        let condition = "the Kubernetes API server keeps working only if it authenticates as \(Self.words(left, "or"))"
         guard before.isOn else {
             let limited = left.filter { !after.isRoot($0) }
             let note =
-                "\(condition): that must be the common name of its certificate, and etcd needs --client-cert-auth"
+                """
+                \(condition): that user name must be the common name of the API server's certificate, and etcd needs \
+                --client-cert-auth
+                """
             let warning =
-                "\(StepNote.warning)\(note). With any other name it is locked out; with kubeadm, add "
-                + "{name: \(Self.knownNames[0]), no-password: true, roles: [root]}"
+                """
+                \(StepNote.warning)\(note). With any other common name, the API server is locked out; with kubeadm, \
+                add {name: \(Self.knownNames[0]), no-password: true, roles: [root]}
+                """
             return [left.allSatisfy(Self.knownNames.contains) ? note : warning]
                 + (limited.count < left.count ? [] : [Self.withoutRoot])
         }
@@ -136,8 +146,10 @@ struct LockoutGuard {
     }
 
     private static let withoutRoot =
-        "\(StepNote.warning)without the role root, the API server also needs readwrite on the key compact_rev_key, and etcd 3.5.28, "
-        + "3.6.9 and later do not let it compact; the database then grows until its quota"
+        """
+        \(StepNote.warning)without the role root, the API server also needs readwrite on the key compact_rev_key, and \
+        etcd 3.5.28, 3.6.9 and later do not let it compact; the database then grows until it reaches its quota
+        """
 
     private static func words(_ users: [String], _ junction: String = "and") -> String {
         "user " + users.joined(separator: " \(junction) user ")

@@ -110,7 +110,7 @@ struct RotatePassword: Action {
         outputs.changed = true
         outputs.user = other
         guard seen.withCurrent.count == 1 else { throw .bothAreInUse(users) }
-        let note = "the sessions of \(inUse) continue; any sessions of \(other) end"
+        let note = "the sessions of \(inUse) stay valid; any sessions of \(other) are invalidated"
         return Prediction(
             effects: [change(of: other).effect], outputs: outputs, notes: [note],
             edits: ModelEdits([.access(change(of: other))]))
@@ -140,7 +140,7 @@ struct RotatePassword: Action {
         let candidates = users.filter { !seen.withCurrent.contains($0) }
         return Prediction(
             effects: candidates.map { change(of: $0).effect },
-            notes: ["the user in use is determined by a login after the previous steps have run"])
+            notes: ["the step determines which user is in use by trying to log in, after the previous steps have run"])
     }
 
     private func change(of user: String) -> AuthChange { .setPassword(user: user, password) }
@@ -156,7 +156,7 @@ extension StepFailure {
     fileprivate static func nobodyIsInUse(_ users: [String]) -> StepFailure {
         StepFailure(
             .failed, "neither \(users.joined(separator: " nor ")) can log in with the current password",
-            help: "find out which password the application uses, and set current to it")
+            help: "find out which password the application uses, and set the argument current to that password")
     }
 
     fileprivate static func bothAreInUse(_ users: [String]) -> StepFailure {

@@ -149,7 +149,7 @@ struct CheckCertificates: Action {
         for member in seen.accepted {
             guard let clients = member.clients else {
                 throw StepFailure(
-                    .unreachable, "\(member.member) did not say from which CAs it accepts certificates",
+                    .unreachable, "\(member.member) did not report which CAs it trusts",
                     help: "check that it serves https and responds, and run the check again")
             }
             for (names, whom, flag) in [
@@ -171,8 +171,8 @@ struct CheckCertificates: Action {
     ) throws(StepFailure) {
         if let missing = required.first(where: { $0.count(in: names) < $0.namesakes(in: required) }) {
             throw StepFailure(
-                .failed, "\(member) does not accept certificates of \(missing.name) from \(whom)",
-                help: "put the certificate of \(missing.name) into the file of \(flag) there, next to the CAs that "
+                .failed, "\(member) does not accept certificates issued by \(missing.name) from \(whom)",
+                help: "add the certificate of \(missing.name) to the \(flag) file on that member, keep the CAs that "
                     + "are in use, and restart etcd; then check again")
         }
         guard acceptedOnly else { return }
@@ -180,8 +180,8 @@ struct CheckCertificates: Action {
         let namesake = required.first { $0.count(in: names) > $0.namesakes(in: required) }
         guard let other = stranger.map(Certificate.commonName) ?? namesake?.name else { return }
         throw StepFailure(
-            .failed, "\(member) still accepts certificates of another CA, \(other), from \(whom)",
-            help: "remove it from the file of \(flag) there, and restart etcd; then check again")
+            .failed, "\(member) still accepts certificates issued by another CA, \(other), from \(whom)",
+            help: "remove that CA from the \(flag) file on that member, and restart etcd; then check again")
     }
 }
 
@@ -210,7 +210,7 @@ struct CertificateSummary: OutputRecord {
 
     init(_ owned: OwnedCertificate) {
         // Playbooks compare this name.
-        name = owned.isAuthority ? "CA \(owned.certificate.name)" : owned.owner
+        name = owned.isAuthority ? "the authority \(owned.certificate.name)" : owned.owner
         issuer = owned.certificate.issuerName
         expires = owned.day
     }

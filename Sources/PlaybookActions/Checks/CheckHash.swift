@@ -46,7 +46,7 @@ struct CheckHash: Action {
                 .failed, "the hashes of the members cannot be compared: \(list)",
                 help: revision == nil
                     ? "run the step again when no compaction is running"
-                    : "omit revision: a restarted member hashes a compacted revision differently")
+                    : "omit the argument revision, because a restarted member hashes a compacted revision differently")
         }
         guard Self.agree(seen) else {
             throw StepFailure(

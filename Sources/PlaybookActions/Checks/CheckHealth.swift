@@ -72,7 +72,7 @@ struct CheckHealth: Action {
     private func complaints(_ view: ClusterView) -> [String] {
         // The CORRUPT alarm is reported with the other alarms below.
         var complaints = view.members.filter { !$0.isServing && !view.worksOutOfReach($0) }.map { member in
-            let silence = view.isOutOfReach(member) ? ", and no message from it was seen here" : ""
+            let silence = view.isOutOfReach(member) ? ", and no raft message from that member was observed" : ""
             return "\(member.reference): \(member.healthProblem)\(silence)"
         }
         if !view.isLed { complaints.append(view.missingLeader) }
@@ -80,7 +80,7 @@ struct CheckHealth: Action {
             complaints.append("there are \(view.voters.count) voters, not \(voters)")
         }
         complaints += counted(view).map {
-            "\($0.name) is raised at \(view.member($0.member).map { "\($0.reference)" } ?? "a removed member")"
+            "\($0.name) alarm is active on \(view.member($0.member).map { "\($0.reference)" } ?? "a removed member")"
         }
         for member in view.members { complaints += slowness(of: member, view) }
         return complaints
@@ -111,8 +111,8 @@ struct CheckHealth: Action {
         if !silent.isEmpty, silent.allSatisfy(\.isWorking) {
             return
                 """
-                the other members receive messages from it: check its client port, its certificate and the network \
-                from this host
+                the other members receive raft messages from that member, so check its client port, its certificate \
+                and the network from this host
                 """
         }
         return silent.isEmpty ? nil : ClusterView.lostMember
@@ -122,11 +122,14 @@ struct CheckHealth: Action {
         var complaints: [String] = []
         let lag = view.lag(of: member)
         if let maxLag, lag > UInt64(clamping: maxLag) {
-            complaints.append("\(member.reference) is \(lag) entries behind, more than \(maxLag)")
+            complaints.append("\(member.reference) is \(lag) entries behind, which exceeds the limit of \(maxLag)")
         }
         if let maxLatency, let latency = member.status?.latency, latency > maxLatency.duration {
             complaints.append(
-                "\(member.reference) took \(PlaybookDuration(latency)) to respond, more than \(maxLatency)")
+                """
+                \(member.reference) took \(PlaybookDuration(latency)) to respond, which exceeds the limit of \
+                \(maxLatency)
+                """)
         }
         return complaints
     }
@@ -140,7 +143,8 @@ extension ClusterView {
             let quota = member.status?.dbQuota
         else { return nil }
         return "\(member.reference) uses \(Int(share * 100))% of its \(ByteSize(quota)) quota"
-            + (known.count == members.count ? ", the highest of all members" : "; not all quotas are known here")
+            + (known.count == members.count
+                ? ", the highest of all members" : "; the quotas of some members cannot be determined from this host")
     }
 }
 

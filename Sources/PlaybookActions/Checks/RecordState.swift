@@ -53,14 +53,15 @@ struct RecordState: Action {
             let start = try await places.of(address).start(of: to, count: 4096)
             guard RecordedState.isOne(start) else {
                 throw BackupProblem(
-                    .place, "\(to) exists and is not a recorded state", advice: "choose another name, or remove it")
+                    .place, "\(to) exists and is not a recorded state",
+                    advice: "choose another file name, or remove the existing file")
             }
             guard let own = cluster.contextName, let other = RecordedState.context(in: start), other != own else {
                 return
             }
             throw BackupProblem(
-                .place, "\(to) has the state of the context \(other)",
-                advice: "write ${{ run.context }} in the name, or remove the file")
+                .place, "\(to) already contains the recorded state of the context \(other)",
+                advice: "include ${{ run.context }} in the file name, or remove the file")
         }
     }
 
@@ -150,7 +151,7 @@ struct RecordState: Action {
                     guard error.code == .permissionDenied else { throw error }
                     throw StepFailure(
                         .denied, "permission denied: this user may not read all keys under \(KeyText(prefix))",
-                        help: "choose prefixes that it may read, or run as root")
+                        help: "choose prefixes that this user may read, or log in as the etcd user root")
                 }
             }
             while let pairs = try await next() {
@@ -194,7 +195,7 @@ struct RecordState: Action {
 extension StepFailure {
     fileprivate static func tooMany(_ limit: String) -> StepFailure {
         StepFailure(
-            .failed, "the prefixes have more than \(limit), the limit of a recorded state",
-            help: "choose longer prefixes, or give plan --against a snapshot")
+            .failed, "the prefixes contain more than \(limit), which is the limit for a recorded state",
+            help: "choose longer prefixes, or use a snapshot with plan --against")
     }
 }

@@ -28,7 +28,10 @@ extension MemberCommand {
     /// Warnings for the plan.
     var notes: [String] {
         strayPlaceholders.map {
-            "\(StepNote.warning)\($0) stays as it is in the command; placeholders are {name}, {host} and {id}"
+            """
+            \(StepNote.warning)\($0) is not substituted in the command; the supported placeholders are {name}, {host} \
+            and {id}
+            """
         }
     }
 
@@ -40,8 +43,10 @@ extension MemberCommand {
             !line[patch.upperBound..<reboot.lowerBound].contains("stop")
         else { return [] }
         return [
-            "\(StepNote.warning)a new package can restart etcd before the reboot, and the next host must not follow then; "
-                + "write \"sudo systemctl stop etcd\" before the reboot"
+            """
+            \(StepNote.warning)a package upgrade can restart etcd before the reboot, and the run must not move on to \
+            the next host at that point; write \"sudo systemctl stop etcd\" before the reboot
+            """
         ]
     }
 }

@@ -50,7 +50,9 @@ struct MemberAdd: Action {
 
     func validate() -> [FieldProblem] {
         if peerUrls.isEmpty { return [FieldProblem("peer-urls", "a member needs at least one peer URL")] }
-        if !command.isEmpty, name == nil { return [FieldProblem("command", "a member that is started needs a name")] }
+        if !command.isEmpty, name == nil {
+            return [FieldProblem("command", "the member needs a name when a command is set to start it")]
+        }
         if command.uses("id") {
             return [FieldProblem("command", "a new member has no {id} yet", help: "use {name} or {host}")]
         }

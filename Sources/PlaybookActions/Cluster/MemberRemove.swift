@@ -124,7 +124,7 @@ struct MemberRemove: Action {
             var failure = error
             if case .none = view.find(member) {
                 let members = failure.help.map { "\($0); " } ?? ""
-                failure.help = members + "if an earlier run has removed it, set even-if-missing: true"
+                failure.help = members + "if an earlier run already removed the member, set even-if-missing: true"
             }
             throw failure
         }
@@ -144,8 +144,10 @@ extension StepFailure {
     fileprivate static func notTheFailedOne(_ member: MemberReference) -> StepFailure {
         StepFailure(
             .refused, "\(member) is healthy, so it cannot be the failed member",
-            help: "if an interrupted run has added it in place of the failed member, continue that run with "
-                + "etcd-playbook resume")
+            help: """
+                if an interrupted run added this member as the replacement for the failed member, continue that run \
+                with etcd-playbook resume
+                """)
     }
 
     fileprivate static func healthyLearner(_ learner: MemberReference) -> StepFailure {

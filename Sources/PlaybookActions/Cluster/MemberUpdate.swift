@@ -73,7 +73,9 @@ struct MemberUpdate: Action {
             after: Member.words(isLearner: target.isLearner, peerURLs: peerUrls),
             contents: .init(facts: target.peerURLs.sorted()))
         let warning =
-            danger(in: seen).map { ["\(StepNote.warning)\($0.message); a playbook with version: 2 refuses this"] } ?? []
+            danger(in: seen).map {
+                ["\(StepNote.warning)\($0.message); a playbook with version: 2 refuses this change"]
+            } ?? []
         return Prediction(
             effects: [effect], outputs: outputs, notes: warning + [Self.restart(target, peerUrls)], restsOn: [])
     }
@@ -122,8 +124,10 @@ extension StepFailure {
     fileprivate static func updateBreaksLearner(_ learner: MemberView, _ version: String) -> StepFailure {
         StepFailure(
             .refused,
-            "\(learner.reference) is a learner, and etcd \(version) lists a learner as a voter after its peer URLs change, "
-                + "so that it can never be promoted",
+            """
+            \(learner.reference) is a learner, and etcd \(version) lists a learner as a voter after its peer URLs \
+            change, so the member could never be promoted
+            """,
             help: "promote it first, or remove it and add it again with the new URLs; fixed in 3.5.31 and 3.6.12",
             restsOn: [.members])
     }

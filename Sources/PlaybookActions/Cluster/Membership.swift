@@ -56,7 +56,7 @@ extension ClusterReader {
         case .failed(let finding): reason = finding.message
         case .unknown(let names): reason = names.joined(separator: ", ")
         }
-        throw StepFailure(.failed, "where has no value for \(member.reference): \(reason)")
+        throw StepFailure(.failed, "the \"where\" condition cannot be evaluated for \(member.reference): \(reason)")
     }
 }
 
@@ -118,14 +118,15 @@ extension ClusterView {
             }
             throw StepFailure(
                 .failed, "\(url) is a client URL of \(member.reference)",
-                help: "use the peer URL, which has another port, usually 2380")
+                help: "use the peer URL, which uses a different port, usually 2380")
         }
         let others = members.filter { $0.id != owner?.id }
         guard let taken = others.first(where: { !Set($0.peerURLs).isDisjoint(with: urls) }) else { return }
         throw StepFailure(
             .failed,
             "\(taken.reference) already uses one of these peer URLs: \(taken.peerURLs.joined(separator: ", "))",
-            help: "a peer URL belongs to one member; remove that member first, or update it", restsOn: [.memberList])
+            help: "members cannot share a peer URL; first remove that member or change its peer URLs",
+            restsOn: [.memberList])
     }
 }
 

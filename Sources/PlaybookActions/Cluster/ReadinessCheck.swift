@@ -69,7 +69,7 @@ struct ReadinessCheck {
         guard unhealthy.isEmpty else { return "\(unhealthy.joined(separator: ", ")) to be healthy" }
         guard let leader = view.leader else { return "a leader" }
         guard stable >= leaderStable else {
-            return "\(leader.reference) to have led for \(PlaybookDuration(leaderStable))"
+            return "\(leader.reference) to have been the leader for \(PlaybookDuration(leaderStable))"
         }
         guard let applied = view.member(member.id)?.status?.raftAppliedIndex else {
             return isHeard ? nil : "\(member.reference) to respond"

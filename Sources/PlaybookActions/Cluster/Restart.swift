@@ -119,7 +119,7 @@ struct Restart: Action {
         }
         seen.notes +=
             cluster.isRehearsal
-            ? ["the rehearsal restarts its copy, and does not check until"]
+            ? ["the rehearsal restarts its copy of the cluster, and does not check the until condition"]
             : command.notes + command.notesOnReboot + cluster.notesOnProgram(of: command.words)
         return seen
     }
@@ -212,8 +212,15 @@ struct Restart: Action {
         }
         if let until, until.evaluate(in: cluster.scope(for: member, in: view)) == .value(.bool(false)) { return }
         throw StepFailure(
-            .refused, "the /metrics page of \(member.reference) cannot be read, so nothing would prove its restart",
-            help: "use a client URL that serves /metrics, or set until: to a condition that the restart makes true",
+            .refused,
+            """
+            the /metrics page of \(member.reference) cannot be read, so a restart of that member cannot be \
+            verified
+            """,
+            help: """
+                use a client URL that serves /metrics, or set until: to a condition that becomes true after the \
+                restart
+                """,
             restsOn: [.members])
     }
 
@@ -314,8 +321,10 @@ extension Restart {
             else { return .partly(made: made) }
             guard view?.find(member)?.isReachable != true else {
                 return .open(
-                    "\(member) has not restarted, but its command may still run here or on its host. Wait for it or end it "
-                        + "first: \(CommandWords.line(words))", hasRest: true)
+                    """
+                    \(member) has not restarted, but its restart command may still be running on this host or on the \
+                    member's host. First wait for that command to finish, or stop it: \(CommandWords.line(words))
+                    """, hasRest: true)
             }
             guard !cluster.isPlanning, ContinuousClock.now < end else {
                 return .open("\(member) does not respond; start it, or let the command run again", hasRest: true)

@@ -75,7 +75,7 @@ struct RestartWatch: Sendable {
             let what = result.isDone ? "as well as" : "instead of"
             throw StepFailure(
                 .failed, "\(other.reference) has restarted \(what) \(member.reference); \(result.command)",
-                help: "check that the command reaches only the host of the member that it is given, and why "
+                help: "check that the command reaches only the host of the intended member, and find out why "
                     + "\(other.name) has restarted")
         }
         try await awaitCondition()
@@ -209,7 +209,10 @@ struct RestartWatch: Sendable {
                 let late = "\(member.reference) \(isOld ? "was not restarted" : "did not come back")"
                 throw StepFailure(
                     .timedOut, unmet ?? "\(late) within \(PlaybookDuration(limit))",
-                    help: "resume the run, and follow its instruction; member-timeout sets the time", next: .resume)
+                    help: """
+                        resume the run, and follow the instruction that it prints; to wait longer, raise \
+                        member-timeout
+                        """, next: .resume)
             }
             try await instruction.see(view, about: [member.id])
             cluster.wait(for: unmet ?? (comeback.serves ? "\(member.reference) to stay up" : waiting(isOld: isOld)))
@@ -293,8 +296,8 @@ struct RestartWatch: Sendable {
     }
 
     private static let helpIfOpen =
-        "make sure that the command cannot take effect later. To run it again, resume with --assume undone. "
-        + "A run with another command can begin when the lock has expired, or after etcd-playbook lock break"
+        "make sure that the command cannot take effect later. To run the command again, resume with --assume undone. "
+        + "To use a different command, start a new run after the lock has expired, or after etcd-playbook lock break"
 
     /// The outcome is unknown, because the command may still take effect.
     ///
@@ -314,7 +317,8 @@ struct RestartWatch: Sendable {
         let rest =
             down.map { "; \($0.reference) has stopped" }.joined()
             + (view.flatMap(restartedOther).map { "; \($0.reference) has restarted" } ?? "")
-            + (view?.hasQuorum == true ? "; the cluster serves" : "; the cluster does not serve this host")
+            + (view?.hasQuorum == true
+                ? "; the cluster is serving requests" : "; the cluster is not serving requests from this host")
         let words = await command.words()
         guard isOld else {
             return StepFailure(
@@ -339,8 +343,10 @@ extension StepFailure {
         StepFailure(
             .failed, "\(what), and has formed a separate cluster",
             help:
-                "it was probably started with --force-new-cluster or ETCD_FORCE_NEW_CLUSTER. Remove that setting, and "
-                + "check with etcd-playbook health which members still serve before you restart any other",
+                """
+                it was probably started with --force-new-cluster or ETCD_FORCE_NEW_CLUSTER. Remove that setting, and \
+                check with etcd-playbook health which members still serve requests before you restart another member
+                """,
             next: .newRun)
     }
 }

@@ -46,12 +46,15 @@ extension LocalMember {
         else { return finding }
         var finding = finding
         if process == nil, let written, written.since(evidence.last) > .seconds(5) {
-            finding.now = "its database was changed after that line: start it, and diagnose again if it fails"
+            finding.now = """
+                the member's database was modified after that log entry: start the member, and diagnose again if it \
+                fails
+                """
         } else if process != nil || [.removed, .ownCluster].contains(finding.cause) || !knowsFolder {
             finding.now =
                 """
-                keep \(settings.dataFolder) as it is: this host does not confirm that line. Check that the endpoints \
-                belong to its cluster, and that the log is from its latest start
+                keep \(settings.dataFolder) as it is: the state of this host does not confirm that log entry. Check \
+                that the endpoints belong to the member's cluster, and that the log is from the member's latest start
                 """
         } else {
             finding.now = moveAside(view, then: replacement)

@@ -42,7 +42,7 @@ extension LocalMember {
                 : "The member list matches its settings.")
                 + (hasLog
                     ? " Its log shows no failed start." : " No log was read, so a failed start would not be seen."),
-            now: "start it; if it ends again, diagnose again" + (hasLog ? "" : ", with --log and its log"),
+            now: "start etcd; if it exits again, diagnose again" + (hasLog ? "" : ", with --log and its log"),
             later: "let a service manager restart it")
     }
 
@@ -66,7 +66,7 @@ extension LocalMember {
             guard !isAlone else {
                 return finding(
                     .notFound, "etcd runs on this host, but does not respond to this command",
-                    "It is \(process), and its settings name no other member.",
+                    "It is \(process), and the member's configuration lists no other member.",
                     now:
                         "check the endpoints and certificates of this command. A large database takes some time to load",
                     later: "check its disk and its memory")
@@ -102,10 +102,10 @@ extension LocalMember {
         }
         if process == nil, let foreignListener {
             return finding(
-                .addressChanged, "this host does not have an address that \(name) listens at",
+                .addressChanged, "this host is missing an IP address that \(name) is configured to listen on",
                 "\(settings.path) has \(foreignListener).",
                 now: "give the host that address again, or correct the URLs in that file, and diagnose again",
-                later: "give the hosts of members fixed addresses")
+                later: "assign static addresses to the members' hosts")
         }
         guard let port = takenPorts.first else { return nil }
         return finding(
@@ -117,15 +117,20 @@ extension LocalMember {
     private func ofIdentity(_ view: ClusterView) -> Finding? {
         guard let log, log.member != 0 else { return nil }
         let byURL = view.members.first { !Set($0.peerURLs).isDisjoint(with: settings.peerURLs) }
-        let later = "never start a member that joins with --initial-cluster-state new, or with old data"
+        let later = """
+            when a member joins an existing cluster, never start it with --initial-cluster-state new, or with old data
+            """
         guard log.cluster == view.id else {
             // The endpoints may be those of the stray member, or of an unrelated cluster.
             let isStray = byURL != nil && view.members.count >= max(knownMembers, settings.initialCluster.count)
             let doubt =
-                "keep \(settings.dataFolder) as it is: the cluster at the endpoints may be the wrong one. Check the endpoints, "
-                + "and compare the members and revisions of both with etcd-playbook snapshot status and health"
+                """
+                keep \(settings.dataFolder) as it is: the cluster at the endpoints may be the wrong one. Check the \
+                endpoints, and compare the members and revisions of the data directory and of that cluster with \
+                etcd-playbook snapshot status and health
+                """
             return finding(
-                .ownCluster, "the data directory of \(name) belongs to another cluster than the endpoints",
+                .ownCluster, "the data directory of \(name) belongs to a different cluster than the endpoints do",
                 "It has the cluster ID \(String(log.cluster, radix: 16)), and may hold writes of clients. The endpoints have "
                     + "\(String(view.id, radix: 16)), with \(HumanValue.count(view.members.count, "member")).",
                 now: isStray ? moveAside(view, then: join(view, byURL)) : doubt, later: later)
@@ -140,7 +145,7 @@ extension LocalMember {
                 )
             }
             return finding(
-                .oldData, "\(name) was added again, but its data directory has an earlier identity",
+                .oldData, "\(name) was added again, but its data directory still has the old member ID",
                 "The directory has the ID \(id), and the member list has \(byURL.hexID) at its peer URL.",
                 now: moveAside(view, then: join(view, byURL)), later: later)
         }
@@ -195,7 +200,7 @@ extension LocalMember {
                 ? "" : "\(settings.dataFolder) does not exist: check its path and its mount first. If it is lost, "
             return finding(
                 .dataLost, "\(name) is a member of the cluster, but its data directory is new",
-                "etcd cannot take the old identity again, whatever --initial-cluster-state says.",
+                "etcd cannot reuse the old member ID, regardless of --initial-cluster-state.",
                 now: log == nil ? withQuorum(view, check + replacement) : moveAside(view, then: replacement),
                 later: "keep \(settings.dataFolder) on a disk that outlives the host or the pod")
         }
@@ -208,7 +213,7 @@ extension LocalMember {
         guard !settings.joinsExisting, !own.isStarted else { return nil }
         return finding(
             .wrongState, "\(name) would start a new cluster instead of joining",
-            "--initial-cluster-state is not existing.",
+            "--initial-cluster-state is not set to existing.",
             now: join(view, own), later: later)
     }
 
@@ -223,11 +228,13 @@ extension LocalMember {
         guard view?.hasQuorum != true else { return cure }
         guard view != nil || !isAlone else {
             return
-                "keep a copy of \(settings.dataFolder), because its settings name no other member that has the data. "
-                + "Then restore the newest backup: etcd-playbook snapshot restore --help"
+                """
+                keep a copy of \(settings.dataFolder), because the member's configuration lists no other member that \
+                has the data. Then restore the newest backup: etcd-playbook snapshot restore --help
+                """
         }
-        return "keep \(settings.dataFolder) as it is, because the other members have no quorum that this host can see. "
-            + "Start them; \(Finding.ifQuorumIsLost)"
+        return "keep \(settings.dataFolder) as it is, because this host sees no quorum among the other members. "
+            + "Start those members; \(Finding.ifQuorumIsLost)"
     }
 
     /// Whether neither its database nor its settings know another member.

@@ -129,8 +129,10 @@ package struct LocalMember: Sendable {
             if !knowsFolder {
                 room = nil
                 unchecked.append(
-                    "the data directory: \(settings.path) does not say where it is on this host. Pass the systemd unit "
-                        + "with --etcd-config, or a copy of the file with the absolute path")
+                    """
+                    the data directory: \(settings.path) does not specify where that directory is on this host. Pass \
+                    the systemd unit with --etcd-config, or a copy of the file with the absolute path
+                    """)
             }
             guard process == nil, locker == nil, let log, !log.isEmpty else { return }
             damage = log.damage

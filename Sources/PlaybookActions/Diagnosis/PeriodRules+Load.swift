@@ -40,7 +40,7 @@ extension PeriodRules {
             figures:
                 "It sends \(Amount.size(bytes / period.seconds)) a second, about \(Amount.size(bytes / max(ranges, 1))) "
                 + "for each read.",
-            now: "its log names the keys: pass it to --log. Stop the client that reads them",
+            now: "pass the member's log to --log to see which keys are read. Stop the client that reads those keys",
             later: "let that client read in pages, or read once and then watch")
     }
 
@@ -79,7 +79,7 @@ extension PeriodRules {
                 "There are \(Amount.whole(writes)) writes a second, with \(Amount.size(busiest.rate(.putBytes) ?? 0)).\(keys)",
             now: "if that is not intended, stop the client that writes"
                 + (period.busiest.map { " \($0.prefix)" } ?? ""),
-            later: "write less often or less data, or give those keys a cluster of their own")
+            later: "write less often, write less data, or give those keys a cluster of their own")
         if slowReaders.isEmpty { finding.severity = .note }
         return finding
     }

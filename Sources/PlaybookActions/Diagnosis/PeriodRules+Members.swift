@@ -54,7 +54,7 @@ extension PeriodRules {
         return Finding(
             .paused, [member.name], "the process of \(member.name) is paused or starved\(asLeader(member))",
             figures: member.pausedShare <= 0.2
-                ? "\(Amount.whole(late)) of its heartbeats left late, although no fsync took over 64ms."
+                ? "\(Amount.whole(late)) of its heartbeats were sent late, although no fsync took over 64ms."
                 : "It did not respond for \(Amount.percent(member.pausedShare)) of the time, for up to "
                     + "\(Amount.time(member.longestPause)). A network that loses the packets of this host looks the same.",
             now: moveAway(member) ?? "look for a CPU limit, swapping or steal time on its host",
@@ -70,8 +70,8 @@ extension PeriodRules {
         return Finding(
             .diskStalls, [member.name], "the disk of \(member.name) does not finish its writes\(asLeader(member))",
             figures: "Its process responds and knows a leader, but it has finished no WAL fsync.",
-            now: "check its volume and the log of its host's kernel"
-                + (othersServe ? "" : "; stop it, so that another member leads"),
+            now: "check its volume and the kernel log on its host"
+                + (othersServe ? "" : "; stop the member, so that another member becomes the leader"),
             later: "replace that disk")
     }
 
@@ -114,8 +114,11 @@ extension PeriodRules {
                 figures: "Since its start\(counts.uptime.map { " \(HumanValue.period($0)) ago" } ?? ""), \(stalls) of "
                     + "\(counts.syncs ?? stalls) syncs took over 1s"
                     + (bound > 1024 ? ", and the longest over \(bound / 1024)s" : "")
-                    + ". A pause of its process lengthens a sync, too.",
-                now: "its log has the times: pass it to --log, or run diagnose on its host",
+                    + ". A pause of the etcd process can also cause a slow sync.",
+                now: """
+                    to see when the stalls occurred, pass the member's log to --log, or run diagnose on the member's \
+                    host
+                    """,
                 later: "give \(member.name) a faster or dedicated disk")
             finding.severity = .note
             return finding

@@ -16,7 +16,7 @@ extension PeriodRules {
             return [
                 Finding(
                     .noQuorum, isTooFew ? members.filter { !$0.responds }.map(\.name) : without.map(\.name),
-                    "the cluster has no leader, and serves nothing",
+                    "the cluster has no leader, and cannot serve requests",
                     figures: "\(running) of \(voters) voters respond, and \(period.view.quorum) are needed.",
                     now: isTooFew ? "start the missing members" : "check that the members reach each other's peer URLs",
                     later: Finding.ifQuorumIsLost)

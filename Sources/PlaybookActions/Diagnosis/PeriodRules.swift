@@ -114,7 +114,7 @@ package struct PeriodRules {
         }
         var finding = Finding(
             .notFound, slowReaders.map(\.name) + failing + restarted,
-            "the cluster is in trouble, and no rule explains it",
+            "the cluster has a problem, but no diagnostic rule identifies the cause",
             figures: "\(HumanValue.count(responding.count, "member")) responded.",
             now: "observe for longer: etcd-playbook diagnose --for 5m",
             later: "pass the members' logs for this period to --log, and check the load of their hosts")
@@ -145,7 +145,7 @@ package struct PeriodRules {
         add(counted, { "the metrics of \($0), which cannot be read; pass their URL with --metrics" }) {
             $0.responds && $0.observed.first == nil && $0.observed.last == nil
         }
-        add(counted, { "the metrics of \($0), which do not cover the whole time" }) {
+        add(counted, { "the metrics of \($0), which do not cover the whole observation period" }) {
             $0.responds && $0.counted == nil && ($0.observed.first != nil || $0.observed.last != nil)
         }
         add([.slowDisk, .diskStalls], { "the disk of \($0): fewer than 5 syncs were counted" }) {
@@ -154,7 +154,7 @@ package struct PeriodRules {
         add([.stuckWatchers], { "stuck watchers of \($0): etcd's gauge has become negative" }) {
             $0.observed.last?[.slowWatchers] ?? 0 < 0
         }
-        add([.timingFlags], { "the timing flags of \($0), which are not on a command line that it shows" }) {
+        add([.timingFlags], { "the timing flags of \($0), which are not on a command line that etcd exposes" }) {
             $0.responds && members.count > 1 && timing(of: $0) == nil
         }
         if ownPausedShare > 0.2 {
@@ -170,7 +170,7 @@ package struct PeriodRules {
             let hidden = findings.contains { [.maintenance, .largeReads, .manyWatchers, .paused].contains($0.cause) }
             let slowLeader = hidden || elections > 0 || explained.contains(leader?.name ?? "")
             let causes: [Cause] = (hidden ? [.slowDisk, .diskStalls] : []) + (slowLeader ? [.slowLink] : [])
-            let words = Amount.list(causes.map(\.rawValue)) + ", which the trouble above can hide"
+            let words = Amount.list(causes.map(\.rawValue)) + ", which the problems above can hide"
             if !causes.isEmpty { gaps.append((causes, words)) }
         }
         return gaps

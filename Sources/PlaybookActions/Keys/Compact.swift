@@ -255,14 +255,20 @@ extension StepFailure {
     fileprivate static func mayNotLook(_ failure: StepFailure) -> StepFailure {
         var failure = failure
         failure.message =
-            "the user has no permission to read the key compact_rev_key and the keys under /registry/, which detect Kubernetes"
+            """
+            the user has no permission to read the key compact_rev_key and the keys under /registry/, which this step \
+            reads to detect Kubernetes
+            """
         failure.help =
-            "grant one of its roles read permission for that key and that prefix, or log in as a user with the role root"
+            """
+            grant read permission for that key and that prefix to one of the user's roles, or log in as a user with \
+            the role root
+            """
         return failure
     }
 
     fileprivate static let kubernetesCompacts = StepFailure(
-        .refused, "Kubernetes stores its objects in this cluster, and its API server compacts it",
+        .refused, "Kubernetes stores its objects in this cluster, and the API server already compacts the history",
         help: "set even-if-kubernetes: true to compact anyway")
 }
 

@@ -225,7 +225,7 @@ struct Delete: Action {
         guard !prediction.effects.isEmpty else { return [] }
         if let listedIn {
             let left = try await ListedKeys(in: listedIn, keys, cluster).count
-            return left == 0 ? [] : ["\(KeyWords.count(left)) of the list exist again, written after the deletion"]
+            return left == 0 ? [] : ["\(KeyWords.count(left)) from the list exist again, written after the deletion"]
         }
         return differences(remaining: try await cluster.get(countRequest).count)
     }

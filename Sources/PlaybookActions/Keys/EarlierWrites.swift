@@ -71,7 +71,8 @@ struct EarlierWrites {
         case .none: return false
         case .unknown(let reason):
             guard call.isOpen else { return call.isMade }
-            return try cluster.assume("\(reason), and \(KeyText(pair.key)) does not have its value now") == .done
+            return try cluster.assume(
+                "\(reason), and \(KeyText(pair.key)) does not currently have the value that this step writes") == .done
         }
     }
 }

@@ -152,7 +152,8 @@ struct Mirror: Action {
     private func notes(_ seen: MirrorDifference) -> [String] {
         var notes = ["\(KeyWords.count(seen.count)) in \(KeyWords.range(source)), \(seen.equal) already copied"]
         if !prune, seen.surplus > 0 {
-            notes.append("\(KeyWords.count(seen.surplus)) only here; to delete such keys, set prune: true")
+            notes.append(
+                "\(KeyWords.count(seen.surplus)) found only at the destination; to delete such keys, set prune: true")
         }
         if !keepLeases, seen.leased > 0 {
             notes.append(
@@ -299,6 +300,6 @@ struct Mirror: Action {
 
 extension StepFailure {
     fileprivate static let sameCluster = StepFailure(
-        .failed, "from is the playbook's own cluster: keys would be copied onto themselves",
-        help: "set another cluster, or set to-prefix to a prefix that does not overlap the first")
+        .failed, "from specifies the playbook's own cluster: keys would be copied onto themselves",
+        help: "specify another cluster, or set to-prefix to a prefix that does not overlap the source prefix")
 }

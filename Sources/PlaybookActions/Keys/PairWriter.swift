@@ -263,7 +263,7 @@ extension StepFailure {
     fileprivate static func exists(_ key: KeyText, _ count: Int) -> StepFailure {
         let others = count == 1 ? "" : ", and \(KeyWords.count(Int64(count - 1))) more"
         return StepFailure(
-            .failed, "\(key) exists with another value\(others)",
+            .failed, "\(key) already exists with a different value\(others)",
             help: "to skip such keys, set existing: keep; to replace them, set existing: overwrite")
     }
 }

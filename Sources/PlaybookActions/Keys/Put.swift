@@ -73,7 +73,7 @@ struct Put: Action {
         ]
         return others.filter(\.value).keys.sorted().map { name in
             FieldProblem(
-                name, with: ["batch"], "a batch cannot have this \(name)",
+                name, with: ["batch"], "\(name) cannot be used this way together with batch",
                 help: "with batch, use only key, value, lease and only-if: absent")
         }
     }
@@ -157,7 +157,8 @@ struct Put: Action {
         switch try await cluster.firstWrite(of: fields.key.bytes, after: start, where: fields.request.explains) {
         case .found(let pair): return .made(["revision": .integer(pair.modRevision)])
         case .none: return .notMade
-        case .unknown(let reason): return .open("\(reason), and \(key) does not have the value now")
+        case .unknown(let reason):
+            return .open("\(reason), and \(key) does not currently have the value that this step writes")
         }
     }
 

@@ -62,5 +62,6 @@ struct PutBatch: Action {
 
 extension StepFailure {
     fileprivate static let otherConditions = StepFailure(
-        .failed, "only-if is not the same for all items of the batch", help: "write it without item, or remove batch")
+        .failed, "only-if is not the same for all items of the batch",
+        help: "do not refer to item in only-if, or remove batch")
 }

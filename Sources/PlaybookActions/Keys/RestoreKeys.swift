@@ -83,7 +83,7 @@ struct RestoreKeys: Action {
 
     func validate() -> [FieldProblem] {
         if from == nil, revision == nil {
-            return [FieldProblem("revision", "revision is missing", help: "set it, or pass a backup with from")]
+            return [FieldProblem("revision", "revision is missing", help: "set revision, or pass a backup with from")]
         }
         if from?.isEmpty == true { return [FieldProblem("from", "the file name is empty", code: .invalidText)] }
         if let at, Timestamp(reading: at) == nil {
@@ -272,7 +272,7 @@ struct EarlierKeys: ArgumentSet {
     func validate() -> [FieldProblem] {
         if keys.contains(where: \.bytes.isEmpty) { return [FieldProblem("keys", "the key must not be empty")] }
         guard from == nil, revision == nil else { return [] }
-        return [FieldProblem("revision", "revision is missing", help: "set it, or pass a backup with from")]
+        return [FieldProblem("revision", "revision is missing", help: "set revision, or pass a backup with from")]
     }
 }
 
@@ -290,13 +290,17 @@ extension StepFailure {
 
     fileprivate static func tooManyLeases(_ count: Int) -> StepFailure {
         StepFailure(
-            .refused, "the keys had \(count) leases, and a step grants at most 1000",
+            .refused, "the keys had \(count) leases, but one step can grant at most 1000",
             help: "choose fewer keys, or set leases: false")
     }
 
     fileprivate static func unknownTime(_ lease: LeaseID, _ source: String) -> StepFailure {
         StepFailure(
-            .failed, "the time to live of lease \(lease.text) is unknown: it has ended, and \(source) does not have it",
-            help: "use a snapshot that was taken while it existed, or restore the keys without leases")
+            .failed,
+            """
+            the time to live of lease \(lease.text) is unknown: the lease has ended, and \(source) does not \
+            contain the lease
+            """,
+            help: "use a snapshot that was taken while the lease existed, or restore the keys without leases")
     }
 }

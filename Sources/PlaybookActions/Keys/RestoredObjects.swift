@@ -38,7 +38,9 @@ struct RestoredObjects: Sendable {
     /// Compares all of them with the cluster.
     mutating func check(_ cluster: ClusterReader) async throws(StepFailure) {
         refuse { object in
-            if object.facts.isBeingDeleted { return "it was being deleted then; use an earlier revision or backup" }
+            if object.facts.isBeingDeleted {
+                return "the object was already being deleted at that point; use an earlier revision or backup"
+            }
             // A node does not start a pod again that it has ended.
             guard object.name.kind == "pod", let owner = object.facts.owners.first else { return nil }
             return "Kubernetes creates a new pod for \(owner.kind) \(owner.name)"
@@ -48,8 +50,10 @@ struct RestoredObjects: Sendable {
         try await checkNamespaces(cluster)
         if encrypted > 0 {
             notes.append(
-                "\(HumanValue.count(encrypted, "object")) copied unchecked, because the API server has encrypted them; it "
-                    + "still needs the same key")
+                """
+                \(HumanValue.count(encrypted, "object")) copied without checks, because the API server has encrypted \
+                them; the API server needs the same encryption key to read them
+                """)
         }
         notes = refused.prefix(Self.mostNamed).map { "left out: \($0.reason)" } + notes
         if refused.count > Self.mostNamed { notes.append("\(refused.count - Self.mostNamed) more are left out") }
@@ -111,7 +115,10 @@ struct RestoredObjects: Sendable {
         let unknown = names.filter { live[$0.key] == .unknown }.map(\.value.description).sorted()
         if let first = unknown.first {
             notes.append(
-                "whether the owner \(first) exists is unknown; without it, Kubernetes deletes the object again")
+                """
+                cannot determine whether the owner \(first) exists; if the owner is missing, Kubernetes deletes the \
+                object again
+                """)
         }
     }
 

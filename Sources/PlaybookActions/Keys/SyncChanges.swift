@@ -98,8 +98,10 @@ struct SyncChanges: Sendable {
         var notes: [String] = []
         if let otherName {
             notes.append(
-                "the prefix \(KeyText(prefix)) also selects \(KeyText(otherName)); for only the keys under it, write "
-                    + "\(KeyText(prefix + [Self.slash]))")
+                """
+                the prefix \(KeyText(prefix)) also selects \(KeyText(otherName)); to select only the keys under that \
+                path, write \(KeyText(prefix + [Self.slash]))
+                """)
         }
         guard difference.writes + difference.surplus > Self.mostShown, parts.count > 1 else { return notes }
         let largest = parts.sorted { ($1.value.sum, $0.key.count) < ($0.value.sum, $1.key.count) }

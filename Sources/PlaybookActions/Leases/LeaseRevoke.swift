@@ -85,7 +85,7 @@ extension StepFailure {
     fileprivate static func tooManyKeys(_ id: LeaseID, _ count: Int, _ limit: Int64) -> StepFailure {
         StepFailure(
             .failed, "lease \(id.text) has \(KeyWords.count(Int64(count))), but max-keys allows \(limit)",
-            help: "check them with lease-time-to-live first")
+            help: "check the lease's keys with lease-time-to-live first")
     }
 }
 

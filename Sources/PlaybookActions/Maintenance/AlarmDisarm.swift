@@ -74,7 +74,7 @@ struct AlarmDisarm: Action {
         let raised = try matching(seen).filter { $0.name == .corrupt } + matching(seen).filter { $0.name != .corrupt }
         outputs.disarmed = raised.map { label($0, seen) }
         guard !raised.isEmpty else {
-            return Prediction(outputs: outputs, notes: ["no such alarm is raised"], restsOn: [])
+            return Prediction(outputs: outputs, notes: ["no matching alarm is active"], restsOn: [])
         }
         if raised.contains(where: { $0.name == .corrupt }), !allowCorrupt { throw Self.corruptNotAllowed }
         let notes = raised.contains { $0.name == .noSpace } ? try expectSpace(observation) : []
@@ -146,7 +146,10 @@ struct AlarmDisarm: Action {
 
     private static let corruptNotAllowed = StepFailure(
         .refused, "CORRUPT is raised: members hold different data",
-        help: "find the member that differs with check-hash and replace it; set allow-corrupt: true to disarm anyway")
+        help: """
+            find the member whose data differs by running check-hash, and replace that member. Or set allow-corrupt: \
+            true to disarm anyway
+            """)
 
     private static func unknownQuota(_ member: MemberView) -> StepFailure {
         StepFailure(

@@ -57,7 +57,7 @@ struct NewBackupArguments: ArgumentSet {
             address.warning(encryptedFor: encoding.recipients).map { "\($0); set encrypt-for" },
             address.warningIfLocal.map { StepNote.warning + $0 },
             looksCompressed && !compress
-                ? "\(address) is not compressed, despite its name; for zstd, set compress" : nil,
+                ? "\(address) is not compressed, despite its name; to compress it with zstd, set compress" : nil,
         ].compactMap { $0 }
     }
 

@@ -23,7 +23,7 @@ struct Defragment: Action {
         the next write, so omit min-reclaim after compact. Without where and min-reclaim, every member is rewritten, \
         which also removes compacted values from its file. A member is still skipped if it would reclaim less than \
         1MiB and there has been no compaction since its last defragmentation, as recorded in the state directory, or \
-        no compaction at all. min-reclaim: 0B rewrites it anyway.
+        no compaction at all. to defragment the member anyway, set min-reclaim: 0B.
 
         If a member exceeds member-timeout, the step waits again for the same time, until the member serves \
         reads. If its file has shrunk by then, the member counts as done. Otherwise the step ends with an unknown \
@@ -224,7 +224,9 @@ struct Defragment: Action {
         if member.isLearner { return "learners cannot be defragmented" }
         try member.expectShown()
         guard let status = member.status else {
-            if takesAll, view.worksOnItsHost(member) { return "only a run on its own host can defragment it" }
+            if takesAll, view.worksOnItsHost(member) {
+                return "this member can be defragmented only by a run on the member's own host"
+            }
             // A member that works for the others is only unreachable from this host, and would be forgotten.
             guard takesAll, !member.isWorking else { throw Self.notReached(member) }
             return "it does not respond"
@@ -253,7 +255,10 @@ struct Defragment: Action {
         guard let free = member.status?.dbSizeFree, free < Self.leastGain,
             effect.change.facts.guards.allSatisfy({ $0.rule(on: effect, seeing: view).ruling != .refuses })
         else { return nil }
-        return "it would reclaim less than \(ByteSize(Self.leastGain)); min-reclaim: 0B rewrites it anyway"
+        return """
+            it would reclaim less than \(ByteSize(Self.leastGain)); to defragment the member anyway, set min-reclaim: \
+            0B
+            """
     }
 
     private static let leastGain: Int64 = 1 << 20

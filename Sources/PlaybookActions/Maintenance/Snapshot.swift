@@ -245,7 +245,8 @@ struct Snapshot: Action {
         for effect in effects where spare.contains(effect.id) {
             do throws(StepFailure) { try await delete(effect, performer, seen.places) } catch { break }
             count += 1
-            failure.help = "retention has now deleted \(HumanValue.count(count, "old snapshot")); run the step again"
+            failure.help =
+                "the retention policy has now deleted \(HumanValue.count(count, "old snapshot")); run the step again"
         }
         return failure
     }
@@ -301,8 +302,10 @@ extension StepFailure {
     fileprivate static func passwordNeedsQuorum(_ failure: StepFailure) -> StepFailure {
         var failure = failure
         failure.help =
-            "a member without a quorum accepts no password: log in with a client certificate, or stop the member and "
-            + "copy member/snap/db from its data directory"
+            """
+            a member without a quorum cannot accept password logins: log in with a client certificate, or stop the \
+            member and copy member/snap/db from its data directory
+            """
         return failure
     }
 }

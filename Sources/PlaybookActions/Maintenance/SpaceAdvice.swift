@@ -29,10 +29,15 @@ struct SpaceAdvice {
         guard let keyBytes else { return Self.anything }
         // The size of the keys is an estimate, so a small rest is not taken for old revisions.
         return Double(keyBytes) < below.fraction * Double(quota) && data - keyBytes > data / 4
-            ? "old revisions use about \(ByteSize(data - keyBytes)) of \(ByteSize(data)): compact with a smaller keep-revisions, "
-                + "or with below: \(below), which chooses it; then defragment"
-            : "its keys use that space: delete keys that are not needed, compact and defragment; or start the members with a "
-                + "larger --quota-backend-bytes"
+            ? """
+            old revisions use about \(ByteSize(data - keyBytes)) of \(ByteSize(data)): compact with a smaller \
+            keep-revisions, or with below: \(below), which chooses the number of revisions automatically; then \
+            defragment
+            """
+            : """
+            the current keys use that space: delete keys that are not needed, then compact and defragment. \
+            Alternatively, start the members with a larger --quota-backend-bytes
+            """
     }
 
     private static let anything =

@@ -79,14 +79,15 @@ struct Rebuild: Action {
     func validate() -> [FieldProblem] {
         var problems: [FieldProblem] = []
         if command.isEmpty {
-            let help = "write command: [ssh, \"{host}\", sudo]; with do, add: -- ssh {host} sudo"
+            let help = "write command: [ssh, \"{host}\", sudo]; with etcd-playbook do, append: -- ssh {host} sudo"
             problems.append(FieldProblem("command", "rebuild needs a command to reach the hosts", help: help))
         }
         if source == nil, goBack || !at.isEmpty || revision != nil {
             problems.append(FieldProblem("from", "go-back, at and revision need a backup", help: "set from"))
         }
         if !at.isEmpty, revision != nil || Timestamp(reading: at) == nil {
-            problems.append(FieldProblem("at", "at must be a time, and excludes revision", help: Timestamp.form))
+            problems.append(
+                FieldProblem("at", "at must be a time, and cannot be combined with revision", help: Timestamp.form))
         }
         return problems
     }
@@ -189,12 +190,17 @@ extension StepFailure {
 
     static let stillServes = noRebuild(
         "the cluster has a quorum and serves requests, so a rebuild is not needed",
-        help: "for one lost member, use the playbook replace-member. To go back in time, set from and go-back=true")
+        help: """
+            for one lost member, use the playbook replace-member. To roll the cluster back to a backup, set from and \
+            go-back=true
+            """)
 
     static func onlyCutOff(_ names: [String]) -> StepFailure {
         noRebuild(
             "etcd runs on \(names.joined(separator: ", ")), which is a majority, but this host sees no quorum",
-            help: "repair the network, the certificates or the endpoints, which loses no data; etcd-playbook diagnose "
-                + "finds the cause. If that is impossible, set even-if-repairable=true")
+            help: """
+                repair the network, the certificates or the endpoints; a repair loses no data. To find the cause, run \
+                etcd-playbook diagnose. If a repair is impossible, set even-if-repairable=true
+                """)
     }
 }

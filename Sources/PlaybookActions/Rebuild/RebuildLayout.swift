@@ -57,7 +57,7 @@ struct RebuildLayout: Sendable {
             guard live != nil || isListed else {
                 throw .noRebuild(
                     "no member responds"
-                        + (listed == nil ? "" : ", and the backup does not name all members at these endpoints")
+                        + (listed == nil ? "" : ", and the backup does not list all members at these endpoints")
                         + ", so the hosts are unknown",
                     help: "list the members of the new cluster, as in initial-cluster=m1=https://10.0.0.1:2380. If an "
                         + "earlier rebuild was interrupted, run etcd-playbook resume instead")
@@ -78,10 +78,13 @@ struct RebuildLayout: Sendable {
 
     private func expectGone(among names: [String]) throws(StepFailure) {
         for name in gone where !names.contains(name) {
-            throw .noRebuild("gone lists \(name), which is not a member", help: "use \(names.joined(separator: ", "))")
+            throw .noRebuild(
+                "the argument gone lists \(name), which is not a member", help: "use \(names.joined(separator: ", "))")
         }
         for name in gone where responding[name] != nil {
-            throw .noRebuild("\(name) is listed as gone, but it responds", help: "stop it, or remove it from gone")
+            throw .noRebuild(
+                "\(name) is listed as gone, but it responds",
+                help: "stop that member, or remove it from the argument gone")
         }
     }
 
@@ -103,7 +106,8 @@ struct RebuildLayout: Sendable {
 
     private mutating func addCommands(_ command: MemberCommand, isRehearsal: Bool) throws(StepFailure) {
         guard !kept.isEmpty else {
-            throw .noRebuild("no member is left", help: "list the new hosts in initial-cluster, and set from")
+            throw .noRebuild(
+                "no member is left", help: "list the new hosts in initial-cluster, and set from to a backup")
         }
         for (index, host) in hosts.enumerated() {
             let words = isRehearsal ? [] : try command.words(name: host.name, peerURL: host.peerURLs.first, id: "")
@@ -143,8 +147,10 @@ struct RebuildLayout: Sendable {
         let outside = gone + hosts.filter { !$0.isKept }.map(\.name)
         guard !outside.isEmpty else { return notes }
         return notes + [
-            "\(StepNote.warning)keep etcd off on the old hosts of \(outside.joined(separator: ", ")): they cannot join "
-                + "the new cluster, but could serve old data to clients that still have their addresses"
+            """
+            \(StepNote.warning)keep etcd stopped on the old hosts of \(outside.joined(separator: ", ")): they cannot \
+            join the new cluster, but could serve old data to clients that still have their addresses
+            """
         ]
     }
 }

@@ -40,7 +40,7 @@ struct RebuildProof: Sendable {
         guard !differences.isEmpty else { return report(found) }
         throw StepFailure(
             .failed, "the new cluster differs from the source: it has \(differences.joined(separator: ", "))",
-            help: "unless a client has made that change, check the disks, and rebuild again", next: .newRun)
+            help: "if no client write explains the difference, check the disks and rebuild again", next: .newRun)
     }
 
     /// What the new cluster shows.
@@ -139,7 +139,7 @@ struct RebuildProof: Sendable {
             let names = missing.map(\.name).joined(separator: ", ")
             guard !isLate else {
                 throw StepFailure(
-                    .unknown, "\(names) did not serve within \(run.step.memberTimeout)",
+                    .unknown, "\(names) did not serve requests within \(run.step.memberTimeout)",
                     help: "run etcd-playbook diagnose on the host, and check the endpoints; then resume", next: .resume)
             }
             if let known = found.values.first,
@@ -176,15 +176,20 @@ struct RebuildProof: Sendable {
         try await run.perform(.stop, layout, run.seen.script)
         let places = wrong.map { "\($0.name):\($1.facts["directory"] ?? "")" }.joined(separator: ", ")
         throw StepFailure(
-            .failed, "etcd does not run with the new data in \(places), and was stopped there",
-            help: "read the log of etcd there. If it failed to start, correct that and resume. If it uses another data "
-                + "directory, correct the script and start a new run")
+            .failed, "etcd is not running with the new data in \(places), so this step has stopped etcd there",
+            help: """
+                read the log of etcd there. If etcd failed to start, correct the cause and resume. If etcd uses a \
+                different data directory, correct the script and start a new run
+                """)
     }
 
     private func unproven(_ error: EtcdError) -> StepFailure {
         StepFailure(
             .unknown, "the new cluster was started, but cannot be checked: \(error.message)",
-            help: "resume when it responds, with the credentials that a user with the role root had in the source",
+            help: """
+                resume when the cluster responds. Use the credentials of a user with the role root, as they were in \
+                the data that the cluster was rebuilt from
+                """,
             next: .resume)
     }
 }

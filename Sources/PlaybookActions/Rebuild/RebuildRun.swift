@@ -33,9 +33,10 @@ struct RebuildRun: Sendable {
             let hasLog = replies.contains { $0.facts["log"] != nil }
             let log = hasLog ? " replace the .wal files with those in before-\(script.stamp)," : ""
             performer.note(
-                "to go back, stop etcd on all hosts; on the hosts that have old data, move the directory member away, "
-                    + "rename member.before-"
-                    + "\(script.stamp) to member,\(log) and start etcd")
+                """
+                to undo the rebuild, stop etcd on all hosts; on the hosts that have old data, move the directory \
+                member away, rename member.before-\(script.stamp) to member,\(log) and start etcd
+                """)
         }
         try await RebuildProof(run: self, proof: proof).establish()
         performer.note("the rebuild took \(HumanValue.duration(start.duration(to: .now) / .seconds(1)))")
@@ -162,8 +163,10 @@ extension RebuildRun {
         if !silent.isEmpty, !layout.hasStopped {
             throw .noRebuild(
                 "not every host responds: \(checks.compactMap(\.problem).joined(separator: "; "))",
-                help: "repair the access. If a host is lost, make sure that it stays off, and set gone="
-                    + (layout.gone + silent).joined(separator: ","))
+                help: """
+                    restore access to these hosts. If a host is lost, make sure that it stays shut down, and set gone=
+                    """
+                        + (layout.gone + silent).joined(separator: ","))
         }
         if var failure = Self.failure(.failed, checks) {
             if !layout.hasStopped { (failure.help, failure.next) = ("correct the cause, then run this again", .newRun) }
@@ -176,7 +179,10 @@ extension RebuildRun {
         for (host, check) in zip(layout.hosts, checks)
         where host.isOld(in: layout) && layout.responding[host.name] != nil && !check.isRunning {
             throw .noRebuild(
-                "\(host.name) responded, but no etcd uses \(check.facts["directory"] ?? "the directory") on its host",
+                """
+                \(host.name) responded, but no etcd process uses \(check.facts["directory"] ?? "the directory") on its \
+                host
+                """,
                 help: "correct the data directory in the script. If that directory was deleted, stop etcd there first")
         }
         if seen.backup == nil, checks.allSatisfy({ $0.size == 0 }) { throw .noDisk }
@@ -255,8 +261,11 @@ extension RebuildRun {
         guard running.count + intact.count >= quorum else { return read }
         throw .noRebuild(
             "a majority of the members has intact data, so a rebuild is not needed",
-            help: "start etcd on \(intact.joined(separator: ", ")), which loses no data. If it does not start, set "
-                + "even-if-repairable=true; to restore a backup anyway, set go-back=true")
+            help: """
+                start etcd on \(intact.joined(separator: ", ")), which recovers the cluster without data loss. If etcd \
+                does not start there, set even-if-repairable=true to rebuild anyway. If you intend to roll back to a \
+                backup, set go-back=true
+                """)
     }
 
     private func expectRoom(for size: Int64, _ checks: [RebuildHost.Reply], isStopped: Bool) throws(StepFailure) {
@@ -287,5 +296,6 @@ extension RebuildHost {
 }
 
 extension StepFailure {
-    fileprivate static let noDisk = noRebuild("no host has usable data", help: "set from to a backup")
+    fileprivate static let noDisk = noRebuild(
+        "no host has usable data", help: "specify a backup with the argument from")
 }

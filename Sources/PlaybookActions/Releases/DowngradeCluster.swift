@@ -152,8 +152,10 @@ struct DowngradeCluster: Action {
         let names = waiting.map { "\($0.reference)" }.joined(separator: ", ")
         throw StepFailure(
             .failed, "the downgrade is enabled, but \(names) still stores data in the format of the newer version",
-            help: "do not install etcd \(target) yet. If a member already runs it, install the newer version there "
-                + "again; then run the playbook again")
+            help: """
+                do not install etcd \(target) yet. If a member already runs that version, reinstall the newer version \
+                on that member; then run the playbook again
+                """)
     }
 
     func verify(
@@ -193,7 +195,7 @@ struct DowngradeCluster: Action {
         }
         guard newest.previous == target.line, newest.minor == 5 else { throw impossible(target, view, nil) }
         return "members of etcd \(newest.line) need no preparation: start etcd \(target.line) with "
-            + "--next-cluster-version-compatible, which 3.4.32 and later have"
+            + "--next-cluster-version-compatible, which is available in 3.4.32 and later"
     }
 
     private static func impossible(
@@ -203,6 +205,6 @@ struct DowngradeCluster: Action {
         let reason = refusal.map { ": \($0.message)" } ?? ""
         return StepFailure(
             .failed, "the cluster runs etcd \(newest?.line ?? "") and cannot be downgraded to \(target.line)\(reason)",
-            help: newest?.previous.map { "etcd goes back one minor version at a time: use \($0)" })
+            help: newest?.previous.map { "etcd can be downgraded only one minor version at a time: use \($0)" })
     }
 }

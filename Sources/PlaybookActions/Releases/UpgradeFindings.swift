@@ -143,7 +143,7 @@ extension UpgradeFacts {
             findings.append(
                 warning(
                     "the cluster has \(count), so it is unavailable while a member restarts",
-                    "upgrade when its clients can wait, or add members first"))
+                    "upgrade when clients can tolerate the downtime, or add members first"))
         }
         if let target = view.downgradeTarget ?? stored.values.lazy.compactMap(\.downgradeTarget).first {
             findings.append(
@@ -159,7 +159,9 @@ extension UpgradeFacts {
             let member = view.member(alarm.member).map { "\($0.reference)" } ?? "a removed member"
             let cure =
                 alarm.name == .corrupt
-                ? "find the member that differs with check-hash, and replace it" : ClusterView.reclaimSpace
+                ? """
+                run check-hash to find the member whose data differs, and replace that member
+                """ : ClusterView.reclaimSpace
             return blocker("the alarm \(alarm.name) is raised at \(member)", cure)
         }
     }
@@ -172,10 +174,14 @@ extension UpgradeFacts {
         else { return [] }
         return [
             warning(
-                "authentication is on, and etcd does not support a rolling upgrade from 3.4 to 3.5 with it: members that "
-                    + "still run 3.4 reject logins in the meantime",
-                "disable authentication with auth-disable until every member runs 3.5, or change no user or role and expect "
-                    + "failed logins")
+                """
+                authentication is on, and etcd does not support a rolling upgrade from 3.4 to 3.5 with authentication \
+                enabled: members that still run 3.4 reject logins in the meantime
+                """,
+                """
+                disable authentication with auth-disable until every member runs 3.5, or keep authentication enabled; \
+                in that case, do not change any user or role, and expect failed logins
+                """)
         ]
     }
 }
@@ -264,7 +270,7 @@ extension UpgradeFacts {
             return Difference(
                 what: "\(member.reference) is \(right), but \(wrong)",
                 cure: isFixed
-                    ? "restart \(member.reference): its start repairs this in all members that run 3.5.24 or later"
+                    ? "restart \(member.reference): the restart repairs this on all members that run 3.5.24 or later"
                     : repaired(by: "3.5.24", owner))
         }
         guard Set(stored.peerURLs) != Set(member.peerURLs) else { return nil }
@@ -283,7 +289,10 @@ extension UpgradeFacts {
         }
         let isNewEnough = owner.version.map { !ServerVersion.isOlder($0, release) } ?? false
         return isNewEnough
-            ? "restart the members with that database, one at a time: etcd \(release) and later repair this when they start"
+            ? """
+            restart the members whose database is affected, one at a time: etcd \(release) and later repair this \
+            when they start
+            """
             : "upgrade every member to the newest 3.5 first: \(release) and later repair this when they start"
     }
 }
@@ -313,15 +322,22 @@ extension UpgradeFacts {
         guard shown.isEmpty else {
             return [
                 blocker(
-                    "the v2 API is on at \(shown.map(\.member).joined(separator: ", ")): its requests can still be in the "
-                        + "log, and etcd \(target.line) does not start with them",
-                    "restart every member without --enable-v2 and with --snapshot-count=1, one at a time, check again, "
-                        + "and then install \(target.line) without both flags")
+                    """
+                    the v2 API is enabled on \(shown.map(\.member).joined(separator: ", ")): v2 requests may still be \
+                    in the raft log, and etcd \(target.line) does not start if the log contains any
+                    """,
+                    """
+                    restart every member one at a time, without --enable-v2 and with --snapshot-count=1. Then check \
+                    again, and install \(target.line) with neither flag
+                    """)
             ]
         }
         return [
             warning(
-                "keys of the v2 API cannot be seen from here, and etcd \(target.line) does not start with them",
+                """
+                keys of the v2 API cannot be checked from this host, and etcd \(target.line) does not start if any \
+                exist
+                """,
                 """
                 if the v2 API was ever used, run \"etcdutl check v2store --data-dir DIRECTORY\" of etcd 3.5.32 or \
                 later on each host
@@ -347,8 +363,8 @@ extension UpgradeFacts {
             finding(
                 uncertain.filter { $0.raftLog == nil },
                 """
-                their /metrics endpoint would show it, but cannot be read from here: use the client URLs of the \
-                members themselves
+                the /metrics endpoint of these members would show whether such requests remain, but cannot be read \
+                from this host: use the client URLs of the members themselves
                 """
             ),
         ].compactMap(\.self)
@@ -427,11 +443,13 @@ extension UpgradeFacts {
         let replacements = target.replacements(of: dropped)
         return [
             warning(
-                "etcd \(target.line) no longer has these settings of \(member.reference), which are in \(settings.path) or "
-                    + "a file that it names: \(dropped.joined(separator: " "))",
                 """
-                it silently ignores them in environment variables and in its configuration file, so remove them on \
-                every host
+                etcd \(target.line) no longer has these settings of \(member.reference), which are in \(settings.path) \
+                or a file that it references: \(dropped.joined(separator: " "))
+                """,
+                """
+                etcd silently ignores these settings in environment variables and in its configuration file, so remove \
+                them on every host
                 """
                     + (replacements.isEmpty ? "" : " and write instead: " + replacements.joined(separator: " ")))
         ]

@@ -55,7 +55,11 @@ struct DeleteV2: Action {
         guard access, scope.path.value != "/" else { return [] }
         return [
             FieldProblem(
-                "access", "access deletes all users and roles, and path \(scope.path.value) leaves other keys",
+                "access",
+                """
+                the argument access deletes all users and roles, but path \(scope.path.value) selects only some of \
+                the keys
+                """,
                 help: "omit path to delete everything, or omit access")
         ]
     }
@@ -161,7 +165,12 @@ struct DeleteV2: Action {
             try await source.contents().keys
         }
         guard let first = keys.first else { return [] }
-        return ["v2 has \(KeyWords.count(Int64(keys.count))) again, for example \(first.path); move its writers to v3"]
+        return [
+            """
+            v2 has \(KeyWords.count(Int64(keys.count))) again, for example \(first.path); move the clients that write \
+            to v2 to the v3 API
+            """
+        ]
     }
 }
 
@@ -172,10 +181,13 @@ extension StepFailure {
         return StepFailure(
             .failed,
             isConflict
-                ? "the v3 key \(first.path) has another value than the v2 key\(others)"
+                ? "the v3 key \(first.path) has a different value than the v2 key\(others)"
                 : "the v2 key \(first.path) is not in v3 yet\(others)",
             help: isConflict
-                ? "if v2 is right, run migrate-v2 with existing: overwrite; if v3 is, set even-if-different: true"
+                ? """
+                if the v2 value is correct, run migrate-v2 with existing: overwrite. If the v3 value is correct, \
+                set even-if-different: true
+                """
                 : "run migrate-v2 first")
     }
 }

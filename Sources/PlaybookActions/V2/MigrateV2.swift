@@ -152,7 +152,8 @@ struct MigrateV2: Action {
         }
         performer.beginParts(of: [])
         if let follow {
-            performer.reader.wait(for: "\(scope.words) to stay unchanged for \(follow); move their writers to v3 now")
+            performer.reader.wait(
+                for: "\(scope.words) to stay unchanged for \(follow); move the clients that write these keys to v3 now")
             writer = try await V2Source.reading(scope, performer.reader) { source throws(StepFailure) in
                 var follower = MigrationFollower(
                     source, quiet: follow.duration, keepsDirectories: emptyDirectories == .keep, writer,
@@ -278,11 +279,12 @@ struct MigrationNotes {
         guard let access = seen.access else {
             return "not copied: users and roles of v2, which this user may not read"
         }
-        return access.isLeft ? "not copied: \(access.words); v3 has its own" : nil
+        return access.isLeft ? "not copied: \(access.words); v3 has its own users and roles" : nil
     }
 
     private var hidden: String? {
-        action.scope.hidden.isEmpty ? "not visible: names that start with _; list them in hidden to copy them" : nil
+        action.scope.hidden.isEmpty
+            ? "v2 hides keys whose names start with _; to copy such keys, list them in the argument hidden" : nil
     }
 
     private func examples(_ paths: [String]) -> String {

@@ -106,7 +106,7 @@ extension ClusterReader {
         guard let model = changedAccess else { return true }
         if model.access.contains(where: { $0.decidesPassword(of: name) }) { return model.isComplete }
         guard try await !base.authIsOn() else { return true }
-        context.model?.doubt("the password of user \(name) cannot be tried before authentication is enabled")
+        context.model?.doubt("the password of user \(name) cannot be verified before authentication is enabled")
         return false
     }
 

@@ -51,7 +51,9 @@ extension ClusterReader {
         guard !member.isSender(of: header) else { return }
         throw StepFailure(
             .refused,
-            "\(try member.address()) now leads to member \(MemberID.format(header.memberID)), not to \(member.reference)",
+            """
+            \(try member.address()) now reaches member \(MemberID.format(header.memberID)), not to \(member.reference)
+            """,
             help: "use the members' own client URLs, not a load balancer")
     }
 }

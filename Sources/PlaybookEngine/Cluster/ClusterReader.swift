@@ -165,7 +165,10 @@ package struct ClusterReader: Sendable {
     /// - Parameter ranges: the ranges that it reads, unless it reads only single keys.
     /// - Throws: `failed` if the transaction could write.
     package func evaluate(_ txn: Txn, over ranges: [KeyRange] = []) async throws(StepFailure) -> TxnResponse {
-        guard txn.isReadOnly else { throw StepFailure(.failed, "a transaction that writes cannot be observed") }
+        guard txn.isReadOnly else {
+            throw StepFailure(
+                .failed, "only a read-only transaction can be evaluated here, but this transaction writes")
+        }
         if let model = context.model { return try await model.evaluate(txn, base, over: ranges) }
         if let recorded = context.recorded { return try recorded.evaluate(txn) }
         let answer = try await reading { () async throws(EtcdError) in

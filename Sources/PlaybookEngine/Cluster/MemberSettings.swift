@@ -202,7 +202,10 @@ package struct MemberSettings: Sendable {
             Int(election) < 5 * Int(beat) || election > 50_000
         else { return nil }
         return
-            "--election-timeout is \(election), and must be between five times --heartbeat-interval, \(beat), and 50000"
+            """
+            --election-timeout is \(election), but must be at least five times --heartbeat-interval (\(beat)) and at \
+            most 50000
+            """
     }
     /// The entries of `--initial-cluster`.
     package var initialCluster: [(name: String, url: String)] {
@@ -219,8 +222,8 @@ package struct MemberSettings: Sendable {
         guard statesDataFolder, !hasOpenValues, absolutePath(path) != absolutePath(dataFolder) else { return nil }
         return """
             etcd on this host reads its data from \(dataFolder), according to \(self.path), and not from \(path). If \
-            you start it now, it does not have the restored keys. Stop it and move the restored directory there, or \
-            restore again with --data-dir \(CommandWords.quoted(dataFolder))
+            you start etcd now, it will not have the restored keys. Stop etcd and move the restored directory to the \
+            configured path, or restore again with --data-dir \(CommandWords.quoted(dataFolder))
             """
     }
 

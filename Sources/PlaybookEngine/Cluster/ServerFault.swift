@@ -68,11 +68,12 @@ package struct ServerFault: Sendable {
             what: "a transaction that writes and reads at a revision can leave members with different data",
             fixes: ["3.7.0"]),
         ServerFault(
-            occasions: [], what: "new peer URLs make a learner a voter without a vote", fixes: ["3.5.31", "3.6.12"],
+            occasions: [], what: "new peer URLs cause a learner to be listed as a voter, although it cannot vote",
+            fixes: ["3.5.31", "3.6.12"],
             care: "`member-update` refuses for learners"),
         ServerFault(
             occasions: [], what: "with authentication on, a promotion through a follower is lost",
-            fixes: ["3.5.28", "3.6.6"], care: "`member-promote` asks the leader"),
+            fixes: ["3.5.28", "3.6.6"], care: "`member-promote` sends the request to the leader"),
         ServerFault(
             occasions: [], what: "no member can be added while a voter is down", fixes: ["3.5.30", "3.6.11"],
             care: "`member-add` refuses, and says which member to remove first"),

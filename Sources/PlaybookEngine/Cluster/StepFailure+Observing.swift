@@ -57,7 +57,10 @@ extension StepFailure {
         return StepFailure(
             .configuration,
             "the endpoint is an etcd grpc-proxy, which does not show the members (it lists \(names.joined(separator: ", ")))",
-            help: "only steps on keys and leases work through it; for others, use the client URLs of the members")
+            help: """
+                only steps on keys and leases work through the proxy; for other steps, use the client URLs of the \
+                members
+                """)
     }
 
     /// The most informative failure if no endpoint responds: a rejected login before a broken connection.
@@ -89,11 +92,11 @@ extension StepFailure {
             }
             return StepFailure(
                 .unreachable, "no member responds: \(details)",
-                help: "check that etcd runs, the network and, with https, the certificates; "
-                    + "endpoints need the client port (2379 by default), not the peer port")
+                help: "check that etcd is running. Check the network, and the certificates "
+                    + "if you use https. Endpoints need the client port (2379 by default), not the peer port")
         }
         return StepFailure(
-            .unreachable, "members respond, but complete no login with a password: \(details)",
+            .unreachable, "members respond, but no password login completes: \(details)",
             help: "a login with a password needs a quorum: start the missing members, or log in with a client "
                 + "certificate. If a majority is gone for good, \(ClusterView.recovery)")
     }

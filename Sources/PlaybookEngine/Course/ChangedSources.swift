@@ -55,7 +55,9 @@ struct ChangedSources {
     }
 
     private static func words(_ losses: [EffectRecord]) -> String {
-        guard !losses.isEmpty else { return "it may write other keys and values, but replaces only the approved keys" }
+        guard !losses.isEmpty else {
+            return "the step may now write different keys and values, but overwrites only the approved keys"
+        }
         let shown = losses.prefix(10).map { "\($0.after == nil ? "delete" : "overwrite") \($0.change.facts.subject())" }
         return "the step would now also " + shown.joined(separator: ", ")
             + (losses.count > shown.count ? ", and change \(losses.count - shown.count) more" : "")

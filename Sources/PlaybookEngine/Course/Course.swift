@@ -197,7 +197,10 @@ extension StepFailure {
         }
         return StepFailure(
             .unknown,
-            "the journal does not match the playbook: it continues at \(words(there)), the playbook at \(words(here))",
+            """
+            the journal does not match the playbook: the journal continues at \(words(there)), but the playbook \
+            continues at \(words(here))
+            """,
             help: "see what was done with etcd-playbook history last, then run the remaining steps as a new playbook")
     }
 }

@@ -107,7 +107,7 @@ extension StepFailure {
 
     fileprivate static func leftBehind(_ outcome: String) -> StepFailure {
         StepFailure(
-            .failed, "the response was lost and the change \(outcome); the run has continued as after a failure",
+            .failed, "the response was lost and the change \(outcome); the run has continued as if the step had failed",
             help: "to do the steps that were left out, start a new run", cause: .leftBehind)
     }
 

@@ -93,7 +93,11 @@ extension StepFailure {
         help: "make a new plan, review the differences, and start a new run", next: .newRun)
 
     fileprivate static let otherValue = StepFailure(
-        .refused, "this is not the value of the saved plan: a file or the cluster has changed since the plan was made",
+        .refused,
+        """
+        this value differs from the value in the saved plan: a file or the cluster has changed since the plan was \
+        made
+        """,
         help: "make a new plan, review the differences, and start a new run", next: .newRun)
 
     fileprivate static func notConfirmed(_ name: String) -> StepFailure {

@@ -47,7 +47,9 @@ extension Guard {
                 return (.refuses, "\(member) does not respond: \(source?.problem ?? "it is not in the cluster")")
             }
             guard !view.hasAlarm(.corrupt, source.id) else {
-                return (.warns, "CORRUPT is raised at \(member): its data may differ from the other members' data")
+                return (
+                    .warns, "the CORRUPT alarm is raised on \(member): its data may differ from the other members' data"
+                )
             }
             guard source.isServing else {
                 return (.warns, "\(member) may not have the latest writes: \(source.healthProblem)")
@@ -73,7 +75,10 @@ extension Guard {
         let names = corrupt.map { "\($0.reference)" }.joined(separator: ", ")
         return (
             .refuses,
-            "CORRUPT is raised at \(names): compare the members with check-hash and replace the divergent member"
+            """
+            the CORRUPT alarm is raised on \(names): compare the members with check-hash and replace the divergent \
+            member
+            """
         )
     }
 
@@ -92,7 +97,9 @@ extension Guard {
         _ verdict: (GuardVerdict.Ruling, String), _ effect: Effect, _ view: ClusterView
     ) -> (GuardVerdict.Ruling, String) {
         guard verdict.0 == .refuses else { return verdict }
-        if effect.overrides.contains(.downtime) { return (.warns, verdict.1 + "; allow-downtime accepts that") }
+        if effect.overrides.contains(.downtime) {
+            return (.warns, verdict.1 + "; allowed because allow-downtime is set")
+        }
         if case .restart(let member, _, _) = effect.change, view.find(member)?.isWorking == false {
             return (.warns, verdict.1 + "; restarting a member that is already unhealthy does not reduce availability")
         }
@@ -107,7 +114,11 @@ extension Guard {
         let version = view.version ?? ""
         guard ServerVersion.addsBesideDeadVoter(version) else {
             return (
-                .refuses, all.1 + "; etcd \(version) adds members only if every voter is up: repair or remove it first"
+                .refuses,
+                all.1 + """
+                    ; etcd \(version) adds members only if every voter is up: repair or remove the unavailable voter \
+                    first
+                    """
             )
         }
         return leavesQuorum(view, all.1, to: "to add a member")
@@ -142,14 +153,21 @@ extension Guard {
         // The state of a learner that an earlier step adds is unknown.
         if let learner = view.find(member), !learner.isReachable {
             if view.worksOutOfReach(learner) {
-                return (.warns, "this host cannot reach \(member), so only etcd checks that it has caught up")
+                return (
+                    .warns,
+                    "this host cannot reach \(member), so only etcd itself checks that the learner has caught up"
+                )
             }
             return (
-                .warns, "\(member) does not respond yet, and is promoted only after it does: \(learner.healthProblem)"
+                .warns,
+                """
+                \(member) is not responding yet, and will be promoted only after it responds: \
+                \(learner.healthProblem)
+                """
             )
         }
-        guard !late.isEmpty else { return (.holds, "\(member) is not known to be far behind") }
-        return (.warns, view.words(ofLag: late) + ", and would have a vote anyway")
+        guard !late.isEmpty else { return (.holds, "\(member) shows no sign of lagging far behind") }
+        return (.warns, view.words(ofLag: late) + ", but would still become a voter")
     }
 
     private static func othersHaveQuorum(
@@ -160,7 +178,9 @@ extension Guard {
             "\(others) of \(view.voters.count) voters available without \(member), \(view.quorum) required"
             + view.linkRemarks
         guard others < view.quorum, view.find(member)?.isLearner != true else { return (.holds, detail) }
-        guard !overrides.contains(.downtime) else { return (.warns, detail + "; allow-downtime accepts that") }
+        guard !overrides.contains(.downtime) else {
+            return (.warns, detail + "; allowed because allow-downtime is set")
+        }
         return (.refuses, detail + "; set allow-downtime: true to accept the outage")
     }
 
@@ -170,7 +190,9 @@ extension Guard {
         guard let version = view.find(member)?.version else { return (.refuses, "\(member) does not respond") }
         guard ServerVersion.defragmentIsDangerous(version) else { return (.holds, "etcd \(version)") }
         let detail = "etcd \(version) can corrupt data if it is killed during a defragmentation (fixed in 3.5.6)"
-        guard !overrides.contains(.riskyRelease) else { return (.warns, detail + "; allow-risky-release accepts it") }
+        guard !overrides.contains(.riskyRelease) else {
+            return (.warns, detail + "; allowed because allow-risky-release is set")
+        }
         return (.refuses, detail + "; upgrade, or set allow-risky-release: true")
     }
 
@@ -204,7 +226,12 @@ extension Guard {
             return (.refuses, "\(member) is healthy but \(view.words(ofLag: late)); let that member catch up first")
         }
         guard target.id != view.leader?.id || view.missingLinks.isEmpty else {
-            return (.warns, detail + "; if one of them is elected, the other has no leader: use move-leader first")
+            return (
+                .warns,
+                detail + """
+                    ; if one of these members is elected leader, the other cannot reach the leader: use move-leader first
+                    """
+            )
         }
         return (.holds, detail + "; even-if-healthy is set")
     }
@@ -220,14 +247,16 @@ extension Guard {
     private static func proof(_ target: MemberView) -> String {
         guard isKnownToBeDown(target, []) == .refuses else { return "" }
         return
-            "; \(target.reference) does not respond to this host, and no other member's /metrics shows whether it is "
-            + "down: check on its host that it is down, then set even-if-unproven: true, or confirmed_down=true for "
-            + "the playbook replace-member"
+            """
+            ; \(target.reference) does not respond to this host, and no other member's /metrics shows whether it is \
+            down. Confirm on the member's host that it is down, then set even-if-unproven: true (in the replace-member \
+            playbook, set confirmed_down=true)
+            """
     }
 
     private static func onlyLearner(_ view: ClusterView) -> (GuardVerdict.Ruling, String) {
         guard let learner = view.learners.first else { return (.holds, "there is no other learner") }
-        let name = learner.isPlanned ? "a learner of an earlier step" : "\(learner.reference)"
+        let name = learner.isPlanned ? "a member added by an earlier step" : "\(learner.reference)"
         let detail = "\(name) is already a learner"
         guard let version = view.version, ServerVersion.isOlder(version, "3.6.0") else {
             return (.warns, detail + "; etcd accepts another only if --max-learners allows it")
@@ -240,8 +269,8 @@ extension Guard {
         return (
             .refuses,
             """
-            adding a second voter makes a single-member cluster unavailable until the new member runs, and is \
-            irreversible; add it with learner: true and promote it when it has caught up
+            adding a second voter makes a single-member cluster unavailable until the new member starts, and is \
+            irreversible; add the member with learner: true, and promote it when it has caught up
             """
         )
     }
@@ -253,9 +282,10 @@ extension Guard {
         guard !target.isLearner else { return (.refuses, "\(member) is a learner and cannot lead") }
         guard target.isHealthy else { return (.refuses, "\(member) is not healthy: \(target.healthProblem)") }
         let unlinked = view.unlinked(from: target).map { "\($0.reference)" }.joined(separator: ", ")
-        let cutOff = unlinked.isEmpty ? nil : "\(member) cannot reach \(unlinked), which would have no leader"
+        let cutOff =
+            unlinked.isEmpty ? nil : "\(member) cannot reach \(unlinked), which would be cut off from the new leader"
         guard let harm = cutOff ?? view.slowerDisk(of: target) else { return (.holds, "\(member) is a healthy voter") }
-        if overrides.contains(.worseLeader) { return (.warns, harm + "; even-if-worse accepts that") }
+        if overrides.contains(.worseLeader) { return (.warns, harm + "; allowed because even-if-worse is set") }
         if cutOff == nil, !version.has(.slowerLeader) { return (.warns, harm + "; with version: 2, this is refused") }
         return (.refuses, harm + "; fix that first, or use move-leader with even-if-worse: true")
     }

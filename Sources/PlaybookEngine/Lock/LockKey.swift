@@ -50,7 +50,8 @@ package struct LockKey: Sendable {
         do throws(EtcdError) { try await free(held) } catch {
             guard error.outcome == .unknown else { throw failure(error) }
             throw StepFailure(
-                .unknown, error.description, help: "check with etcd-playbook lock show whether it is still held")
+                .unknown, error.description,
+                help: "to check whether the lock is still held, run etcd-playbook lock show")
         }
     }
 
@@ -63,9 +64,11 @@ package struct LockKey: Sendable {
 extension StepFailure {
     static func mayNotLock(_ key: String) -> StepFailure {
         StepFailure(
-            .denied, "the user has no permission to read and write the run lock, the key \(key)",
-            help: "grant one of its roles readwrite on that key: etcdctl role grant-permission ROLE readwrite \(key); "
-                + "or set another prefix with lock: in the playbook", restsOn: [.auth])
+            .denied, "the user has no permission to read and write the run lock key \(key)",
+            help: """
+                grant readwrite on that key to one of the user's roles: etcdctl role grant-permission ROLE readwrite \
+                \(key); or set a different prefix in the playbook's \"lock\" section
+                """, restsOn: [.auth])
     }
 }
 
@@ -119,9 +122,11 @@ enum Holding: Sendable {
     fileprivate var ends: String {
         switch self {
         case .key:
-            "if that run was interrupted, continue it with etcd-playbook resume; lock show shows the holder, and lock break "
-                + "removes the lock of a run that is dead"
-        case .file: "it is a file on this host, and is released when that process ends"
+            """
+            if that run was interrupted, continue it with etcd-playbook resume. To see who holds the lock, use lock \
+            show. If that run is dead, remove its lock with lock break
+            """
+        case .file: "the lock is a file on this host, and is released when the process that holds it exits"
         }
     }
 }

@@ -106,11 +106,11 @@ extension RunLock {
                 {
                     return
                 }
-                lose("a step deleted its key, and another run took it")
+                lose("a step deleted its key, and another run acquired the lock")
                 return
             }
             state.withLock { $0.held?.revision = answer.header.revision }
-        } catch { lose("a step deleted its key, and it could not be created again: \(error.message)") }
+        } catch { lose("a step deleted its key, and the key could not be recreated: \(error.message)") }
     }
 }
 

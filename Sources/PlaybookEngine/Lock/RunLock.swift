@@ -224,7 +224,10 @@ package final class RunLock: Sendable {
         if let loss { warnings.append(loss.message) }
         if let held, loss == nil, state.withLock(\.awaitsRestart) {
             return warnings + [
-                "the run lock remains for \(PlaybookDuration(held.ttl)), because the restart may still happen; resume takes it over"
+                """
+                the run lock stays held for \(PlaybookDuration(held.ttl)), because the restart may still happen; \
+                resume takes over the lock
+                """
             ]
         }
         guard let held, loss == nil, let error = await revoke(held.lease) else { return warnings }
@@ -313,7 +316,7 @@ package final class RunLock: Sendable {
         guard isLocal, !Task.isCancelled else { return }
         do throws(StepFailure) {
             if let other = try await tryTaking() {
-                lose("another client took it: \(other.holder?.words ?? "unknown")")
+                lose("another client acquired the lock: \(other.holder?.words ?? "unknown")")
             }
         } catch { lose(error.message) }
     }

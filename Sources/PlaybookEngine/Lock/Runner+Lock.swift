@@ -145,7 +145,7 @@ extension StepContext {
     /// Replaces the failure of a call if the cause is the lost lock.
     func lockLost(_ failure: StepFailure) -> StepFailure {
         guard failure.code == .fenced, let lock else { return failure }
-        return lock.lose("another client took it or removed it")
+        return lock.lose("another client acquired or removed the lock")
     }
 }
 

@@ -146,7 +146,10 @@ package struct PlanSimulation: Sendable {
     }
 
     private static let secondVoter =
-        "if a second voter does not start, a cluster of one member stops for good; add it as a learner and promote it"
+        """
+        if a second voter does not start, a single-member cluster becomes permanently unavailable; add the new member \
+        as a learner, then promote it
+        """
     private static func notEnoughStarted(_ started: Int, _ quorum: Int) -> String {
         "only \(started) voters have started and \(quorum) are required; the server would refuse this"
     }

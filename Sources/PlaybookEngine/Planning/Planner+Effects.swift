@@ -11,7 +11,7 @@ extension Planner {
     ) async {
         let step = planned.step
         let possible = possibleEffects(of: ready, step, place, hasDoubt: !uncertainties.isEmpty)
-        let doubt = uncertainties.first ?? (possible.isEmpty ? nil : "the block may fail before its end")
+        let doubt = uncertainties.first ?? (possible.isEmpty ? nil : "the block may fail partway through")
         var outputs = possible.isEmpty ? knownOutputs(of: ready, action) : [:]
         let followsChanges = touched.step(touching: action.reads(in: view)) != nil
         (planned.record.status, planned.record.doubt) = (doubt == nil ? .planned : .may, doubt)
@@ -134,7 +134,7 @@ extension Planner {
         }
         if let lost, refusal == nil, !place.isConditional {
             if let mayHaveAddedVoter {
-                planned.record.notes.append("without the voter that \"\(mayHaveAddedVoter)\" may make: \(lost)")
+                planned.record.notes.append("not counting the voter that \"\(mayHaveAddedVoter)\" may add: \(lost)")
             } else {
                 refusal = StepFailure(.refused, lost)
             }

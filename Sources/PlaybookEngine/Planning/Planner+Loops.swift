@@ -5,7 +5,7 @@ import PlaybookRecord
 
 extension StepFailure {
     /// The message for nested loops that would run for days.
-    static let endless = "with its loops the playbook has more than \(StepLoop.mostSteps) steps"
+    static let endless = "with its loops expanded, the playbook has more than \(StepLoop.mostSteps) steps"
 }
 
 /// Loops in a plan: the iterations that are known now.
@@ -30,7 +30,8 @@ extension Planner {
             let isExact = model.isComplete && choice.where == nil
             let earlier = isExact ? uncertain.step(touching: [.memberList]) : touched.step(touching: choice.reads)
             if !members.isEmpty, let earlier {
-                place.uncertainties.append("step \"\(earlier)\" changes something that selects its members")
+                place.uncertainties.append(
+                    "step \"\(earlier)\" changes state that determines which members this step selects")
             }
             return .members(choice, members)
         case .unknown(let names): throw .undetermined("its for-each is not known yet: \(Self.uses(names))")

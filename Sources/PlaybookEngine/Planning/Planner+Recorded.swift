@@ -35,14 +35,14 @@ extension Planner {
 
     private func note(on file: String, _ action: any Action, _ step: PlaybookStep) async throws(StepOutcome) -> String {
         guard file.contains("://") || file.hasPrefix("rclone:") || isRegularFile(file) || isFolder(file) else {
-            return "\(StepNote.warning)\(file) does not exist here; the run needs it"
+            return "\(StepNote.warning)\(file) does not exist on this host, but the run needs it"
         }
         let context = try context(of: step, reading: RecordedState(recorded: setting.started, revision: 0))
         do throws(StepFailure) {
             return "\(file) has \(try await action.content(of: file, ClusterReader(context)))"
         } catch {
             guard context.recorded?.noted.missing != nil else { throw StepOutcome(error) }
-            return "\(file) is not checked: that needs access to object storage or a secret"
+            return "\(file) is not checked, because the check needs access to object storage or a secret"
         }
     }
 }

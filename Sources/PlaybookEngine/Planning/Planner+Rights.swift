@@ -46,7 +46,8 @@ struct UserRights: Sendable {
         guard !denied.isEmpty else { return nil }
         return StepFailure(
             .denied, "permission denied: no role of user \"\(user)\" allows writing \(Self.words(denied))",
-            help: "grant one of its roles write on that key, or run as another user", restsOn: [.auth])
+            help: "grant write permission on that key to one of the user's roles, or run as another user",
+            restsOn: [.auth])
     }
 
     /// The message for a step whose reads the server denied; nil if its keys are not known here.
@@ -122,7 +123,10 @@ extension Planner {
         guard step.expectedError == nil else { return .failure(failure) }
         if failure.requiresRoot, action.reads.contains(.auth) {
             failure.help =
-                "to see its changes without the role root, plan with --against and a file written by record-state"
+                """
+                to preview the changes without the root role, run plan with --against on a file written by \
+                record-state
+                """
         }
         if failure.code == .permissionDenied, !failure.requiresRoot, step.login == nil,
             let rights = await rights(in: step)
@@ -154,7 +158,7 @@ extension Effect {
         guard change == .auth(.enabled), id == AuthChange.enablingID else { return [] }
         return [
             "the cluster then rejects every client that has neither a password nor the client certificate of a user",
-            "to connect afterwards, use --user root with root's password, or such a certificate",
+            "to connect afterwards, use --user root with root's password, or a user's client certificate",
         ]
     }
 }

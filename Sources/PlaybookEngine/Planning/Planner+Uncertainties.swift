@@ -43,7 +43,8 @@ extension Planner {
             guard let old = effect.contents.old, effect.after != nil else { return false }
             return open.mayBeOld || old == StandIn.value && (effect.contents.new == old || mentionsRun)
         }
-        return mayBeEqual ? "it changes nothing if the cluster has the value already, which is \(StandIn.words)" : nil
+        return mayBeEqual
+            ? "it changes nothing if the cluster already has the value; the value is \(StandIn.words)" : nil
     }
 
     /// Why the arguments may have other values when the step runs.
@@ -157,8 +158,8 @@ extension Effect {
 
 extension StepFailure {
     fileprivate static let corrupt = StepFailure(
-        .failed, "corrupt cluster (CORRUPT alarm): the cluster rejects every change of keys",
-        help: "find the member that differs with etcd-playbook do check-hash, and replace it")
+        .failed, "corrupt cluster (CORRUPT alarm): the cluster rejects all changes to keys",
+        help: "run etcd-playbook do check-hash to find the divergent member, then replace that member")
 
     fileprivate static let noSpace = StepFailure(
         .failed, "database quota exceeded (NOSPACE alarm): the cluster rejects new keys and leases",
@@ -194,7 +195,7 @@ extension Planner {
         switch require.evaluate(in: scope.current) {
         case .value(.bool(false)) where model.isComplete ? !mayChange(require) : touched.isEmpty:
             throw .failed("requirement not met: \(require.source)")
-        case .value(.bool(false)): uncertainties.append("\"\(require.source)\" is required and false now")
+        case .value(.bool(false)): uncertainties.append("the requirement \"\(require.source)\" is currently false")
         case .unknown: uncertainties.append("it fails unless \"\(require.source)\"")
         case .missing(let reason): uncertainties.append("\"\(require.source)\" has no value now: \(reason)")
         case .failed(let finding): throw .failed(finding.message)

@@ -105,7 +105,7 @@ package struct Planner: PlaybookWalk {
     /// The reason why the rest of a list does not run: the step at `index` will fail or be refused.
     func end(at index: Int) -> StepFailure? {
         guard index < planned.count, !planned[index].isConditional, planned[index].endsList else { return nil }
-        return StepFailure(.failed, "step \"\(planned[index].step.title)\" fails before it")
+        return StepFailure(.failed, "step \"\(planned[index].step.title)\" fails before this step is reached")
     }
 
     private mutating func seeCluster() async throws(StepFailure) -> ClusterView? {

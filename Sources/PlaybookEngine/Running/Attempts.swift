@@ -89,7 +89,8 @@ struct StepAttempts: Sendable {
         case .bound(let action)?: return await action.carryOut(in: context)
         case .unknown(let names)?:
             return StepResult(
-                failure: StepFailure(.failed, "its arguments have no value: \(names.joined(separator: ", "))"))
+                failure: StepFailure(
+                    .failed, "the step's arguments cannot be evaluated: \(names.joined(separator: ", "))"))
         case .invalid(let findings)?: return StepResult(failure: StepFailure(findings))
         case nil: return StepResult(failure: StepFailure(.failed, "unknown action \"\(step.action)\""))
         }

@@ -39,7 +39,7 @@ struct ConditionWords {
 
     private func state(of owner: BareExpression, _ field: String, _ isWanted: Bool) -> String? {
         if owner.expression.path == ["cluster"], field == "healthy", isWanted { return health }
-        if case .missing(let reason) = owner.evaluate(in: scope) { return "a member that is not there: \(reason)" }
+        if case .missing(let reason) = owner.evaluate(in: scope) { return "a member that does not exist: \(reason)" }
         guard let member = member(owner) else { return nil }
         let name = "\(member.reference)"
         return switch (field, isWanted) {

@@ -63,7 +63,7 @@ extension Runner {
         switch lease.bind(in: scope.current) {
         case .bound(let id): return LeaseKeeper(id, for: what)
         case .unknown(let names):
-            throw StepFailure(.failed, "the lease to keep alive has no value: \(names.joined(separator: ", "))")
+            throw StepFailure(.failed, "cannot determine which lease to keep alive: \(names.joined(separator: ", "))")
         case .invalid(let findings): throw StepFailure(findings)
         }
     }
@@ -93,7 +93,9 @@ extension Planner {
             }
             guard left < 0 else { return }
             throw .failed(
-                "lease \(id.text) does not exist, so it cannot be kept alive", help: "grant it first, with lease-grant")
+                """
+                lease \(id.text) does not exist, so it cannot be kept alive
+                """, help: "grant the lease first, with lease-grant")
         }
     }
 

@@ -54,7 +54,7 @@ extension MemberControl {
     package func open(
         _ words: [String]
     ) async throws(StepFailure) -> (pipes: ChildProcess, command: any StartedCommand) {
-        throw StepFailure(.configuration, "no command can run here")
+        throw StepFailure(.configuration, "commands cannot be run in this mode")
     }
 }
 
@@ -115,7 +115,9 @@ extension Performer {
         _ words: [String], for member: String, variables: [String: String] = [:]
     ) async throws(StepFailure) -> any StartedCommand {
         try reader.expectAllowed(words)
-        guard let control = context.control else { throw StepFailure(.configuration, "no command can run here") }
+        guard let control = context.control else {
+            throw StepFailure(.configuration, "commands cannot be run in this mode")
+        }
         return try await control.start(words, for: member, variables: variables)
     }
 
@@ -124,7 +126,9 @@ extension Performer {
         _ words: [String]
     ) async throws(StepFailure) -> (pipes: ChildProcess, command: any StartedCommand) {
         try reader.expectAllowed(words)
-        guard let control = context.control else { throw StepFailure(.configuration, "no command can run here") }
+        guard let control = context.control else {
+            throw StepFailure(.configuration, "commands cannot be run in this mode")
+        }
         return try await control.open(words)
     }
 

@@ -74,7 +74,7 @@ extension Performer {
         guard let operatorPrompt = context.operatorPrompt else {
             throw StepFailure(
                 .failed, "this step waits for an operator, and there is no terminal: \(message)",
-                help: "run it at a terminal, or set until: on the step")
+                help: "run the playbook in a terminal, or add an \"until\" condition to the step")
         }
         try await repeatChecks()
         let lines = context.log.takeWarnings() + [message]

@@ -172,7 +172,10 @@ extension StepFailure {
         StepFailure(
             .refused, "\(lockKey) is the key of the run lock, which steps must not write or delete",
             help:
-                "to remove a lock, use etcd-playbook lock break; to use the key yourself, set another prefix with lock:"
+                """
+                to remove a lock, use etcd-playbook lock break; to use the key yourself, set a different prefix in the \
+                playbook's \"lock\" section
+                """
         )
     }
 

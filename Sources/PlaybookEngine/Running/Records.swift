@@ -108,7 +108,7 @@ extension HealthRecord {
             members: record.members, alarms: record.alarms)
         let hidden = view.members.count { !$0.isReachable && $0.peerReport != .silent }
         for member in view.members where member.peerReport == .silent {
-            warnings.append("\(member.reference) hangs, or its host does: \(ClusterView.lostMember)")
+            warnings.append("\(member.reference) or its host is hanging: \(ClusterView.lostMember)")
         }
         if hidden > 0, view.hasQuorum {
             let count = "\(hidden) of \(view.members.count) members"
@@ -120,8 +120,8 @@ extension HealthRecord {
             guard let disk = member.diskSinceStart, disk.syncs >= 20, 2 * disk.slow >= disk.syncs else { continue }
             warnings.append(
                 """
-                the disk of \(member.reference) is slow: \(disk.slow) of its \(disk.syncs) WAL fsyncs since its start \
-                took over 16ms; etcd-playbook diagnose shows whether it still is
+                the disk of \(member.reference) is slow: \(disk.slow) of its \(disk.syncs) WAL fsyncs since startup \
+                took over 16ms; to check whether the disk is still slow, run etcd-playbook diagnose
                 """)
         }
         clientCertificateExpires = view.clientCertificateExpires

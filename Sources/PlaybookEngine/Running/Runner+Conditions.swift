@@ -48,7 +48,7 @@ extension Runner {
     private func holds(_ condition: BareExpression) throws(StepFailure) -> Bool {
         switch condition.evaluate(in: scope.current) {
         case .value(.bool(let holds)): return holds
-        case .value: throw StepFailure(.failed, "\"\(condition.source)\" is not true or false")
+        case .value: throw StepFailure(.failed, "\"\(condition.source)\" does not evaluate to true or false")
         case .unknown(let names):
             throw StepFailure(.failed, "\"\(condition.source)\" has no value: \(names.joined(separator: ", "))")
         case .missing(let reason): throw StepFailure(.failed, "\"\(condition.source)\" has no value: \(reason)")

@@ -82,7 +82,7 @@ package struct RunEnd: Sendable {
         guard let left = window.left(at: Self.seconds(in: window.zone.value)) else {
             throw StepFailure(
                 .refused, "the maintenance window is closed; it is open from \(window.words)",
-                help: "run it then, or change the window")
+                help: "run the playbook during the window, or change the window")
         }
         moment = ContinuousClock.now + left.duration
         reason = "the maintenance window (\(window.words)) has closed"
@@ -128,7 +128,7 @@ struct BlockTime: Sendable {
     /// The failure if the time limit has passed; nil before.
     var overdue: StepFailure? {
         guard ContinuousClock.now >= end else { return nil }
-        return StepFailure(.timedOut, "\(words): the time was up before its next step started")
+        return StepFailure(.timedOut, "\(words): the timeout expired before its next step started")
     }
 
     var words: String { "group \"\(title)\" did not finish within \(length)" }
@@ -148,7 +148,7 @@ extension TimeLimit {
         switch bind(in: scope) {
         case .bound(let length): return length
         case .unknown(let names):
-            throw StepFailure(.failed, "its timeout has no value: \(names.joined(separator: ", "))")
+            throw StepFailure(.failed, "its timeout cannot be evaluated: \(names.joined(separator: ", "))")
         case .invalid(let findings): throw StepFailure(findings)
         }
     }

@@ -19,7 +19,7 @@ extension Runner {
             }
         } catch {
             fail(step, error, in: &record)
-            skipAll(inside: step, place, because: "its group fails before it")
+            skipAll(inside: step, place, because: "its group fails before this step is reached")
         }
         record.seconds = start.duration(to: .now) / .seconds(1)
         // The record of the interrupted run has the group's real duration.
@@ -84,7 +84,10 @@ extension Runner {
             place.isCleanedUp = true
         } else if !cleanUp.isEmpty {
             record.notes.append(
-                "\(StepNote.warning)its always section has run before, and runs again; with version: 2, the block is not continued"
+                """
+                \(StepNote.warning)its always section has already run, and will run again; with version: 2, the block \
+                is not continued
+                """
             )
         }
         var inBlock = place
@@ -109,7 +112,8 @@ extension Runner {
             }
         } else {
             let reason =
-                failure == nil ? "the block did not fail" : "the rescue does not run after a refusal by a guard"
+                failure == nil
+                ? "the block did not fail" : "the rescue section does not run when a guard refuses a step"
             skipAll(group.rescue, place.inside(step, .rescue), because: reason)
         }
         let start = records.all.count

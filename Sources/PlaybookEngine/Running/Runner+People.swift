@@ -47,7 +47,7 @@ extension Runner {
                 .refused,
                 "step \(planned.record.number), \"\(planned.record.title)\", needs a confirmation, and there is "
                     + "no terminal to ask on",
-                help: "run it at a terminal, or confirm in advance with --confirm and the playbook's name",
+                help: "run the playbook in a terminal, or confirm in advance with --confirm and the playbook's name",
                 next: .confirm)
         }
     }

@@ -103,7 +103,7 @@ final class RecordedCluster: Sendable {
         guard let keys = state.keys(in: range) else {
             let start = KeyText(range.key)
             throw lack(
-                range == .all ? "all keys" : range.isSingleKey ? "the key \(start)" : "all keys from \(start) on")
+                range == .all ? "all keys" : range.isSingleKey ? "the key \(start)" : "all keys from \(start) onwards")
         }
         return keys
     }

@@ -34,7 +34,7 @@ extension RecordedState {
         guard let root = document.root, let mark = root[Self.mark] else {
             throw StepFailure(
                 .file, "\(name) is neither a recorded state nor a snapshot",
-                help: "write one with: etcd-playbook do record-state to=FILE")
+                help: "create a recorded state with: etcd-playbook do record-state to=FILE")
         }
         guard mark.scalar?.text == "\(Self.version)" else {
             throw StepFailure(
@@ -76,7 +76,7 @@ extension RecordedState {
     private static func key(_ item: StateField) throws(StepFailure) -> Key {
         let item = try item.having(["key", "size", "sha256", "created", "modified", "version", "lease"])
         let (size, digest) = (try item.need("size"), try item.need("sha256"))
-        guard try size.size <= 256 << 20 else { throw size.mistake("is larger than any value of etcd") }
+        guard try size.size <= 256 << 20 else { throw size.mistake("exceeds the maximum size of an etcd value") }
         guard try digest.text.utf8.count == 64, try digest.text.allSatisfy(\.isHexDigit) else {
             throw digest.mistake("must have 64 hexadecimal digits")
         }
@@ -212,7 +212,7 @@ private struct StateField {
         throw StepFailure(
             .file, "\(file):\(other.keyRange.start.line): unknown key \"\(other.key)\"",
             help: NearMiss.of(other.key, among: keys).map { "did you mean \"\($0)\"?" }
-                ?? "the keys here are \(keys.joined(separator: ", "))")
+                ?? "the valid keys here are \(keys.joined(separator: ", "))")
     }
 
     var items: [StateField] {

@@ -141,7 +141,10 @@ extension StepFailure {
         case .unknown where error.code == .otherCluster:
             self.init(
                 .unknown, error.description,
-                help: "undo it there; after the right cluster responds again, resume makes the change in it")
+                help: """
+                    undo the change in the cluster that received it; when the intended cluster responds again, resume \
+                    applies the change to the intended cluster
+                    """)
         case .unknown:
             self.init(
                 .unknown, error.description, help: "run etcd-playbook resume: it checks the cluster, then continues")

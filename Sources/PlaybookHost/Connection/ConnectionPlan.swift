@@ -115,7 +115,10 @@ package struct ConnectionPlan: Sendable {
         case .unknown(let names):
             throw SessionFailure(
                 .invalid,
-                "the connection to the cluster depends on the cluster itself: \(names.joined(separator: ", "))")
+                """
+                the connection settings depend on values that come from the cluster itself: \
+                \(names.joined(separator: ", "))
+                """)
         case .invalid(let findings):
             throw .invalid(findings.map { $0.located(in: source.name) }, [source])
         }
@@ -163,7 +166,7 @@ extension StepFailure {
     fileprivate static func noEndpoints(in place: String) -> StepFailure {
         StepFailure(
             .configuration, "\(place) has no endpoints",
-            help: "add them there, as in endpoints: [https://10.0.0.1:2379], or pass --endpoints")
+            help: "add the endpoints there, as in endpoints: [https://10.0.0.1:2379], or pass --endpoints")
     }
 }
 
@@ -171,8 +174,8 @@ extension SessionFailure {
     fileprivate static func clusterTwice(_ flag: String, _ range: SourceRange, _ source: SourceText) -> SessionFailure {
         let finding = Diagnostic(
             .conflictingSettings, at: SourceRange(range.start, range.start),
-            "the playbook sets its own cluster, and \(flag) sets another",
-            help: "remove cluster: from the playbook, or remove \(flag.prefix { $0 != " " })"
+            "the playbook specifies its own cluster, but \(flag) specifies another cluster",
+            help: "remove the \"cluster\" section from the playbook, or remove \(flag.prefix { $0 != " " })"
         ).located(in: source.name)
         return .invalid([finding], [source])
     }

@@ -49,7 +49,7 @@ extension ConnectionSettings {
             guard !works else { continue }
             throw StepFailure(
                 .configuration, "the quotes are part of the value of \(name)",
-                help: "remove them; docker run --env-file does not, unlike a shell or systemd")
+                help: "remove the quotes; unlike a shell or systemd, docker run --env-file does not strip them")
         }
     }
 

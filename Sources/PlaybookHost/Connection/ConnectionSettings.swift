@@ -221,7 +221,7 @@ extension ConnectionSettings {
         configuration.certFile = certificate?.certFile
         configuration.keyFile = certificate?.keyFile
         if let source = certificate?.keyPassword {
-            configuration.keyPassword = try await text(source, secrets, "the password of the key")
+            configuration.keyPassword = try await text(source, secrets, "the password of the private key")
         }
         configuration.serverName = serverName
         configuration.insecureSkipTLSVerify = insecureSkipTLSVerify ?? false
@@ -286,7 +286,7 @@ extension ConnectionSettings {
 extension StepFailure {
     fileprivate static func noPassword(for name: String) -> StepFailure {
         StepFailure(
-            .configuration, "the user \(name) has no password here",
+            .configuration, "no password was provided for user \(name)",
             help: """
                 set ETCDCTL_PASSWORD, or refer to a secret in the playbook; at a terminal, --user asks for the \
                 password

@@ -48,7 +48,7 @@ package struct ContextFile: Sendable {
             guard error.kind != .missing else { return nil }
             throw SessionFailure(
                 .configuration, "\(currentPath) cannot be read: \(error.reason)",
-                help: "delete it, or choose a context with etcd-playbook context use NAME")
+                help: "delete the file, or choose a context with etcd-playbook context use NAME")
         }
         let name = String(decoding: bytes, as: UTF8.self).split(whereSeparator: \.isWhitespace).first
         return name.map(String.init)
@@ -162,7 +162,7 @@ package struct ContextFile: Sendable {
 
     private func bytes() throws(SessionFailure) -> [UInt8] {
         do throws(UnreadableFile) { return try YAMLFile.read(path) } catch {
-            let help = "describe your clusters there; docs/connecting.md has an example"
+            let help = "define your clusters in that file; docs/connecting.md has an example"
             throw SessionFailure(.configuration, "\(path) cannot be read: \(error.reason)", help: help)
         }
     }
@@ -187,7 +187,8 @@ package struct ContextFile: Sendable {
         let contexts = root?["contexts"]
         if findings.isEmpty, contexts?.entries?.isEmpty != false {
             let range = contexts?.range ?? .fileStart
-            findings.append(Diagnostic(.wrongKind, at: range, "contexts: must be a mapping of names to connections"))
+            findings.append(
+                Diagnostic(.wrongKind, at: range, "the \"contexts\" section must be a mapping of names to connections"))
         }
         for entry in contexts?.entries ?? [] where !Self.isName(entry.key) {
             findings.append(Diagnostic(.wrongKind, at: entry.keyRange, wrongName(entry.key)))

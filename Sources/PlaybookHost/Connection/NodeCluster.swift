@@ -52,7 +52,7 @@ extension NodeCluster {
         if exists(environment) == true {
             return "this host runs a Kubernetes etcd member; to use it, add --context \(context)"
         }
-        return files(environment)?.otherDatabase.map { "Kubernetes has no etcd on this host: \($0)" }
+        return files(environment)?.otherDatabase.map { "Kubernetes does not run etcd on this host: \($0)" }
     }
 
     /// The cluster that a context names; nil if the name is for another one.
@@ -97,7 +97,11 @@ extension SessionFailure {
         let names = found.map { "\(NodeCluster.context)-\($0.owner)" }
         let list = found.map { "\($0.owner) (\($0.endpoints.joined(separator: ",")))" }
         return SessionFailure(
-            .configuration, "this host has the etcd of \(list.joined(separator: " and "))",
+            .configuration,
+            """
+            this host has etcd members of several Kubernetes installations, namely \
+            \(list.joined(separator: " and "))
+            """,
             help: "choose one with --context: \(names.joined(separator: ", "))")
     }
 

@@ -25,7 +25,10 @@ extension NodeFiles {
             let server = rancherSettings(name).server
             if shows("\(server)/db/state.db") { return "\(name) keeps its data in SQLite" }
             if shows("\(server)/tls/etcd/server-ca.crt") {
-                return "\(name) uses another database or the etcd of other hosts, or \(server)/db/etcd is lost"
+                return """
+                    \(name) uses another database or an external etcd, or the directory \(server)/db/etcd has been \
+                    lost
+                    """
             }
         }
         return nil

@@ -48,7 +48,7 @@ struct OperatorLogin {
             return "\(variable) specifies different endpoints than the playbook"
         }
         guard request.isOnlyPlanned, environment.isPullRequest else { return nil }
-        return "this is the plan of a pull request, and only the playbook names the endpoints"
+        return "this plan is for a pull request, and the endpoints are specified only in the playbook"
     }
 }
 
@@ -101,7 +101,8 @@ extension ConnectionSettings.Login {
     }
 }
 
-private let nameEndpoints = "to send them, also pass the playbook's endpoints with --endpoints or ETCDCTL_ENDPOINTS"
+private let nameEndpoints =
+    "to send the credentials, also pass the playbook's endpoints with --endpoints or ETCDCTL_ENDPOINTS"
 
 private func loginFromEnvironment(_ variable: String) -> String {
     "the endpoints come from the playbook, and the credentials from \(variable)"

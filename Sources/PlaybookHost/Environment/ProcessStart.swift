@@ -31,8 +31,8 @@ package enum OpenFileLimit {
         if setrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &raised) == 0 { limit = raised }
         guard limit.rlim_cur < least else { return nil }
         return (
-            "the process may have \(limit.rlim_cur) files and sockets open, and needs \(least)",
-            "raise the limit, as with ulimit -n \(wanted)"
+            "the process is limited to \(limit.rlim_cur) open files and sockets, but needs \(least)",
+            "raise the limit, for example with ulimit -n \(wanted)"
         )
     }
 }

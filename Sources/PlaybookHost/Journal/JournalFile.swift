@@ -274,7 +274,7 @@ package final class JournalFile: Journal {
     }
 
     /// The problem of a journal whose run is in progress in another process.
-    package static let inUse = "is in use: another process is running it"
+    package static let inUse = "is in use: another process is executing this run"
     private static let groupTime = 100
     private static let lockAttempts = 25
 }
@@ -306,7 +306,7 @@ package struct ReadJournal: Sendable {
         guard (1...JournalRecord.version).contains(header.version) else {
             throw SessionFailure(
                 .inputMissing,
-                "\(path) is a journal of version \(header.version), and this command reads versions up to "
+                "\(path) has journal format version \(header.version), but this command reads only versions up to "
                     + "\(JournalRecord.version)", help: "use the version of etcd-playbook that started the run")
         }
         return journal

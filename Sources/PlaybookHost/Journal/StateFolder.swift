@@ -131,7 +131,7 @@ extension stat {
 extension SessionFailure {
     fileprivate static let noStateFolder = SessionFailure(
         .configuration, "there is no state directory for the journal: HOME and XDG_STATE_HOME are not set",
-        help: "set one with --state-dir")
+        help: "specify a state directory with --state-dir")
 
     fileprivate static func unreadable(_ problem: FileProblem) -> SessionFailure {
         SessionFailure(
@@ -152,7 +152,8 @@ extension SessionFailure {
 
     fileprivate static func noRuns(_ folder: String) -> SessionFailure {
         SessionFailure(
-            .inputMissing, "\(folder) holds no journals of runs", help: "set their directory with --state-dir")
+            .inputMissing, "\(folder) contains no run journals",
+            help: "specify the directory that contains the journals with --state-dir")
     }
 
     fileprivate static func noRun(_ name: String, _ folder: String) -> SessionFailure {
@@ -163,8 +164,8 @@ extension SessionFailure {
 
     fileprivate static func severalRuns(_ name: String, _ found: [String]) -> SessionFailure {
         SessionFailure(
-            .usage, "several runs begin with \"\(name)\": \(found.prefix(5).joined(separator: ", "))",
-            help: "type more of the id")
+            .usage, "several run IDs begin with \"\(name)\": \(found.prefix(5).joined(separator: ", "))",
+            help: "specify more characters of the run ID")
     }
 }
 

@@ -33,7 +33,7 @@ package final class EventFile: Sendable {
         let isFile = !isThere || status.st_mode & S_IFMT == S_IFREG
         let link = isFile ? O_NOFOLLOW | O_CREAT | O_TRUNC : O_NONBLOCK
         let descriptor = Glibc.open(path, O_WRONLY | O_CLOEXEC | link, 0o600)
-        guard descriptor >= 0 else { throw FileProblem(path, "cannot be opened for events", errno) }
+        guard descriptor >= 0 else { throw FileProblem(path, "cannot be opened to write events", errno) }
         // An existing file may be readable by others.
         if isFile, isThere { fchmod(descriptor, 0o600) }
         if !isFile { _ = fcntl(descriptor, F_SETFL, fcntl(descriptor, F_GETFL) & ~O_NONBLOCK) }
@@ -49,7 +49,7 @@ package final class EventFile: Sendable {
             state.waiting += 1
             return true
         }
-        guard takes else { return note(FileProblem(path, "is not read fast enough: events are missing")) }
+        guard takes else { return note(FileProblem(path, "is not being read fast enough, so some events are missing")) }
         queue.async { self.put(line()) }
     }
 
@@ -64,7 +64,7 @@ package final class EventFile: Sendable {
                 return false
             }
             let isDone = await group.next() ?? false
-            if !isDone { self.note(FileProblem(self.path, "is not read: events are missing")) }
+            if !isDone { self.note(FileProblem(self.path, "is not being read, so some events are missing")) }
             group.cancelAll()
         }
         return state.withLock { $0.problem }

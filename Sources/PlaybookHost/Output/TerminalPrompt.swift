@@ -57,7 +57,9 @@ package struct TerminalPrompt: OperatorPrompt {
     }
 
     private static func declined(_ message: String) -> StepFailure {
-        StepFailure(.refused, "the operator answered no: \(message)", help: "run it again when it may continue")
+        StepFailure(
+            .refused, "the operator answered no: \(message)",
+            help: "run the playbook again when you are ready to continue")
     }
 }
 

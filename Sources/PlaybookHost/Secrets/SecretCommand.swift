@@ -20,7 +20,7 @@ enum SecretCommand {
         _ words: [String], _ environment: HostEnvironment, within limit: Duration
     ) async throws(StepFailure) -> Printed {
         guard let program = words.first, !words.contains(where: { $0.utf8.contains(0) }) else {
-            throw StepFailure(.configuration, "the command of a secret names no program")
+            throw StepFailure(.configuration, "the command for a secret does not specify a program")
         }
         let launch = ChildLaunch(collecting: program, Array(words[1...]), environment: environment.variables)
         let child: ChildProcess

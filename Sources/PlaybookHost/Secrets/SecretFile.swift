@@ -72,7 +72,10 @@ extension StepFailure {
             .configuration,
             "line \(character.line) of the file \(path), which holds a secret, has an invisible character: "
                 + character.name,
-            help: "remove it; if it belongs to the secret, use an environment variable instead of the file: {env: NAME}"
+            help: """
+                remove the character; if it is part of the secret, use an environment variable instead of the file: \
+                {env: NAME}
+                """
         )
     }
 

@@ -188,11 +188,11 @@ package final class SecretStore: SecretResolving {
 }
 
 private let weakSecret =
-    "a password or token is so short or so common that it is not removed from output; choose a long random value"
+    "a password or token is so short or so common that it is not redacted from output; choose a long random value"
 
 private func passedKeys(_ names: [String], to program: String) -> String {
     "the command \(program), which prints a secret, receives S3 credentials: \(names.joined(separator: ", ")); "
-        + "with version: 2, it does not"
+        + "with version: 2, these credentials are withheld"
 }
 
 extension StepFailure {
@@ -210,8 +210,11 @@ extension StepFailure {
 
     fileprivate static func command(_ program: String, _ what: String, withheld: [String]) -> StepFailure {
         let help =
-            "it does not get \(withheld.joined(separator: ", ")). If it needs them, give it its own AWS profile, "
-            + "or read the secret into a variable before the run, and write {env: NAME}"
+            """
+            the command does not receive \(withheld.joined(separator: ", ")). If the command needs these variables, \
+            give it its own AWS profile. Alternatively, read the secret into an environment variable before the run \
+            and write {env: NAME}
+            """
         return StepFailure(
             .configuration, "the command \(program), which should print a secret, \(what)",
             help: withheld.isEmpty ? nil : help)

@@ -57,7 +57,9 @@ struct DestructiveSteps {
             "the playbook now has \($0.shown)"
         }
         return edited.map { "step \($0.number), \"\($0.title)\", was \($0.shown)" }
-            + (added.map { $0.isEmpty ? ["the playbook no longer has that"] : $0 } ?? ["the playbook is not valid now"])
+            + (added.map { $0.isEmpty ? ["the playbook no longer contains that step"] : $0 } ?? [
+                "the playbook is no longer valid"
+            ])
     }
 
     /// The numbers of the steps that may still run.

@@ -54,7 +54,7 @@ package struct PlaybookCopy: Sendable, Codable {
         { [included] path, from in
             let name = IncludedFiles.name(of: path, from: from)
             guard let file = included.first(where: { $0.name == name }) else {
-                return .failure(UnreadableContent("the run's copy lacks it"))
+                return .failure(UnreadableContent("the file is missing from the run's stored copy of the playbook"))
             }
             return .success(IncludedFile(name: name, identity: name, bytes: Array(file.text.utf8)))
         }

@@ -20,7 +20,10 @@ package enum SavedPlanFile {
         guard (1...SavedPlan.version).contains(form.savedPlan) else {
             throw SessionFailure(
                 .invalid,
-                "\(path) is a plan of version \(form.savedPlan), and this command reads versions 1 to \(SavedPlan.version)",
+                """
+                \(path) has plan format version \(form.savedPlan), but this command reads only versions 1 to \
+                \(SavedPlan.version)
+                """,
                 help: "make a new plan with this version of etcd-playbook")
         }
         let plan: SavedPlan
@@ -29,7 +32,7 @@ package enum SavedPlanFile {
         }
         if let known = plan.inputsDigest, known != digest(of: plan.inputs) {
             throw SessionFailure(
-                .refused, "the inputs in the saved plan \(path) were changed after it was made",
+                .refused, "the inputs in the saved plan \(path) were changed after the plan was made",
                 help: "make a new plan with plan --out")
         }
         return plan

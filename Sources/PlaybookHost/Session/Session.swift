@@ -228,8 +228,13 @@ private struct SessionOpening {
     private var changeWarning: String? {
         guard let file = request.original?.changedFiles(request.path).first else { return nil }
         let event = request.history == nil ? "the plan was made" : "the run began"
-        guard isRegularFile(file) else { return "\(file) is gone; the run uses it as it was when \(event)" }
-        return "\(file) has changed since \(event), and is used as it was then; to use the new file, start a new run"
+        guard isRegularFile(file) else {
+            return "\(file) no longer exists; the run uses the contents that the file had when \(event)"
+        }
+        return """
+            \(file) has changed since \(event); the run uses the earlier contents; to use the new file, start a new \
+            run
+            """
     }
 
     /// A file that is gone, or that a package has replaced, says nothing about what the operator wants.
@@ -268,7 +273,7 @@ private struct SessionOpening {
             guard !isInside else {
                 throw SessionFailure(
                     .usage, "\"\(name)\" is in a rescue or always section, which cannot be chosen without its block",
-                    help: "choose the group, or steps of its block")
+                    help: "select the whole group, or steps in the group's block")
             }
             let near = NearMiss.of(name, among: names.sorted()).map { "did you mean \"\($0)\"?" }
             throw SessionFailure(
@@ -340,12 +345,15 @@ extension SavedPlan {
 }
 
 private let lostWebhooks =
-    "the URL of the webhook was stored with the copy of the playbook, which is gone; this run sends no messages"
+    """
+    the webhook URL was stored with the copy of the playbook, and that copy no longer exists; this run sends no \
+    notifications
+    """
 
 private let planWithoutDigests =
     """
-    an earlier version of this tool saved this plan, with the sizes of values instead of their hashes, so a value of \
-    the same size may differ
+    this plan was saved by an earlier version of etcd-playbook, which recorded the sizes of values instead of their \
+    hashes; a changed value of the same size is not detected
     """
 
 extension SessionFailure {

@@ -183,13 +183,15 @@ private struct CopyMaking {
             else {
                 let names = voters.map(\.0) + cluster.members.dropFirst(voters.count).map(\.name)
                 throw SessionFailure(
-                    .usage, "--down names no member: \(name)", help: "the members are \(names.joined(separator: ", "))")
+                    .usage, "--down specifies an unknown member: \(name)",
+                    help: "the members are \(names.joined(separator: ", "))")
             }
             begin("stopping \(name)")
             // A leader hands over first.
             await member.terminate()
             warnings.append(
-                "\(name) is down, as --down says" + (member.name == name ? "" : "; the copy calls it \(member.name)"))
+                "\(name) is down, as requested by --down"
+                    + (member.name == name ? "" : "; its name in the copy is \(member.name)"))
         }
     }
 
@@ -299,7 +301,10 @@ extension CopyMaking {
     private mutating func expectRecent(hasSchedule: Bool) throws(SessionFailure) {
         guard let age = record.age, age > longestAge else { return }
         let problem =
-            "the newest backup, \(record.snapshot), is \(HumanValue.age(age)), and was due after \(longestAge / 3600) hours"
+            """
+            the newest backup, \(record.snapshot), is \(HumanValue.age(age)); a new backup was due after \
+            \(longestAge / 3600) hours
+            """
         let help =
             "check the job that takes the backups. To allow an older backup, compare run.backup_age in the "
             + "playbook, as rehearse-backup does; to rehearse an old backup, specify the file"
@@ -313,8 +318,10 @@ extension CopyMaking {
     private mutating func doubtSchedule() {
         guard let age = record.age, age > BackupSchedule.longestAge(after: []), age <= longestAge else { return }
         let warning =
-            "the newest backup is \(HumanValue.age(age)), and two backups do not show whether that is overdue; check the "
-            + "job that takes them, or keep at least three"
+            """
+            the newest backup is \(HumanValue.age(age)), and two backups are too few to tell whether a new backup is \
+            overdue; check the backup job, or keep at least three backups
+            """
         warnings.append(warning)
         if age > BackupSchedule.longestWeeklyAge, !output.shows(resultWith: 0) { output.warnEvenIfQuiet(warning) }
     }
@@ -338,7 +345,7 @@ extension CopyMaking {
             throw SessionFailure(
                 .failed,
                 "\(record.snapshot) has \(HumanValue.count(keys, "key")), and the previous backup, \(path), has \(before)",
-                help: "find out what deleted the keys. If that was intended, \(way) to rehearse it now")
+                help: "find out what deleted the keys. If that was intended, \(way) to rehearse this backup now")
         }
     }
 

@@ -18,7 +18,7 @@ extension CommandOutput {
                         ? "select the clusters with --context, for example --context 'prod-*'"
                         : source.name.contains("*")
                             ? "no file matches the pattern of --context; check it against the names of the files"
-                            : "write it with: etcd-playbook do record-state to=\(source.name)")
+                            : "create the file with: etcd-playbook do record-state to=\(source.name)")
             }
             let isYAML = [".yaml", ".yml"].contains(where: path.hasSuffix)
             if isYAML || RecordedState.isOne(start) {
@@ -39,7 +39,10 @@ extension CommandOutput {
     private static func state(in path: String) throws(SessionFailure) -> RecordedState {
         guard let bytes = try? YAMLFile.read(path, limit: RecordedState.largestFile) else {
             throw SessionFailure(
-                .invalid, "\(path) is larger than \(RecordedState.largestFile >> 20) MiB, the limit of a recorded state"
+                .invalid,
+                """
+                \(path) is larger than \(RecordedState.largestFile >> 20) MiB, the size limit for a recorded state
+                """
             )
         }
         do throws(StepFailure) { return try RecordedState(bytes, name: path) } catch {

@@ -94,7 +94,9 @@ package struct UndeleteJob: Sendable {
         guard
             let text = try? ReportFormat.text.render(
                 record, output.redactor, style: output.messageStyle, page: { Page($0) })
-        else { throw SessionFailure(.outputUnwritable, "the list cannot be shown without the secrets in it") }
+        else {
+            throw SessionFailure(.outputUnwritable, "the list cannot be shown, because its secrets cannot be redacted")
+        }
         output.console.show(text)
         let all = found.proposed.isEmpty ? "" : "the \(found.proposed.count) proposed: all, "
         while let answer = TerminalQuestion.ask(
@@ -147,14 +149,14 @@ package struct UndeleteJob: Sendable {
                     """
                     no key under \(name.isEmpty ? "any prefix" : name) is missing: every deleted key exists again
                     """,
-                    help: "if they have wrong values, add --overwrite")
+                    help: "if the keys have the wrong values, add --overwrite")
             }
             return SessionFailure(
-                .refused, "\(name) exists", help: "to replace it with its earlier value, add --overwrite")
+                .refused, "\(name) exists", help: "to restore the key's earlier value, add --overwrite")
         }
         guard found.entries.isEmpty else {
             return SessionFailure(
-                .refused, "nothing of \(name) is restored; \(found.omissions(limit: limit).joined(separator: "; "))",
+                .refused, "nothing is restored for \(name); \(found.omissions(limit: limit).joined(separator: "; "))",
                 help: namesKeys
                     ? "pass an earlier backup with --from"
                     : "specify the keys to restore, or choose another state with --revision")

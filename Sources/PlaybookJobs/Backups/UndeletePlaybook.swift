@@ -65,7 +65,7 @@ struct UndeletePlaybook {
             throw SessionFailure(
                 .refused,
                 "\(chosen.count) keys of \(HumanValue.count(parts.count, "revision")) are too many to restore at once",
-                help: "choose some of them with --prefix")
+                help: "select fewer keys with --prefix")
         }
         return parts[0].origin + [("prefix", bytes(prefix))]
             + (others.isEmpty ? [] : [("except", .array(others.map { bytes($0.loss.key) }))])

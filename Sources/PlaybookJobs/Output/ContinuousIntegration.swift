@@ -19,7 +19,7 @@ package struct ContinuousIntegration {
             return
         }
         guard let clean = try? output.redactor.redact(record) else {
-            return output.warn("the job's summary cannot be written without the secrets in it")
+            return output.warn("the job summary cannot be written, because its secrets cannot be redacted")
         }
         if choice.annotates(in: output.environment) {
             output.console.show(GitHubReport.render(clean), as: .commands)

@@ -57,7 +57,9 @@ struct DiffCommand: ReportingCommand {
     var options: ResultOptions
 
     func validate() throws {
-        guard (0...1_000_000).contains(limit) else { throw ValidationError("--limit takes 0 to 1000000") }
+        guard (0...1_000_000).contains(limit) else {
+            throw ValidationError("--limit must be a number from 0 to 1000000")
+        }
     }
 
     func record(_ output: CommandOutput) async throws(SessionFailure) -> DiffRecord {
@@ -90,7 +92,7 @@ struct DiffCommand: ReportingCommand {
             return KeySource(try await ExtractedKeys([file], where: selection, keepsValues: values))
         } catch {
             throw SessionFailure(
-                .inputMissing, "\(backup.name) is neither a snapshot nor a file with keys: \(error.message)",
+                .inputMissing, "\(backup.name) is neither a snapshot nor a file of exported keys: \(error.message)",
                 help: "specify a snapshot, or a file written by export")
         }
     }

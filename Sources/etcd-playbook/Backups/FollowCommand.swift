@@ -86,14 +86,14 @@ struct FollowCommand: AsyncParsableCommand {
 
     func validate() throws {
         guard interval >= .seconds(1), interval <= .minutes(60) else {
-            throw ValidationError("--interval takes 1s to 1h")
+            throw ValidationError("--interval must be a duration from 1s to 1h")
         }
         if let problem = encryptFor.compactMap(AgeRecipient.problem).first {
             throw ValidationError("--encrypt-for: \(problem.message); \(problem.help)")
         }
         let counts = [keepDaily, keepWeekly, keepMonthly].compactMap(\.self)
         guard counts.allSatisfy((1...10_000).contains) else {
-            throw ValidationError("--keep-daily, --keep-weekly and --keep-monthly take 1 to 10000")
+            throw ValidationError("--keep-daily, --keep-weekly and --keep-monthly must be numbers from 1 to 10000")
         }
         guard moments != nil || counts.isEmpty else {
             throw ValidationError("--keep-daily, --keep-weekly and --keep-monthly need --moments")

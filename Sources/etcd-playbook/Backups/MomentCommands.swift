@@ -95,7 +95,7 @@ struct SnapshotChangesCommand: ReportingCommand {
 
     func validate() throws {
         guard key.isEmpty != (prefix == nil) else { throw ValidationError("specify a key, or --prefix TEXT") }
-        guard (1...100_000).contains(limit) else { throw ValidationError("--limit takes 1 to 100000") }
+        guard (1...100_000).contains(limit) else { throw ValidationError("--limit must be a number from 1 to 100000") }
     }
 
     func record(_ output: CommandOutput) async throws(SessionFailure) -> KeyChangesRecord {
@@ -104,7 +104,8 @@ struct SnapshotChangesCommand: ReportingCommand {
             guard let followed = try await FollowedPlace(BackupAddress(place), reader.places) else {
                 throw BackupProblem(
                     .missing, "\(place) contains no continuous backup from etcd-playbook follow",
-                    advice: "specify the destination of follow; to compare two snapshots, use diff")
+                    advice:
+                        "specify the location that etcd-playbook follow writes to; to compare two snapshots, use diff")
             }
             let selection = prefix.map { KeySelection(prefix: $0) } ?? KeySelection(keys: key)
             return try await KeyChangesRecord(

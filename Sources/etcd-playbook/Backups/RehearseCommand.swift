@@ -67,8 +67,10 @@ struct RehearseCommand: AsyncParsableCommand {
     var options: RunOutputOptions
 
     func validate() throws {
-        guard (1...9).contains(members ?? 1) else { throw ValidationError("--members takes 1 to 9") }
-        guard file != "-" else { throw ValidationError("rehearse reads the playbook twice, and needs a file") }
+        guard (1...9).contains(members ?? 1) else { throw ValidationError("--members must be a number from 1 to 9") }
+        guard file != "-" else {
+            throw ValidationError("rehearse reads the playbook twice, so the playbook must be a file")
+        }
     }
 
     @concurrent func run() async throws {

@@ -76,7 +76,8 @@ struct SnapshotExportCommand: ReportingCommand {
         }
         guard keys.count > 0 else {
             throw SessionFailure(
-                .refused, "\(file) has no such key", help: "etcd-playbook usage \(file) shows which keys it has")
+                .refused, "\(file) has no such key",
+                help: "etcd-playbook usage \(file) shows which keys the snapshot contains")
         }
         do throws(StepFailure) {
             try await places.write(address, replacing: false) { writer async throws(StepFailure) in

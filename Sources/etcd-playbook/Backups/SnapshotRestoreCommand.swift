@@ -93,7 +93,7 @@ struct SnapshotRestoreCommand: AsyncParsableCommand {
         switch host.member {
         case .value(let settings): return settings.objection(toRestoringInto: record.members[0].dataDir)
         case .unreadable(let reason):
-            return "it is unknown whether etcd on this host reads this directory: \(reason)"
+            return "cannot determine whether etcd on this host uses this directory: \(reason)"
         case .absent: return nil
         }
     }
@@ -168,7 +168,7 @@ struct RestoredMemberOptions: ParsableArguments {
                 .refused,
                 "--initial-advertise-peer-urls has \(given.joined(separator: ",")), and --initial-cluster has "
                     + (member.map { "\($0.peerURLs.joined(separator: ",")) for \($0.name)" } ?? "no member"),
-                advice: "make them equal, or omit --initial-advertise-peer-urls")
+                advice: "use the same URLs in both flags, or omit --initial-advertise-peer-urls")
         }
     }
 }

@@ -95,15 +95,15 @@ struct UndeleteCommand: AsyncParsableCommand {
         guard !keys.contains("") else { throw ValidationError("a key must not be empty") }
         guard from != nil || backups.at == nil else {
             throw ValidationError(
-                "etcd's own history has no times; use --revision instead of --at, or pass a backup with --from")
+                "etcd's own history has no timestamps; use --revision instead of --at, or pass a backup with --from")
         }
         if since != nil, backups.moment != nil || !keys.isEmpty {
             throw ValidationError(
-                "--since chooses among deletions, so it cannot be combined with keys, --at or --revision")
+                "--since filters deletions, so it cannot be combined with keys, --at or --revision")
         }
         if case .time? = since, from == nil {
             throw ValidationError(
-                "etcd's own history has no times; give --since a revision, or pass a backup with --from")
+                "etcd's own history has no timestamps; specify a revision for --since, or pass a backup with --from")
         }
         if dryRun { try options.refuseFiguresOfPlan() }
         guard (1...100_000).contains(limit) else { throw ValidationError("--limit takes 1 to 100000") }

@@ -91,7 +91,7 @@ struct CheckUpgradeCommand: AsyncParsableCommand {
             kubernetes?.distribution = distribution
             var target = to.flatMap { TargetRelease($0) }
             if let kubernetes { target = kubernetes.target(for: try await reader.view()) }
-            guard let target else { throw StepFailure(.failed, "there is no version to check for") }
+            guard let target else { throw StepFailure(.failed, "there is no target version to check against") }
             let facts = try await output.showing("Checking the members") { () throws(StepFailure) in
                 var facts = try await UpgradeFacts.read(to: target, reader)
                 (facts.distribution, facts.local) = (distribution, output.environment.member)

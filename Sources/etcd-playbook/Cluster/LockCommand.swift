@@ -144,6 +144,6 @@ extension StepFailure {
                 help: "find out who created it; if it is not needed, run: etcd-playbook lock break \(key)")
         }
         return StepFailure(
-            .refused, "the lock is held by \(holder.words)", help: "to remove its lock, give the ID of that run")
+            .refused, "the lock is held by \(holder.words)", help: "to remove its lock, specify the ID of that run")
     }
 }

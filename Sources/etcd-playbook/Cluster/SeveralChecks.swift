@@ -14,7 +14,7 @@ struct SeveralChecks: ParsableArguments {
     var parallel = 16
 
     func validate() throws {
-        guard (1...100).contains(parallel) else { throw ValidationError("--parallel takes 1 to 100") }
+        guard (1...100).contains(parallel) else { throw ValidationError("--parallel must be a number from 1 to 100") }
     }
 
     /// If several contexts are named, this shows their results and throws the exit code. A report with `{context}` in its

@@ -56,7 +56,9 @@ struct UsageCommand: ReportingCommand {
     var options: ResultOptions
 
     func validate() throws {
-        guard (0...1000).contains(largest) else { throw ValidationError("--limit or --largest takes 0 to 1000") }
+        guard (0...1000).contains(largest) else {
+            throw ValidationError("--limit or --largest must be a number from 0 to 1000")
+        }
     }
 
     @concurrent func run() async throws {

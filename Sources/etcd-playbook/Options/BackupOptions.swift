@@ -25,7 +25,7 @@ struct BackupOptions: ParsableArguments {
 
     func validate() throws {
         if at != nil, revision != nil { throw ValidationError("--at and --revision cannot be combined") }
-        if let revision, revision < 1 { throw ValidationError("--revision takes 1 or more") }
+        if let revision, revision < 1 { throw ValidationError("--revision must be 1 or greater") }
     }
 
     var moment: Moment? { at.map(Moment.time) ?? revision.map(Moment.revision) }
@@ -60,7 +60,7 @@ struct DecryptionOptions: ParsableArguments {
             }
             throw SessionFailure(
                 .inputMissing, "--decrypt-with takes the path of a file, not the secret key itself",
-                help: "write the key to a file that only you can read, and remove it from your shell history")
+                help: "write the key to a file that only you can read, and remove the key from your shell history")
         }
         let reader: BackupReader
         do throws(BackupProblem) {

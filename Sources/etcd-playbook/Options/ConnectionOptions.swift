@@ -132,9 +132,12 @@ struct ConnectionOptions: ParsableArguments {
         let contexts = try contexts(environment, readsOnly: readsOnly)
         guard contexts.count < 2 else {
             throw SessionFailure(
-                .usage, "this command works on one cluster, and \(contexts.count) contexts are named",
+                .usage, "this command works on one cluster, but \(contexts.count) contexts were specified",
                 help:
-                    "choose one with --context; run, plan, do, snapshot save and the commands that inspect a cluster take several"
+                    """
+                    select one context with --context; several contexts are accepted only by run, plan, do, snapshot \
+                    save and the commands that inspect a cluster
+                    """
             )
         }
         return contexts.first
@@ -204,7 +207,10 @@ private let halfACertificate = "--cert and --key must be used together"
 private func noFile(_ flag: String) -> String { "\(flag) is empty; it must be the path of a file" }
 private let noUserName = "--user has no user name"
 private let passwordOnCommandLine =
-    "every user of this host can see the password in --user; set ETCDCTL_PASSWORD, or omit it and enter it when asked"
+    """
+    every user of this host can see the password in --user; set ETCDCTL_PASSWORD, or omit the password and enter it at \
+    the prompt
+    """
 private let colonInName =
-    "ETCDCTL_PASSWORD is set, so all of --user is taken as the user name, including the colon"
+    "ETCDCTL_PASSWORD is set, so the whole value of --user is treated as the user name, including the colon"
 private func passwordQuestion(_ name: String) -> String { "Password of \(name):" }

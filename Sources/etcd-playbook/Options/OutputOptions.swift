@@ -107,21 +107,24 @@ private func notProm(_ path: String) -> String {
 extension ReportTarget {
     /// For `--report` of the commands that report on runs.
     static func ofRun(_ argument: String) throws -> ReportTarget {
-        try parse(argument, ReportFormat.ofRuns, missing: [.sarif: "only validate writes sarif"])
+        try parse(argument, ReportFormat.ofRuns, missing: [.sarif: "the sarif format is available only for validate"])
     }
 
     /// For `--report` of the commands that only read.
     static func ofResult(_ argument: String) throws -> ReportTarget {
         try parse(
             argument, ReportFormat.ofRecords,
-            missing: [.prometheus: "only runs write prometheus", .junit: "only runs and validate write junit"])
+            missing: [
+                .prometheus: "the prometheus format is available only for runs",
+                .junit: "the junit format is available only for runs and for validate",
+            ])
     }
 
     /// For `--report` of `validate`.
     static func ofFindings(_ argument: String) throws -> ReportTarget {
         try parse(
             argument, ReportFormat.ofFindings,
-            missing: [.prometheus: "validate does not write prometheus, which reports on runs"])
+            missing: [.prometheus: "validate does not support the prometheus format, which is only for runs"])
     }
 
     /// - Parameter missing: why some formats are not supported here.

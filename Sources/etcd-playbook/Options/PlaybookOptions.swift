@@ -52,7 +52,7 @@ struct InputSetting {
     init(_ argument: String) throws {
         let parts = argument.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
         guard parts.count == 2, let name = parts.first, !name.isEmpty else {
-            throw ValidationError("write the input's name, = and its value, as in keep=8")
+            throw ValidationError("write the input as NAME=VALUE, as in keep=8")
         }
         self.name = String(name)
         text = String(parts[1])

@@ -60,12 +60,15 @@ struct DoCommand: AsyncParsableCommand {
             let settings = try arguments.dropLast(isCommand ? last.count : 0).map { word in
                 do { return try InputSetting(word) } catch {
                     let hint = action == "restart" ? "; a command comes after --" : SingleStep.example(of: action)
-                    throw ValidationError("\"\(word)\" is not an argument: write the name, = and its value\(hint)")
+                    throw ValidationError("\"\(word)\" is not an argument: write it as NAME=VALUE\(hint)")
                 }
             }
             guard !isCommand || !last.contains("--dry-run") else {
                 throw ValidationError(
-                    "--dry-run is among the words of the command, which would really run; put it before --")
+                    """
+                    --dry-run would be passed to the command as an argument, so the command would really run; put \
+                    --dry-run before --
+                    """)
             }
             var step = try SingleStep(action, settings, command: isCommand ? last : [])
             step.allowsCommands = allowCommand

@@ -64,9 +64,13 @@ struct HistoryCommand: AsyncParsableCommand {
 
     func validate() throws {
         if shown.id == nil, !shown.reports.isEmpty { throw ValidationError("--report needs the ID of a run, or last") }
-        if shown.id != nil, prune { throw ValidationError("--prune is for all runs: remove the id") }
+        if shown.id != nil, prune { throw ValidationError("--prune applies to all runs; remove the run ID") }
         if shown.id != nil || prune, since != nil || failed || context != nil {
-            throw ValidationError("--since, --failed and --context choose from the list: remove the id, or --prune")
+            throw ValidationError(
+                """
+                --since, --failed and --context only filter the list of runs; do not combine them with a run ID or \
+                --prune
+                """)
         }
         if last ?? 1 < 1 { throw ValidationError("--last must be 1 or greater") }
         let given = [keep, olderThan].compactMap { $0 }

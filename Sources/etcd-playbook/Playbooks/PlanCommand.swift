@@ -77,7 +77,9 @@ struct PlanCommand: AsyncParsableCommand {
     func validate() throws {
         try options.refuseFiguresOfPlan()
         if offline && out != nil { throw ValidationError(offlineOut) }
-        if against != nil, offline { throw ValidationError("--against needs no --offline: it contacts no cluster") }
+        if against != nil, offline {
+            throw ValidationError("--offline is not needed with --against, which never contacts a cluster")
+        }
         if against != nil, out != nil { throw ValidationError(recordedOut) }
         let others = options.reports.map(\.path) + [options.events].compactMap { $0 }
         if let out, others.contains(out) { throw ValidationError(samePath("the plan, and a report or the events,")) }

@@ -101,7 +101,7 @@ struct ResumeCommand: AsyncParsableCommand {
         try check(history)
         if id == nil {
             if let rejected = folder.lastRejected() {
-                output.warn("the latest run, \(rejected), did not start; resume does not do its work")
+                output.warn("the latest run, \(rejected), did not start; resume skips that run")
             }
             output.console.say(
                 "Resuming run \(run) of \(history.header.playbook.name), started \(history.header.run.started).")
@@ -202,18 +202,17 @@ extension SessionFailure {
     fileprivate static func harmed(_ path: String, _ line: Int, _ run: String) -> SessionFailure {
         SessionFailure(
             .inputMissing,
-            "the journal \(path) is corrupt at line \(line); resuming could repeat changes that were already"
-                + " done twice",
+            "the journal \(path) is corrupt at line \(line); resuming could apply completed changes a second time",
             help:
                 "see what was done with etcd-playbook history \(run), then run the remaining steps as a new playbook")
     }
 
     fileprivate static let lacksInputs = SessionFailure(
         .configuration, "an input of this run held a secret, which the journal does not store",
-        help: "set it again with --set")
+        help: "pass that input again with --set")
 
     fileprivate static let hasInputs = SessionFailure(
-        .usage, "the journal holds the inputs of this run, so --set has no use here", help: "remove --set")
+        .usage, "the journal holds the inputs of this run, so --set does not apply", help: "remove --set")
 
     fileprivate static func noFolder(_ path: String) -> SessionFailure {
         let help =

@@ -160,13 +160,13 @@ private func namesOfContexts(inPath path: String) -> [String] {
 extension SessionFailure {
     fileprivate static func oneState(_ path: String) -> SessionFailure {
         SessionFailure(
-            .usage, "several clusters cannot have the same state \(path)",
+            .usage, "several clusters cannot share the recorded state \(path)",
             help: "write {context} in the path, as in states/{context}.yaml")
     }
 
     fileprivate static let readsInput = SessionFailure(
-        .usage, "standard input can be read only once, and several contexts are named", help: "use a file")
+        .usage, "standard input can be read only once, but several contexts were specified", help: "use a file")
 
     fileprivate static let cannotAsk = SessionFailure(
-        .usage, "runs that work in parallel cannot ask for a confirmation", help: "add --yes, or --confirm NAME")
+        .usage, "parallel runs cannot ask for a confirmation", help: "add --yes, or --confirm NAME")
 }

@@ -45,7 +45,7 @@ struct SingleStep {
                     "\(action) has no argument \"\(argument.name)\"; \(near)see etcd-playbook explain \(action)")
             }
             guard !argument.text.contains(where: \.isNewline) || field.shape.isText else {
-                throw ValidationError("the value of \(argument.name) must be in one line")
+                throw ValidationError("the value of \(argument.name) must be a single line")
             }
             // An empty variable of the shell must not turn `encrypt-for=$KEY` into a backup without encryption.
             guard field.shape.isText || argument.text.contains(where: { !$0.isWhitespace && $0 != "," }) else {
@@ -53,7 +53,10 @@ struct SingleStep {
             }
             if field.shape.isText, argument.text.contains(/^\{\s*(base64|hex)\s*:.*\}$/) {
                 warnings.append(
-                    "\(argument.name) is taken as text, with the braces; only a playbook decodes base64 and hex")
+                    """
+                    \(argument.name) is treated as literal text, including the braces; base64 and hex are decoded only \
+                    in playbooks
+                    """)
             }
             if field.isPath { paths.append(lines.count) }
             lines.append("      \(argument.name): \(field.shape.yaml(argument.text))")
@@ -76,7 +79,7 @@ struct SingleStep {
                 ? ["key", "value"] : (required.isEmpty ? Array(action.arguments.prefix(1)) : required).map(\.name))
         return ", as in: etcd-playbook do \(action.name) "
             + words.map { "\($0)=\($0.uppercased())" }.joined(separator: " ")
-            + "; etcd-playbook explain \(action.name) has all arguments, with examples"
+            + "; etcd-playbook explain \(action.name) lists all arguments, with examples"
     }
 
     var playbook: String {

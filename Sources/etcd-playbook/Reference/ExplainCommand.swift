@@ -160,7 +160,9 @@ struct ManualOptions: ParsableArguments {
     func check(_ topic: ManualTopic) throws {
         switch (format, topic) {
         case (.text, _), (_, .actions), (_, .guards), (_, .causes), (_, .codes): break
-        default: throw ValidationError("markdown prints all actions, guards or codes: remove --format")
+        default:
+            throw ValidationError(
+                "the markdown format is available only for the full lists of actions, guards or codes; remove --format")
         }
     }
 }

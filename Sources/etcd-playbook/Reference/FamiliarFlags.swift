@@ -58,7 +58,7 @@ enum FamiliarFlags {
         (["diff", "D", "values"], "--show-values"),
         (
             ["limit", "l", "inventory", "i"],
-            "--context NAME for a cluster; for a member, the argument members of an action"
+            "use --context NAME to select a cluster; to select a member, use the action's \"members\" argument"
         ),
         (["kubeconfig"], "--context this-node on a control plane node, or --endpoints"),
         (["endpoint", "server", "host"], "--endpoints URL"),
@@ -78,14 +78,14 @@ enum FamiliarFlags {
         (["dial-timeout"], "set ETCDCTL_DIAL_TIMEOUT, as in ETCDCTL_DIAL_TIMEOUT=5s"),
         (["insecure-transport"], "write http:// or https:// before each endpoint"),
         (["f", "filename", "file"], "write the path without a flag"),
-        (["decrypt-with"], "remove it: this command reads no backup itself, so it needs no key"),
+        (["decrypt-with"], "remove the flag: this command reads no backup itself, so it needs no key"),
         (["syntax-check"], "use etcd-playbook validate FILE"),
         (["list-tasks"], "use etcd-playbook plan --offline FILE"),
         (["diff", "D"], "use etcd-playbook plan --show-values FILE"),
         (["var", "e", "extra-vars", "set"], "only playbooks have inputs; do takes NAME=VALUE without a flag"),
         (
             ["check", "C", "dry-run"],
-            "to look first, use plan, snapshot verify, lock show or history; they change nothing"
+            "to inspect before making changes, use plan, snapshot verify, lock show or history; they change nothing"
         ),
     ]
 }

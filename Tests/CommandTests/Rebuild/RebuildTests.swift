@@ -55,7 +55,7 @@ struct RebuildTests {
             }
             (try await hosts.rebuild()).expect(3, "etcd runs on m1, m2", "repair the network")
             await members[1].kill()
-            (try await hosts.rebuild()).expect(3, "start etcd on m2, m3, which loses no data")
+            (try await hosts.rebuild()).expect(3, "start etcd on m2, m3, which recovers the cluster without data")
             try expectNoStop(hosts)
         }
     }
@@ -191,9 +191,9 @@ struct RebuildTests {
             try await hosts.put("saved")
             try await hosts.save("b.db")
             try hosts.folder.write(hosts.folder.file("wrong"), to: "data-m1")
-            (try await hosts.rebuild("from=b.db", "go-back=true")).expect(3, "no etcd uses")
+            (try await hosts.rebuild("from=b.db", "go-back=true")).expect(3, "no etcd process uses")
             try await hosts.destroy()
-            (try await hosts.rebuild("from=b.db")).expect(1, "does not run with the new data")
+            (try await hosts.rebuild("from=b.db")).expect(1, "is not running with the new data")
             #expect(!hosts.cluster.members[0].isRunning)
         }
     }

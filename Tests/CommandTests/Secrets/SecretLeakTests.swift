@@ -34,7 +34,7 @@ extension Command {
                 bytes.map { String(format: "%02x", $0) }.joined(), secret.debugDescription,
                 secret.addingPercentEncoding(withAllowedCharacters: .alphanumerics) ?? "",
             ] { #expect(search.finds(in: Array(text.utf8)) != [], "\(text)") }
-            #expect(search.finds(in: Array("nothing of it: *** and ***".utf8)) == [])
+            #expect(search.finds(in: Array("nothing is restored for it: *** and ***".utf8)) == [])
         }
 
         private func all(_ name: String, figures: Bool = true) -> [String] {

@@ -89,7 +89,8 @@ extension OnRealClusters {
                 let resumed = try await session.run(Self.steps("course"), with: journal)
                 #expect(resumed.verdict == .unknown, "\(resumed.problems)")
                 #expect(
-                    resumed.problems.contains("the journal does not match the playbook: it continues at step 12"),
+                    resumed.problems.contains(
+                        "the journal does not match the playbook: the journal continues at step 12"),
                     "\(resumed.problems)")
                 let added = try journal.records.dropFirst(lost.count)
                 #expect(!added.contains { if case .step = $0 { true } else { false } })

@@ -74,8 +74,9 @@ struct FilePredictionTests {
     @Test(
         "existing: fail foretells the failure where any key holds another value",
         arguments: [
-            ["x"]: "k0 exists with another value", ["x", "y", "b"]: "k0 exists with another value, and 2 keys more",
-            [nil, "x"]: "k1 exists with another value",
+            ["x"]: "k0 already exists with a different value",
+            ["x", "y", "b"]: "k0 already exists with a different value, and 2 keys more",
+            [nil, "x"]: "k1 already exists with a different value",
         ])
     func clash(found: [String?], message: String) throws {
         let step = try bound(Import.self, "{from: keys.json, existing: fail}")

@@ -128,7 +128,7 @@ extension OnRealClusters {
                     """)
                 let fail = try await session.run("- {action: import, with: {from: \(file), existing: fail}}")
                 #expect(fail.verdict == .failed)
-                #expect(fail.error?.message.contains("e/1 exists with another value") == true)
+                #expect(fail.error?.message.contains("e/1 already exists with a different value") == true)
                 #expect(try await session.client.get(GetRequest(.prefix("e/"))).count == 1)
                 let keep = try await session.run("- {action: import, with: {from: \(file), existing: keep}}")
                 #expect(keep.output("written") == .integer(1))

@@ -122,7 +122,7 @@ extension OnRealClusters.ManyKeys {
             let rest = step.effects.filter { !$0.id.hasSuffix(":part") }
             #expect(step.changed && !rest.isEmpty && rest.allSatisfy { $0.outcome == .failed })
             #expect(parts.map(\.change) == rest.map(\.change) && parts.allSatisfy { $0.outcome == .done })
-            let note = try #require(step.notes.first { $0.hasPrefix("only a part of the keys was changed") })
+            let note = try #require(step.notes.first { $0.hasPrefix("only some of the keys were changed") })
             if action == "delete" { #expect(note.hasSuffix(": \(count - found) deleted")) }
             try await session.client.delete(DeleteRequest(.prefix(old)))
         }

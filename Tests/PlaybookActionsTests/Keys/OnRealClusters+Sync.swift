@@ -96,7 +96,9 @@ extension OnRealClusters {
                 #expect(try await session.run(whole).problems.contains("both contain \(prefix)b"))
                 try write("twice.json", "{}")
                 try write("keys.txt", "x")
-                #expect(try await session.run(whole).problems.contains("keys.txt is not a file of keys"))
+                #expect(
+                    try await session.run(whole).problems.contains(
+                        "keys.txt is not in a supported format for importing keys"))
             }
         }
 

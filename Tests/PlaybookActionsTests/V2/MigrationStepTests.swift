@@ -50,6 +50,8 @@ struct MigrationStepTests {
         #expect(try findings(DeleteV2.self, "{access: true}") == [])
         #expect(try findings(DeleteV2.self, "{path: /shop}") == [])
         let refused = try findings(DeleteV2.self, "{access: true, path: /shop}")
-        #expect(refused == ["access deletes all users and roles, and path /shop leaves other keys"])
+        #expect(
+            refused == ["the argument access deletes all users and roles, but path /shop selects only some of the keys"]
+        )
     }
 }
