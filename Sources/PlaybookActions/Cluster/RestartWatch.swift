@@ -232,8 +232,12 @@ struct RestartWatch: Sendable {
             guard ContinuousClock.now < end || comeback.mayStay(beyond: end) else {
                 throw StepFailure(
                     .timedOut,
-                    "\(member.reference) has restarted, but did not stay up within \(PlaybookDuration(limit))",
-                    help: "on its host, run etcd-playbook diagnose. Start it there, then resume", next: .resume)
+                    """
+                    \(member.reference) has restarted, but was still not running steadily after \
+                    \(PlaybookDuration(limit))
+                    """,
+                    help: "on its host, run etcd-playbook diagnose. Fix the cause and start the member, then resume",
+                    next: .resume)
             }
             cluster.wait(for: "\(member.reference) to stay up for \(PlaybookDuration(comeback.stay))")
             try await cluster.sleep(.milliseconds(200))
@@ -323,7 +327,8 @@ struct RestartWatch: Sendable {
         guard isOld else {
             return StepFailure(
                 .unknown, "\(member.reference) did not come back \(time)\(rest); \(words)",
-                help: "on its host, run etcd-playbook diagnose. Start it there, then resume", next: .resume)
+                help: "on its host, run etcd-playbook diagnose. Fix the cause and start the member, then resume",
+                next: .resume)
         }
         let first = down.map { "start \($0.name) first; " }.joined()
         return StepFailure(

@@ -239,7 +239,7 @@ extension StepFailure {
 
     fileprivate static func twice(_ key: KeyText, _ name: KeyText) -> StepFailure {
         StepFailure(
-            .failed, "\(key) would become \(name), which is itself under the old prefix",
-            help: "rename the keys with that longer prefix first")
+            .failed, "\(key) would become \(name), and that name still starts with the old prefix",
+            help: "first rename the affected keys in a separate step, with a longer prefix that selects only them")
     }
 }

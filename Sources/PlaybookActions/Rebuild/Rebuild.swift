@@ -83,7 +83,10 @@ struct Rebuild: Action {
             problems.append(FieldProblem("command", "rebuild needs a command to reach the hosts", help: help))
         }
         if source == nil, goBack || !at.isEmpty || revision != nil {
-            problems.append(FieldProblem("from", "go-back, at and revision need a backup", help: "set from"))
+            problems.append(
+                FieldProblem(
+                    "from", "the arguments go-back, at and revision require a backup",
+                    help: "specify a backup with the argument from"))
         }
         if !at.isEmpty, revision != nil || Timestamp(reading: at) == nil {
             problems.append(

@@ -272,8 +272,9 @@ private struct SessionOpening {
             let isInside = playbook.allSteps.contains { $0.id == name || $0.tags.contains(name) }
             guard !isInside else {
                 throw SessionFailure(
-                    .usage, "\"\(name)\" is in a rescue or always section, which cannot be chosen without its block",
-                    help: "select the whole group, or steps in the group's block")
+                    .usage,
+                    "\"\(name)\" is in a rescue or always section, and such steps cannot be selected on their own",
+                    help: "select the whole group instead, or steps from the main part of the group (its block)")
             }
             let near = NearMiss.of(name, among: names.sorted()).map { "did you mean \"\($0)\"?" }
             throw SessionFailure(

@@ -162,8 +162,11 @@ private struct CopyMaking {
             record.isComplete = try await hasHash(hash, at: isCompacted ? 0 : found.summary.revision, cluster)
             guard record.isComplete != false else {
                 throw SessionFailure(
-                    .failed, "a member of the copy has different data than \(record.snapshot)",
-                    help: "check the snapshot with etcd-playbook snapshot verify, and report this")
+                    .failed, "a member of the temporary rehearsal cluster has different data than \(record.snapshot)",
+                    help: """
+                        check the snapshot with etcd-playbook snapshot verify. If the snapshot is valid, this is a bug \
+                        in etcd-playbook; please report it
+                        """)
             }
             try await takeDown(in: cluster, of: found.summary)
             return ClusterCopy(rehearsal: rehearsal(cluster), cluster: cluster)

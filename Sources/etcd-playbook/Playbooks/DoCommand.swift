@@ -31,7 +31,12 @@ struct DoCommand: AsyncParsableCommand {
     @ArgumentParser.Argument(help: ArgumentHelp("An argument of the action.", valueName: "name=value"))
     var arguments: [String] = []
 
-    @Flag(help: .rare("Allow commands that print secrets. A command after -- needs no flag."))
+    @Flag(
+        help: .rare(
+            """
+            Allow the commands that supply secrets, such as a password. You do not need this flag for the command that you \
+            pass after --.
+            """))
     var allowCommand = false
 
     @OptionGroup(title: "Confirmation")
