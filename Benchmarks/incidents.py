@@ -37,9 +37,9 @@ def bench_changes(table, options, folder):
             return measure([f"{stores.PROGRAMS}/rclone", "copy", *flags, "store:backups/thousand", f"{folder}/copy"], env)[:2]
 
         left, _ = rounds(options.rounds, lambda: find("week", "--since", "1h"), None)
-        table.add("finding a deletion of the last hour in a week of changes, 20 ms away", "s", left, None)
+        table.add("finding a deletion of the last hour in a week of changes, with 20 ms latency", "s", left, None)
         left, right = rounds(options.rounds, lambda: find("thousand"), copy)
-        table.add("reading 1,000 stored files, 20 ms away", "s", left, right, theirs="`rclone copy --transfers 32`")
+        table.add("reading 1,000 stored files, with 20 ms latency", "s", left, right, theirs="`rclone copy --transfers 32`")
 
 
 def bench_remote(table, options, folder):
@@ -68,7 +68,7 @@ def bench_remote(table, options, folder):
 
         left, right = rounds(options.rounds, lambda: read("rclone:far:prod"), copy)
         count = len(glob.glob(f"{folder}/remote/prod/*/log/*.seg"))
-        table.add(f"reading {count} stored files over SFTP, 150 ms away", "s", left, right, theirs="`rclone copy`, and a local read")
+        table.add(f"reading {count} stored files over SFTP, with 150 ms latency", "s", left, right, theirs="`rclone copy`, and a local read")
 
 
 def longest_delay(env, place, seconds):
