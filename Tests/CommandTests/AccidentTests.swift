@@ -142,7 +142,7 @@ extension Command {
                 (try await app.undelete("--yes", "--revision", "\(first)")).expect(3, "exists", "--overwrite")
                 (try await app.undelete("--yes", "--revision", "1")).expect(3, "revision 1 has no")
                 (try await app.undelete("--revision", "\(before + 1_000_000)")).expect(1, "has not reached")
-                (try await app.undelete("--at", "1m ago")).expect(64, "has no times", "--revision")
+                (try await app.undelete("--at", "1m ago")).expect(64, "has no timestamps", "--revision")
             }
         }
 

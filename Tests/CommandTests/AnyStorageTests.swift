@@ -115,7 +115,7 @@ extension Command {
             ] {
                 let run = try await folder.run("snapshot", "status", String(command.split(separator: " ").last ?? ""))
                 run.expect(66, command)
-                #expect(!"\(run)".contains("damaged"))
+                #expect(!"\(run)".contains("corrupt"))
             }
             (try await folder.run("snapshot", "verify", "a.xz")).expect(66, "xz -dk a.xz")
             (try await folder.run("diff", "a.tgz", "packed.db")).expect(66, "tar -xzf a.tgz")

@@ -46,7 +46,7 @@ extension Command {
         private func confirmations(from before: Int64) async throws {
             (try await folder.run(["run", "wipe.yaml", "--yes"] + flags)).expect(
                 3, "--confirm wipe", "nothing was changed")
-            (try await folder.run(["run", "wipe.yaml", "--confirm", "put"] + flags)).expect(3, "called \"wipe\"")
+            (try await folder.run(["run", "wipe.yaml", "--confirm", "put"] + flags)).expect(3, "name is \"wipe\"")
             #expect(try await revision(endpoints) == before)
             (try await folder.run(["run", "wipe.yaml", "--confirm", "wipe"] + flags)).expect(0)
             #expect(try await revision(endpoints) == before + 1 + lockWrites)

@@ -41,7 +41,7 @@ extension Command {
                     .expect(0, "No such change is stored. The backup ends at revision \(stored);")
                 (try await folder.shell(
                     "truncate -s 40 $(ls place/*/log/* | awk -F[/-] '$(NF-2) <= $(NF-1)' | tail -n 1)")).expect(0)
-                (try await changes()).expect(1, "damaged")
+                (try await changes()).expect(1, "corrupt")
                 // After a gap, the follower takes a snapshot.
                 try await client.put("other", "1")
                 let newest = try await client.put(PutRequest(key: "other", value: "2")).header.revision

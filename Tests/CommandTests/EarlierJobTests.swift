@@ -46,8 +46,8 @@ extension Command {
                         [command, "own.yaml", "--user", "root"],
                         environment: variables.merging(["ETCDCTL_PASSWORD": "Zq4-rT9x"]) { $1 })
                     #expect((ended.code == 0) == isSent, "\(command) \(variables): \(ended)")
-                    #expect("\(ended)".contains("is not used") != isSent, "\(command) \(variables): \(ended)")
-                    if ended.code == 77 { ended.expect(77, "help: the credentials from --user is not used") }
+                    #expect("\(ended)".contains("are not sent") != isSent, "\(command) \(variables): \(ended)")
+                    if ended.code == 77 { ended.expect(77, "help: the credentials from --user are not sent") }
                 }
                 // The operator has named one of two endpoints.
                 let both = "cluster: {endpoints: [\"\(own)\", \"\(own.replacing("127.0.0.1", with: "localhost"))\"]}\n"
@@ -139,7 +139,9 @@ extension Command {
                     try await waiting.letGo(client)
                     return resumed.status != nil
                 }
-                #expect(resumed.status?.code == 0 && resumed.errors.contains("kept.yaml is gone"), "\(resumed.errors)")
+                #expect(
+                    resumed.status?.code == 0 && resumed.errors.contains("kept.yaml no longer exists"),
+                    "\(resumed.errors)")
                 #expect(try await client.get("kept/result")?.valueText == "first")
             }
             #expect(try FileManager.default.contentsOfDirectory(atPath: folder.file("state-kept/runs-playbooks")) == [])

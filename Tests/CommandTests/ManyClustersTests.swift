@@ -100,7 +100,7 @@ struct ManyClustersTests {
             guard command == "health" else { return }
             let text = try await BuiltCommand.run(words, environment: environment).outputText
             #expect(
-                text.contains(/a-away +unreachable/) && text.contains(/b-there +good/) && text.contains(closed.url),
+                text.contains(/a-away +unreachable/) && text.contains(/b-there +OK/) && text.contains(closed.url),
                 "\(text)")
         }
     }

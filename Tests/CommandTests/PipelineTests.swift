@@ -95,7 +95,7 @@ extension Command {
                 ),
                 (
                     "{for-each: [a], action: put, with: {key: a, value: b, only-if: present, batch: 9}}",
-                    "cannot be used this way only-if"
+                    "only-if cannot be used this way"
                 ),
             ])
         func invalidBatch(step: String, words: String) async throws {

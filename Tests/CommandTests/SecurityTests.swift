@@ -116,10 +116,10 @@ extension Command {
             try folder.playbook("status", cluster: "cluster: {endpoints: [\"\(other)\"]}\n", Steps.status)
             let login = ["ETCDCTL_PASSWORD": "Readers-Pa55word", "ETCDCTL_ENDPOINTS": own]
             let dropped = try await folder.run("plan", "status.yaml", "--user", "reader", environment: login)
-            dropped.expect(0, "the credentials from --user is not used")
+            dropped.expect(0, "the credentials from --user are not sent")
             let same = login.merging(["ETCDCTL_ENDPOINTS": other]) { $1 }
             let used = try await folder.run("plan", "status.yaml", "--user", "reader", environment: same)
-            #expect(!"\(used)".contains("is not used"), "\(used)")
+            #expect(!"\(used)".contains("are not sent"), "\(used)")
             try folder.playbook(
                 "named",
                 cluster: "cluster: {endpoints: [\"\(other)\"], username: reader, password: {env: ETCDCTL_PASSWORD}}\n",

@@ -80,7 +80,7 @@ struct SingleStepTests {
     func wrong() async throws {
         try await folder.run("do", "defragmnt").expect(64, "unknown action \"defragmnt\"; did you mean \"defragment\"?")
         try await folder.run("do", "put", "kei=a").expect(64, "put has no argument \"kei\"; did you mean \"key\"?")
-        try await folder.run("do", "put", "key").expect(64, "write the")
+        try await folder.run("do", "put", "key").expect(64, "write it as NAME=VALUE")
         try await folder.run("do", "put", "value=a").expect(65, "key")
         try await folder.run("snapshot", "save", "a.db", "encrypt-for=").expect(64, "encrypt-for is empty")
         try await folder.run("defrag").expect(64, "etcd-playbook do defragment")

@@ -89,7 +89,7 @@ extension Command {
             try write(Array(try bytes(of: "backups/monday.db").dropLast(5000)), to: "backups/tuesday.db")
             try folder.write("not a snapshot", to: "backups/notes.txt")
             (try await folder.run("snapshot", "verify", "backups")).expect(
-                1, "OK backups/monday.db", "BAD backups/tuesday.db is corrupt: its end is missing",
+                1, "OK backups/monday.db", "BAD backups/tuesday.db is corrupt: it is truncated",
                 "Verify: 1 of 2 files BAD.")
             let json = try await folder.run("snapshot", "verify", "backups", "--format", "json")
             json.expect(1, "\"kind\": \"snapshot-checks\"")

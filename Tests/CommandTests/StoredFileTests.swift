@@ -80,7 +80,7 @@ extension Command {
             let stored = try StoredCopy(version)
             let key = StoredCopy.root + "/age.key"
             #expect(try await stored.keys(in: Self.backup, "--decrypt-with", key) == ["/followed/a": "2"])
-            (try await stored.run("snapshot", "verify", Self.backup, "--decrypt-with", key)).expect(0, "good")
+            (try await stored.run("snapshot", "verify", Self.backup, "--decrypt-with", key)).expect(0, "all OK")
             let locked = try await stored.run("snapshot", "status", Self.backup)
             #expect(locked.code != 0 && locked.description.contains("--decrypt-with"), "\(locked)")
         }

@@ -43,7 +43,7 @@ extension Command {
             health.expect(0, "the members' certificates are valid until", "the client's certificate expires on")
             try folder.playbook("check", "  - action: check-health")
             (try await folder.run(["run", "check.yaml", "--state-dir", "state"] + flags())).expect(
-                0, "of its quota", "the certificate of m1", "the client's certificate expires on")
+                0, "of its 2GiB quota", "the certificate of m1", "the client's certificate expires on")
         }
 
         @Test("The right ones are taken")

@@ -34,7 +34,8 @@ extension Command {
         @Test("A process that may open too few files says so at once; what it may raise itself, it raises")
         func fewFiles() async throws {
             let validate = "exec \"$ETCD_PLAYBOOK\" validate put.yaml"
-            (try await folder.shell("ulimit -n 10; \(validate)")).expect(78, "may have 10 files", "ulimit -n 1024")
+            (try await folder.shell("ulimit -n 10; \(validate)")).expect(
+                78, "limited to 10 open files", "ulimit -n 1024")
             (try await folder.shell("ulimit -S -n 10; \(validate)")).expect(0)
         }
 
@@ -90,7 +91,7 @@ extension Command {
                 (["run", "put.yaml", "--report", "json=none/a"], 73, "none/a"),
                 (["run", "put.yaml", "--report", "json=."], 73, "is a directory"),
                 (["run", "put.yaml", "--report", "json=put.yaml"], 73, "would replace the playbook"),
-                (["plan", "put.yaml", "--report", "json=/dev/stdout"], 73, "is a link"),
+                (["plan", "put.yaml", "--report", "json=/dev/stdout"], 73, "is a symlink"),
                 (["run", "secret.yaml"], 78, "NOT_SET"),
                 (["run", "literal.yaml"], 65, "EP0603"),
                 (["run", "put.yaml", "--set", "a=b"], 65, "EP0502"),
@@ -131,7 +132,7 @@ extension Command {
                 (["health", "--endpoints", "http://127.0.0.1:1"], 69, "Connection refused"),
                 (
                     ["health", "--user", "root", "--endpoints", "http://127.0.0.1:1"], 78,
-                    "the user root has no password"
+                    "no password was provided for user root"
                 ),
             ] as [([String], Int32, String)])
         func matrix(arguments: [String], code: Int32, words: String) async throws {

@@ -83,7 +83,7 @@ struct DamagedFilesOnClusters {
 
         try file.write(Array(bytes.prefix(pages / 2 * 4096 + 100)))
         let half = try EtcdDatabase.salvaged(path: file.path)
-        #expect(half.lost?.isEmpty == false && half.lost?.joined().contains("damaged") == true)
+        #expect(half.lost?.isEmpty == false && half.lost?.joined().contains("corrupt") == true)
         #expect(try Self.keys(half).isEmpty == false)
 
         var random = SeededGenerator(seed: 1)

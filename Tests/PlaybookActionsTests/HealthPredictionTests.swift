@@ -25,7 +25,7 @@ struct HealthPredictionTests {
     @Test("An alarm is told once, in words, with what disarms it")
     func alarms() throws {
         let corrupt = try Self.failure("{}", Self.view(AlarmView(.corrupt, member: 2)))
-        #expect(corrupt?.message == "the cluster is not healthy: the CORRUPT alarm is raised on m2 (2)")
+        #expect(corrupt?.message == "the cluster is not healthy: CORRUPT alarm is active on m2 (2)")
         #expect(corrupt?.help?.contains("allow-corrupt: true") == true)
         let gone = try Self.failure("{}", Self.view(AlarmView(.noSpace, member: 9)))
         #expect(gone?.message == "the cluster is not healthy: NOSPACE alarm is active on a removed member")

@@ -59,7 +59,7 @@ extension OnRealClusters {
                 #expect(
                     message.contains("not finished within 3s") && message.contains("did not catch up"), "\(message)")
                 let verdict = plan.steps[0].guards.first { $0.name == "learner-in-step" }
-                #expect(verdict?.ruling == .warns && verdict?.detail.contains("does not respond") == true)
+                #expect(verdict?.ruling == .warns && verdict?.detail.contains("is not responding") == true)
             }
         }
 

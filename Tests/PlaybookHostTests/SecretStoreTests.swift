@@ -124,7 +124,7 @@ import Testing
             (.file("/tmp"), "regular"), (.file(huge), "larger"), (.file(empty), "empty"), (.file("a\u{0}b"), "path"),
             (.environment("EMPTY"), "empty"), (.command(["no-such-program-at-all"]), "started"),
             (.command(["sh", "-c", "exit 3"]), "code 3"), (.command(["sh", "-c", "kill -9 $$"]), "signal 9"),
-            (.command(["yes"]), "printed more"), (.command(["a\u{0}b"]), "no program"),
+            (.command(["yes"]), "printed more"), (.command(["a\u{0}b"]), "does not specify a program"),
         ]
         let store = store(["EMPTY": ""])
         for (reference, words) in references {

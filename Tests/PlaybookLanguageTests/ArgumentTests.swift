@@ -158,8 +158,11 @@ struct ArgumentTests {
         "Rules between keys",
         arguments: [
             ("prefix: a\nlimit: 3", []), ("key: a\nrange-end: b", []),
-            ("{}", ["EP0106 1:1 exactly one of \"key\", \"prefix\", \"from-key\" or \"all-keys\" is currently"]),
-            ("key: a\nprefix: b", ["EP0106 2:1 \"key\" and \"prefix\" cannot be combined"]),
+            ("{}", ["EP0106 1:1 exactly one of \"key\", \"prefix\", \"from-key\" or \"all-keys\" is required"]),
+            (
+                "key: a\nprefix: b",
+                ["EP0106 2:1 \"key\" and \"prefix\" cannot be combined; prefix replaces key, as in prefix: /config/"]
+            ),
             ("prefix: a\nrange-end: b", ["EP0106 2:1 \"range-end\" requires \"key\""]),
             ("key: b\nrange-end: a", ["EP0211 2:12 the range is empty: range-end must come after key"]),
             ("key: \"\"", ["EP0211 1:6 the key must not be empty"]),
@@ -185,7 +188,7 @@ struct ArgumentTests {
         #expect(
             try findings(Txn.self, "then: [{put: {key: a}}, {putt: {}}, {}]") == [
                 "EP0103 1:14 \"value\" is missing", "EP0101 1:26 unknown key \"putt\"",
-                "EP0106 1:37 exactly one of \"put\", \"get\" or \"txn\" is currently",
+                "EP0106 1:37 exactly one of \"put\", \"get\" or \"txn\" is required",
             ])
     }
 

@@ -79,14 +79,15 @@ struct LanguagePageWordTests {
     @Test("is right about the limits")
     func limits() throws {
         let limits = YAMLLimits()
-        let file = "| a file | \(limits.bytes >> 20) MiB, collections \(limits.depth) deep |"
+        let file = "| a file | \(limits.bytes >> 20) MiB, with lists and mappings nested at most \(limits.depth) deep |"
         #expect(page.contains(file), "\(file)")
-        #expect(page.contains("| \(grouped(limits.nodes)); aliases of collections \(limits.aliases) |"))
-        #expect(page.contains("| text that the aliases of a file stand for | \(limits.aliasedBytes >> 20) MiB |"))
+        #expect(
+            page.contains("| \(grouped(limits.nodes)), with at most \(limits.aliases) aliases of lists or mappings |"))
+        #expect(page.contains("| the text that the aliases in a file expand to | \(limits.aliasedBytes >> 20) MiB |"))
         #expect(page.contains("| one value | \(limits.scalarBytes >> 10) KiB |"))
         #expect(page.contains("| elements of a loop | \(grouped(StepLoop.limit)) |"))
-        #expect(page.contains("for each turn | \(grouped(StepLoop.mostSteps)) |"))
-        #expect(page.contains("At most \(Diagnostic.shownAtMost) findings"))
+        #expect(page.contains("every iteration of a loop | \(grouped(StepLoop.mostSteps)) |"))
+        #expect(page.contains("at most \(Diagnostic.shownAtMost) errors and warnings"))
     }
 
     /// `50,000` for 50000.

@@ -39,6 +39,6 @@ import Testing
             [], verdict: .unreachable, error: FailureRecord(kind: "unreachable", message: "no member responds"))
         record.playbook.path = "<stdin>"
         let text = GitHubReport.render(record)
-        #expect(text.hasPrefix("::error title=rolling::no member answers\n"))
+        #expect(text.hasPrefix("::error title=rolling::no member responds\n"))
     }
 }

@@ -82,7 +82,7 @@ import Testing
         #expect(page.text().hasSuffix("\nHealth: OK; 0 of 0 members healthy; no alarm.\n"))
         #expect(
             page.markdown.hasPrefix("## ✅ Cluster 1a\n\n**Health: OK; 0 of 0 members healthy; no alarm.**\n"))
-        #expect(page.html.contains("<p class=\"verdict good\"><span class=\"pill\">good</span> 0 of 0 members"))
+        #expect(page.html.contains("<p class=\"verdict good\"><span class=\"pill\">OK</span> 0 of 0 members"))
     }
 
     @Test("A pause between backups that is much longer than usual is a gap")

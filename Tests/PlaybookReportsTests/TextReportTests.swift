@@ -24,10 +24,11 @@ import Testing
                 Plan of rolling  playbooks/rolling.yaml
                 Cluster cdf818194e3a8c32, etcd 3.4.23, 3 members
 
-                  member  role    endpoint                db size  in use  state
-                  m1      leader  http://127.0.0.1:2379    4.1MiB   24KiB  healthy
-                  m2      voter   http://127.0.0.1:22379   4.1MiB   24KiB  healthy
-                  m3      voter   -                             -       -  connection refused
+                  member  role      endpoint                db size  in use  state
+                  m1      leader    http://127.0.0.1:2379    4.1MiB   24KiB  healthy
+                  m2      follower  http://127.0.0.1:22379   4.1MiB   24KiB  healthy
+                  m3      voter     -                             -       -  not healthy
+                  m3: connection refused
                   alarm: NOSPACE at m1
 
                    1. check-health  no change
@@ -232,6 +233,32 @@ import Testing
         #expect(words(.auth(.role("app")), "a role without permissions").contains("+ role app\n"))
     }
 
+    @Test("A member without a name is called a member once, and a compaction removes revisions")
+    func subjects() {
+        let nameless = MemberReference(id: "8af6", name: "")
+        var step = SampleRecords.step(1, "Work", "member-remove", .planned)
+        step.effects = [
+            EffectRecord(Effect("m", .memberRemove(nameless)), kind: .destructive, outcome: .planned),
+            EffectRecord(Effect("r", .revision(88), after: "compacted"), kind: .destructive, outcome: .planned),
+        ]
+        let text = TextReport.render(SampleRecords.plan([step]))
+        #expect(text.contains("- member 8af6 (irreversible)") && text.contains("- revisions before 88"), "\(text)")
+    }
+
+    @Test("Every role and every permission is shown whole, however narrow the page is", arguments: [false, true])
+    func permissions(isVerbose: Bool) {
+        let grants = (1...20).map { "readwrite on prefix /\(String(repeating: "long/", count: 30))\($0)/" }
+        let roles = (1...60).map { number in
+            RecordedValue.record(["name": .text("role-\(number)"), "permissions": .list(grants.map { .text($0) })])
+        }
+        var step = SampleRecords.step(1, "auth-list", "auth-list", .succeeded)
+        step.outputs = [RecordedOutput(name: "roles", value: .list(roles))]
+        let style = ReportStyle(width: 40, tableWidth: 40, isVerbose: isVerbose)
+        let lines = TextReport.render(SampleRecords.run([step]), style: style).split(separator: "\n")
+        for grant in grants { #expect(lines.count { $0.hasSuffix(grant) } == 60) }
+        #expect(lines.contains { $0.contains("role-60") })
+    }
+
     @Test("The last line of a plan says what changes, which members are unavailable, and for how long")
     func planSummary() {
         func summary(_ effects: [EffectRecord]) -> String? {
@@ -288,7 +315,7 @@ import Testing
         #expect(lines.allSatisfy { $0.count <= 80 })
         #expect(lines[3...5].map { $0.prefix(4) } == ["  m1", "  m2", "  m3"], "\(lines)")
         let wide = TextReport.render(record, style: ReportStyle(tableWidth: 120))
-        #expect(wide.contains("  m1      leader  https://etcd-0.etcd.production.example.org:2379"))
+        #expect(wide.contains("  m1      leader    https://etcd-0.etcd.production.example.org:2379"))
         let all = TextReport.render(record, style: ReportStyle(width: 40, tableWidth: 40, isVerbose: true))
         #expect(all.contains("id 8211f1d0f64f3269") && all.contains("endpoint http://127.0.0.1:22379"), "\(all)")
     }

@@ -9,7 +9,7 @@ from world import World
 
 CHECKS = [["health"], ["do", "check-health"], ["do", "check-hash"], ["check-upgrade", "--to", "3.6"],
           ["diagnose"]]
-GAP = re.compile(r"not checked|cannot be read|could not be|cannot be seen|reads through [\w, ]+ fail", re.I)
+GAP = re.compile(r"not checked|cannot be read|could not be|cannot be checked|reads through [\w, ]+ fail", re.I)
 BLAME = re.compile(r"replace it|replace-member|recover-quorum|has lost its data|different data")
 # Reads whose loss leaves no gap, with the reason.
 REDUNDANT = {

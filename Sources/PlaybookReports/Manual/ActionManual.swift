@@ -15,10 +15,7 @@ package struct ActionManual {
 
     /// All actions with their summaries.
     package func table(style: ReportStyle = .plain) -> String {
-        jobs.map { job in
-            style.paint(job.title, .strong) + "\n"
-                + MessageText.list(job.actions.map { ($0.name, $0.summary) }, style: style)
-        }.joined(separator: "\n")
+        MessageText.list(actions.map { ($0.name, $0.summary) }, style: style)
     }
 
     /// The page of one action; nil if it does not exist.

@@ -222,7 +222,8 @@ struct RebuildTests {
             let earlier = Set((try? namesInFolder(runs)) ?? [])
             try hosts.folder.write(script + "\nstop_etcd() { false; }", to: "own.sh")
             (try await hosts.rebuild("from=b.db", "go-back=true")).expect(5, "start etcd to keep the old data")
-            let journal = try #require(try namesInFolder(runs).first { !earlier.contains($0) })
+            let journal = try #require(
+                try namesInFolder(runs).first { !earlier.contains($0) && !$0.hasSuffix(".yaml") })
             try hosts.folder.write(script, to: "own.sh")
             // Runs are told apart by the second in which they began.
             try await Task.sleep(for: .seconds(1))

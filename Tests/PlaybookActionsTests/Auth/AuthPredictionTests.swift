@@ -65,7 +65,7 @@ struct AuthPredictionTests {
     func passwordsAnew() throws {
         let prediction = try prediction(Self.complete(isOn: false))
         #expect(prediction.effects.map(\.id) == ["user:root:password", "user:shop:password", "enable"])
-        #expect(prediction.notes.contains("the existing sessions of user shop end"))
+        #expect(prediction.notes.contains("the existing sessions of user shop are invalidated"))
         #expect(prediction.outputs.updated == ["user root", "user shop"])
     }
 

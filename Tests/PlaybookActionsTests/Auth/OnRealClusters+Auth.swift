@@ -205,7 +205,7 @@ extension OnRealClusters.Auth {
                 #expect(
                     record.output("updated")
                         == .list(["role reports", "user shop", "user reports", "role orders"].map { .text($0) }))
-                #expect(record.steps[0].notes == ["the existing sessions of user reports end"])
+                #expect(record.steps[0].notes == ["the existing sessions of user reports are invalidated"])
                 #expect(try await session.effects(Self.bootstrap) == [])
                 #expect(try await client.userList().users.contains("guest"))
 

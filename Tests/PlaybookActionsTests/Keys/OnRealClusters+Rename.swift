@@ -41,7 +41,7 @@ extension OnRealClusters {
             Case(keys: ["a/1", "a/2", "c/2"], arguments: "prefix: S/a/, to: S/c/", problem: "c/2 exists already"),
             Case(
                 keys: ["a/b/b/1"], arguments: "prefix: S/a/b/, to: S/a/",
-                problem: "which is itself under the old prefix"),
+                problem: "that name still starts with the old prefix"),
         ]
 
         @Test("All keys of a prefix move, also one level deeper or higher, and none is lost", arguments: cases)

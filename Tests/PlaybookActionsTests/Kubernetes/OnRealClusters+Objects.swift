@@ -45,7 +45,8 @@ extension OnRealClusters {
                 let record = try await session.run(step("prefix: /registry/"))
                 #expect(record.verdict == .done, "\(record.problems)")
                 let notes = record.steps[0].notes.joined(separator: "\n")
-                #expect(notes.contains("left out: configmap shop/fin: it was being deleted"), "\(notes)")
+                #expect(
+                    notes.contains("left out: configmap shop/fin: the object was already being deleted"), "\(notes)")
                 #expect(notes.contains("registers the addresses and node ports"), "\(notes)")
                 let found = try await session.client.get(GetRequest(.prefix("/registry/"))).keyValues
                 let expected = try RecordedObjects.pairs().filter { $0.0 != "configmap shop/fin" }

@@ -88,7 +88,7 @@ extension OnRealClusters {
                     try await Self.pairs(session, directory)
                         == ["/a": "new", "/b": "moved", "/d": "old", "/e": "old", "/f": "own"])
                 let failing = try await session.run(Self.step("migrate-v2", directory, "existing: fail"))
-                #expect(failing.error?.message.contains("\(directory)/f already exists with a different value") == true)
+                #expect(failing.error?.message.contains("\(directory)/f exists with another value") == true)
                 let pruning = Self.step("migrate-v2", directory, "prune: true, existing: overwrite")
                 let third = try await session.run(pruning)
                 #expect(third.verdict == .done, "\(third.problems)")
