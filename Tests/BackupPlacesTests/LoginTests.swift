@@ -180,7 +180,7 @@ struct LoginTests {
             ("role_arn = r", "exactly one of source_profile and credential_source"),
             ("role_arn = r\nsource_profile = nosuch", "does not exist"),
             ("role_arn = r\nsource_profile = default", "cycle: default, default"),
-            ("role_arn = r\nsource_profile = b\n[profile b]\nrole_arn = r\nsource_profile = default", "circle"),
+            ("role_arn = r\nsource_profile = b\n[profile b]\nrole_arn = r\nsource_profile = default", "cycle"),
             ("role_arn = r\ncredential_source = Environment", "set AWS_ACCESS_KEY_ID"),
             ("role_arn = r\nweb_identity_token_file = HOME/nosuch", "cannot be read"),
             ("role_arn = r\nweb_identity_token_file = HOME/token", "role r cannot be assumed.*Expired: [*]{3} is old"),

@@ -33,4 +33,4 @@ interrupt() {
 has_deletion() { "$TOOL" snapshot changes "$1" "$2" --deletions --decrypt-with age.key | grep -q -- --revision; }
 
 # Succeeds if a followed place has its first snapshot.
-has_snapshot() { "$TOOL" snapshot list "$1" | grep -qE '(any|one) moment'; }
+has_snapshot() { "$TOOL" snapshot list "$1" | grep -qE '(any|one) moment|^restorable'; }

@@ -32,11 +32,11 @@ struct CheckUpgradeCommand: AsyncParsableCommand {
             """
     )
 
-    @Option(help: ArgumentHelp("The version to upgrade to, such as 3.6 or 3.6.11.", valueName: "release"))
+    @Option(help: ArgumentHelp("The version to upgrade to, such as 3.6 or 3.6.11.", valueName: "version"))
     var to: String?
 
     @Option(
-        help: ArgumentHelp("Check for an upgrade to this Kubernetes version, such as 1.36.", valueName: "release"))
+        help: ArgumentHelp("Check for an upgrade to this Kubernetes version, such as 1.36.", valueName: "version"))
     var kubernetes: String?
 
     @OptionGroup(title: "Connection")

@@ -8,7 +8,7 @@ struct StateOptions: ParsableArguments {
         help: ArgumentHelp(
             """
             The state directory, which holds the journals (default: XDG_STATE_HOME/etcd-playbook).
-            """, valueName: "folder"),
+            """, valueName: "directory"),
         completion: .directory, transform: pathOption)
     var stateDir: String?
 
