@@ -6,8 +6,18 @@ import TestSupport
 import Testing
 
 extension OnRealClusters {
-    @Suite("Many keys and large values", .cluster(.one, on: [.v35]))
+    /// The tests take turns: etcd applies one write at a time, and a request that waits for too long times out.
+    @Suite("Many keys and large values", .serialized, .cluster(.patient, on: [.v35]))
     struct ManyKeys {}
+}
+
+extension ClusterOptions {
+    /// One member that gives up on a request after 9 s: etcd waits for 5 s and two election timeouts.
+    static let patient: ClusterOptions = {
+        var options = one
+        options.election = .seconds(2)
+        return options
+    }()
 }
 
 extension OnRealClusters.ManyKeys {

@@ -174,11 +174,11 @@ extension OnRealClusters {
             try await Self.onBoth { session, old, from in
                 try await Self.fill(old, "m6/", 2_000)
                 let proxy = try FaultProxy(to: try TestCluster.of(.v35).endpoints[0])
-                let step = "- action: mirror\n  with: {\(from), prefix: m6/, batch: 7}\n  timeout: 10s"
+                let step = "- action: mirror\n  with: {\(from), prefix: m6/, batch: 7}"
                 var configuration = EtcdConfiguration(endpoints: [proxy.url])
                 configuration.requestTimeout = .seconds(5)
                 let cut = try await withEtcdClient(configuration) { client in
-                    var planned = try await PlaybookSession(client: client).plan(step)
+                    var planned = try await PlaybookSession(client: client).plan(step + "\n  timeout: 10s")
                     planned.setting.log = RunLog { event in
                         if case .progress(_, let progress) = event, progress.done >= 700 { proxy.stop() }
                     }
