@@ -73,7 +73,7 @@ extension ClusterView {
 
     /// The members whose certificates could not be read, in words.
     package var certificateGaps: [String] {
-        members.compactMap { member in
+        members.filter { !$0.reference.isPlanned }.compactMap { member in
             member.certificateGap.map { "the certificate of \(member.reference) was not checked: \($0)" }
         }
     }

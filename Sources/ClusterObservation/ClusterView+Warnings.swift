@@ -37,7 +37,7 @@ extension ClusterView {
 
     /// What could not be read of members that respond, and so was not checked.
     private var gaps: [String] {
-        var gaps = members.filter(\.isReachable).compactMap { member in
+        var gaps = members.filter { $0.isReachable && !$0.reference.isPlanned }.compactMap { member in
             member.certificateGap.map { "the certificate of \(member.reference) was not checked: \($0)" }
         }
         let blind = members.filter { $0.metricsGap != nil }

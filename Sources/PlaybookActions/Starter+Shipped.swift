@@ -1052,8 +1052,10 @@ extension Starter {
                     with:
                       member: ${{ inputs.failed }}
                       even-if-unproven: ${{ inputs.confirmed_down }}
-                      # Allows running the same command again.
-                      even-if-missing: ${{ inputs.removed or cluster.healthy or exists(member(inputs.peer_url).id) }}
+                      # Allows running the same command again. If a dead voter still has the peer URL, the name is probably misspelled.
+                      even-if-missing: >-
+                        ${{ inputs.removed or cluster.healthy or default(member(inputs.peer_url).learner, false)
+                        or default(member(inputs.peer_url).healthy, false) }}
 
                   - id: others
                     name: Remove the others that failed

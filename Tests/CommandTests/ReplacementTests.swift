@@ -27,6 +27,22 @@ extension ShippedPlaybookRunTests {
         }
     }
 
+    @Test("replace-member stops at a misspelled name, although the dead member has the new peer URL")
+    func misspelledName() async throws {
+        try await withEtcdCluster(.three(.v35)) { cluster in
+            await cluster.members[2].kill()
+            for member in cluster.members.prefix(2) { try await member.waitUntilHealthy() }
+            let folder = try PlaybookFolder()
+            (try await folder.run("init", "replace-member")).expect(0)
+            let ended = try await folder.run(
+                "run", "replace-member.yaml", "--endpoints", cluster.endpoints[0], "--state-dir", "state", "--confirm",
+                "replace-member", "--set", "failed=m33", "--set", "name=m3", "--set",
+                "peer_url=\(cluster.members[2].peerURL)")
+            ended.expect(1, "no member matches m33")
+            #expect(!"\(ended)".contains("ETCD_INITIAL_CLUSTER"), "\(ended)")
+        }
+    }
+
     @Test("replace-member replaces one of two members that are gone from five", arguments: [false, true])
     func replaceOneOfTwo(isFrozen: Bool) async throws {
         var options = ClusterOptions.three(.v35)

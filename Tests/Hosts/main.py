@@ -237,7 +237,7 @@ def night():
 @trial
 def replace_member():
     """m3 is stopped and diagnosed. Then it loses its data, and is replaced."""
-    diagnose = block("diagnose.md", "--etcd-config").replace("sudo ", "sudo -E ")
+    diagnose = block("diagnose.md", "--etcd-config")
     write("op", "start-member", block("members.md", "INITIAL_CLUSTER_STATE"), "755")
     with writer():
         on("m3", "systemctl stop etcd")

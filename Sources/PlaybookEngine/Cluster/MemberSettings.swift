@@ -250,8 +250,10 @@ package struct MemberSettings: Sendable {
 
 extension StepFailure {
     static func unreadableSettings(_ path: String) -> StepFailure {
+        let isMissing = access(path, F_OK) != 0 && errno == ENOENT
         var failure = StepFailure(
-            .configuration, "\(path) cannot be read", help: "check the path, or run this with sudo")
+            .configuration, "\(path) cannot be read" + (isMissing ? ": it does not exist" : ""),
+            help: isMissing ? "check the path" : "check the path, or run this with sudo")
         failure.isOfUnreadableFile = true
         return failure
     }

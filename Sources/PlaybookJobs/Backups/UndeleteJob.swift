@@ -89,6 +89,9 @@ package struct UndeleteJob: Sendable {
         found.doubts.forEach(output.warn)
         guard output.environment.inputIsTerminal, !found.entries.isEmpty else {
             try output.show(record) { Page($0) }
+            if !found.proposed.isEmpty, output.format == .text, !output.isQuiet {
+                output.console.say("Nothing was restored. To restore keys, specify them or --prefix, and add --yes.")
+            }
             return nil
         }
         guard
