@@ -36,7 +36,7 @@ struct FatalLine: Sendable {
     }
 
     static let onItsHost =
-        "keep its data directory. Let the tool compare it with the member list, on its host: sudo etcd-playbook diagnose"
+        "keep its data directory. To compare it with the member list, run on its host: sudo -E etcd-playbook diagnose"
 
     private static let certificateWords: [StaticString] = [
         "private key does not match", "tls: failed to", "tls: found a certificate", "x509:", "KeyFile and CertFile",

@@ -41,7 +41,8 @@ extension LogDiagnosis {
             guard let last = failure.runs.last else { continue }
             let row = failure.row.map { FatalLine.all[$0] } ?? .unknown
             let wasServing = failure.runs.contains { runs[$0].served != nil || !runs[$0].hasStart }
-            let isOver = hasRecovered(after: last, of: runs) || position > 0
+            let gotFurther = hasRecovered(after: last, of: runs)
+            let isOver = gotFurther || position > 0
             let verb = isOver ? (wasServing ? "ended" : "did not start") : wasServing ? "has ended" : "does not start"
             var episodes = failure.runs.map { outage(after: $0, of: runs) }
             // The latest line is the one to act on.
@@ -51,7 +52,8 @@ extension LogDiagnosis {
             add(
                 row.cause, [member.name], episodes, "\(member.name) \(verb), because \(row.reason)",
                 figures: "Its process ended in this way \(Self.times(episodes.count))."
-                    + (isOver ? " A later start got further." : ""),
+                    + (gotFurther
+                        ? " A later start got further." : isOver ? " It later ended for another reason." : ""),
                 now: isOver ? "nothing, if \(member.name) is healthy now: etcd-playbook health" : row.now,
                 later: row.later, isNote: isOver && (!wasServing || row.cause == .removed), isOver: isOver)
         }

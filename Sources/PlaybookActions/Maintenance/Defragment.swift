@@ -23,7 +23,7 @@ struct Defragment: Action {
         the next write, so omit min-reclaim after compact. Without where and min-reclaim, every member is rewritten, \
         which also removes compacted values from its file. A member is still skipped if it would reclaim less than \
         1MiB and there has been no compaction since its last defragmentation, as recorded in the state directory, or \
-        no compaction at all. to defragment the member anyway, set min-reclaim: 0B.
+        no compaction at all. To defragment the member anyway, set min-reclaim: 0B.
 
         If a member exceeds member-timeout, the step waits again for the same time, until the member serves \
         reads. If its file has shrunk by then, the member counts as done. Otherwise the step ends with an unknown \

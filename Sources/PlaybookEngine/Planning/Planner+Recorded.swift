@@ -12,7 +12,7 @@ extension Planner {
             throw .withoutCluster("the recorded state does not contain \(missing)")
         }
         return noted.assumedPassword
-            ? ["passwords were not compared, because a recorded state does not contain them"] : []
+            ? ["a recorded state does not contain passwords, so the run may also change a password"] : []
     }
 
     /// Reads the files of a step that cannot be predicted, and says whether it can destroy something.

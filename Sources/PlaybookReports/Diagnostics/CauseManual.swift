@@ -50,8 +50,8 @@ extension Cause {
         case .slowDisk: "Half of a member's WAL fsyncs took over 16 ms, or half of its commits over 32 ms."
         case .diskStalls:
             """
-            One fsync took over 512 ms, three took over 128 ms, or none ended, while the process responded. In logs: a \
-            fsync took over 1 s. Such a fsync before the observation is a note.
+            One fsync took over 512 ms, three took over 128 ms, or none ended, while the process responded. In logs: \
+            an fsync took over 1 s. Such an fsync before the observation is a note.
             """
         case .slowLink:
             "A round trip between the leader and a follower, or its majority, takes over 30 ms. Up to 150 ms it is a note."

@@ -96,7 +96,7 @@ extension Page {
                 + numbers.map { .init($0.map { "\($0)" } ?? "-", isNumber: true) }
         }
         return TextTable(
-            titles: ["member", "uptime", "syncs >1s", "leaders", "late heartbeats", "slow applies", "failed writes"],
+            titles: ["member", "uptime", "syncs >1s", "leaders", "late heartbeats", "slow applies", "unfinished"],
             rows: rows)
     }
 

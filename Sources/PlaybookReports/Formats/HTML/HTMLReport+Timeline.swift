@@ -48,7 +48,7 @@ extension HTMLReport {
             return ("quorum", nil, "")
         }
         let voters = "\(quorum.available) of \(quorum.voters) voters available"
-        return ("lowest failure tolerance", quorum.margin < 0 ? "lost" : "\(quorum.margin) to spare", voters)
+        return ("lowest failure tolerance", quorum.margin < 0 ? "lost" : "\(quorum.margin)", voters)
     }
 }
 
