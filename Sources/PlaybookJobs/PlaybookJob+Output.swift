@@ -148,6 +148,8 @@ extension PlaybookJob {
                 if let event = try? output.redactor.redact(event) { progress.take(event) }
                 events?.take(event)
             }
+            var request = request
+            if kind == .run { request.earlierRuns = try? state.folder(output) }
             var session = try await Session.open(
                 request, Catalog.all, output.environment, output.redactor, log: log)
             defer { session.close() }

@@ -67,6 +67,13 @@ extension Command {
             #expect(try folder.read("run.html").contains("<html"))
         }
 
+        @Test("Runs that follow each other at once have different stamps, so that their backups have different names")
+        func stamps() async throws {
+            try folder.playbook("stamp", "  - action: put\n    with: {key: \"stamps/${{ run.stamp }}\", value: a}")
+            for _ in 0..<4 { (try await folder.run(["run", "stamp.yaml", "--yes"] + (try flags))).expect(0) }
+            #expect(try await client { try await $0.get(GetRequest(.prefix("stamps/"))).keyValues }.count == 4)
+        }
+
         /// Runs a playbook that waits, and kills it there.
         private func cutOff(
             _ name: String, _ steps: String, inputs: String = "", flags further: [String] = [],

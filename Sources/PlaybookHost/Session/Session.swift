@@ -188,13 +188,22 @@ private struct SessionOpening {
         }
     }
 
-    /// When the run starts. Runs on several clusters take different seconds if only `run.stamp` keeps their files apart.
+    /// When the run starts. If only `run.stamp` keeps its files apart from those of other runs, it waits for a second
+    /// that neither an earlier run nor a run on another cluster has taken.
     private func start(of playbook: Playbook) async -> Timestamp {
-        guard let folder = request.stamps, !request.isOnlyPlanned, playbook.mentions(run: "stamp"),
-            !playbook.mentions(run: "context")
+        guard !request.isOnlyPlanned, playbook.mentions(run: "stamp"),
+            request.stamps == nil || !playbook.mentions(run: "context")
         else { return started }
+        // If the journals cannot be listed, the run reports that when it creates its own journal.
+        let earlier = request.history == nil ? (try? request.earlierRuns?.list()) ?? [] : []
+        func claim(_ stamp: String) -> Bool {
+            // Only the current second counts, so that journals from a wrong clock cannot hold the run back.
+            if stamp == started.stamp, earlier.contains(where: { $0.hasPrefix(stamp) }) { return false }
+            guard let folder = request.stamps else { return true }
+            return mkdir("\(folder)/\(stamp)", 0o700) == 0 || errno != EEXIST
+        }
         var start = started
-        while mkdir("\(folder)/\(start.stamp)", 0o700) != 0, errno == EEXIST {
+        while !claim(start.stamp) {
             guard (try? await Task.sleep(for: .milliseconds(1_001 - start.milliseconds % 1_000))) != nil else { break }
             start = .now()
         }

@@ -46,6 +46,8 @@ package struct SessionRequest: Sendable {
     package var showsValues = false
     /// The folder in which the runs on several clusters claim their stamps and files; nil for a single run.
     package var stamps: String?
+    /// The journals of earlier runs, whose stamps a new run must not repeat; nil if there are none.
+    package var earlierRuns: StateFolder?
     /// The copy of the cluster to run on; nil for the cluster itself.
     package var rehearsal: Rehearsal?
 

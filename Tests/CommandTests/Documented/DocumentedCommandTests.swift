@@ -18,9 +18,7 @@ extension Command {
             try FileManager.default.copyItem(
                 atPath: "\(DocumentedPage.root)/playbooks", toPath: folder.file("playbooks"))
             try writeFiles(of: page, to: folder)
-            // The name of a backup has its time in seconds, and no reader pastes two blocks within one second.
-            let script = page.blocks("sh").map { $0.contains("run backup.yaml") ? "sleep 1\n" + $0 : $0 }.joined()
-                .replacing("/var/backups/etcd", with: "followed")
+            let script = page.blocks("sh").joined().replacing("/var/backups/etcd", with: "followed")
             try #require(!script.contains("://"), "a command that a test runs names no server")
             try await withEtcdCluster(.three) { cluster in
                 let setting = try setting(for: cluster)
