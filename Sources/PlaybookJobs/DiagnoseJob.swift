@@ -2,6 +2,7 @@ import ClusterObservation
 package import EtcdClient
 import EtcdLogs
 import EtcdSnapshot
+import Glibc
 import PlaybookActions
 import PlaybookEngine
 package import PlaybookHost
@@ -129,7 +130,8 @@ package struct DiagnoseJob: Sendable {
         if past == nil, let root = output.environment.nodeRoot {
             let own = await LogSources.diagnosis(of: settings, root: root)
             if let gap = own.gap {
-                unchecked.append("the log of \(settings.name): \(gap). Run this with sudo, or use --log")
+                let advice = geteuid() == 0 ? "Pass the log with --log" : "Run this with sudo -E, or use --log"
+                unchecked.append("the log of \(settings.name): \(gap). \(advice)")
             }
             past = own.found?.record
         }

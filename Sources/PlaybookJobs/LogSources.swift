@@ -49,14 +49,21 @@ enum LogSources {
     ///
     /// - Parameter root: the directory that stands for `/`.
     static func diagnosis(of settings: MemberSettings, root: String) async -> Readout<LogDiagnosis> {
-        let files = files(of: settings, root: root)
+        let paths: [String]
+        do throws(FileProblem) { paths = try files(of: settings, root: root) } catch {
+            return .unreadable(error.description)
+        }
         let reader: LogReader
-        if !files.isEmpty {
-            do throws(StepFailure) { reader = try await read(files) } catch { return .unreadable(error.message) }
+        if !paths.isEmpty {
+            do throws(StepFailure) { reader = try await read(paths) } catch { return .unreadable(error.message) }
         } else if let unit = settings.unit, root.isEmpty {
-            // A member that failed last week has written nothing since.
-            let recent = await journal(of: unit, "--since=-24h")
-            reader = recent.records.first?.first == nil ? await journal(of: unit, "--lines=2000") : recent
+            do throws(FileProblem) {
+                // A member that failed last week has written nothing since.
+                let recent = try await journal(of: unit, "--since=-24h")
+                reader = recent.records.first?.first == nil ? try await journal(of: unit, "--lines=2000") : recent
+            } catch {
+                return .unreadable(error.description)
+            }
         } else {
             return .absent
         }
@@ -69,28 +76,36 @@ enum LogSources {
         return diagnosis.ownNames.isEmpty || diagnosis.ownNames.contains(settings.name) ? .value(diagnosis) : .absent
     }
 
-    private static func files(of settings: MemberSettings, root: String) -> [String] {
+    private static func files(of settings: MemberSettings, root: String) throws(FileProblem) -> [String] {
         let own = (settings.values["log-outputs"] ?? "").split(separator: ",").filter { $0.hasPrefix("/") }
             .map { settings.onHost(String($0)) }.filter(isRegularFile)
         guard own.isEmpty, settings.runsInPod else { return own }
         // The kubelet keeps the log of each container, and of the one before it.
         let pods = root + "/var/log/pods"
-        let found = ((try? namesInFolder(pods)) ?? []).filter { $0.hasPrefix("kube-system_etcd-") }.flatMap { pod in
-            ((try? namesInFolder("\(pods)/\(pod)/etcd")) ?? []).map { "\(pods)/\(pod)/etcd/\($0)" }
+        var found: [String] = []
+        for pod in try names(in: pods) where pod.hasPrefix("kube-system_etcd-") {
+            found += try names(in: "\(pods)/\(pod)/etcd").map { "\(pods)/\(pod)/etcd/\($0)" }
         }
         return found.sorted { (FileFacts($0)?.modified ?? 0, $0) < (FileFacts($1)?.modified ?? 0, $1) }
     }
 
-    private static func journal(of unit: String, _ limit: String) async -> LogReader {
+    /// A directory that does not exist has no logs. A directory that cannot be listed may have some.
+    private static func names(in folder: String) throws(FileProblem) -> [String] {
+        do { return try namesInFolder(folder) } catch {
+            guard error.isMissing else { throw error }
+            return []
+        }
+    }
+
+    private static func journal(of unit: String, _ limit: String) async throws(FileProblem) -> LogReader {
         var reader = LogReader()
         reader.begin("journalctl -u \(unit) \(limit)")
         let arguments = ["-u", unit, limit, "--output=short-iso-precise", "--all", "--quiet", "--no-pager"]
         var launch = ChildLaunch("journalctl", arguments, environment: nil)
         launch.output = .pipe
-        if let child = try? await ChildProcess.start(launch) {
-            while case let piece = await child.read(), !piece.isEmpty { reader.take(piece[...]) }
-            _ = await child.finish()
-        }
+        let child = try await ChildProcess.start(launch)
+        while case let piece = await child.read(), !piece.isEmpty { reader.take(piece[...]) }
+        _ = await child.finish()
         reader.end()
         return reader
     }

@@ -112,15 +112,21 @@ struct DiagnoseTests {
                 atPath: parentFolder(of: root.file(path)), withIntermediateDirectories: true)
             try writeFile(root.file(path), Array(text.utf8))
         }
-        let run = try await BuiltCommand.run(
-            [
-                "diagnose", "--endpoints", "unix://" + root.file("none"), "--etcd-config",
-                root.file("etc/kubernetes/manifests/etcd.yaml"),
-            ],
-            environment: ["ETCD_PLAYBOOK_TEST_ROOT": root.path])
+        let arguments = [
+            "diagnose", "--endpoints", "unix://" + root.file("none"), "--etcd-config",
+            root.file("etc/kubernetes/manifests/etcd.yaml"),
+        ]
+        let run = try await BuiltCommand.run(arguments, environment: ["ETCD_PLAYBOOK_TEST_ROOT": root.path])
         #expect(
             run.outputText.contains("problem[unknown-flag]: m3") && run.outputText.contains("-quota-backend-byte"),
             "\(run.outputText)\(run.errorText)")
+
+        // A file in the place of the directory cannot be listed by root either.
+        try FileManager.default.removeItem(atPath: root.file("var/log/pods"))
+        try writeFile(root.file("var/log/pods"), [])
+        let blind = try await BuiltCommand.run(arguments, environment: ["ETCD_PLAYBOOK_TEST_ROOT": root.path])
+        let text = blind.outputText.split(whereSeparator: \.isWhitespace).joined(separator: " ")
+        #expect(text.contains("the log of m3: \(root.file("var/log/pods")) cannot be listed"), "\(text)")
     }
 
     @Test("explain knows each cause, and the page has its table")
