@@ -139,9 +139,11 @@ struct LogRuleTests {
             ])
     }
 
-    @Test("A certificate is blamed if the others reject it, and a clock if only one member rejects all")
-    func certificates() {
-        let expired = "x509: certificate has expired or is not yet valid: current time 2026-12-24 is after 2026-12-23"
+    @Test(
+        "A certificate is blamed if the others reject it, and a clock if only one member rejects all",
+        arguments: ["after 2026-12-23", "before 2026-12-25"])
+    func certificates(date: String) {
+        let expired = "x509: certificate has expired or is not yet valid: current time 2026-12-24 is \(date)"
         let (one, two, three) = (Log(1), Log(2), Log(3))
         #expect(Self.found(one.missing(3, error: expired), two.missing(3, error: expired)) == ["peer-certificate m3"])
         #expect(Self.found(three.missing(1, 2, error: "remote error: tls: bad certificate")) == ["peer-certificate m3"])

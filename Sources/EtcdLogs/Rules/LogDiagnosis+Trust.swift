@@ -70,8 +70,9 @@ extension LogDiagnosis {
             let common = Self.shared(named)
             return common.count == 1 ? common : owners.sorted()
         }
-        // Certificates that were issued together expire together. Only the logs of the others show that they have not.
-        let isAlone = members.count > 1 || Self.fault(of: links) != .expired
+        // Certificates that were issued together have the same dates. Only the logs of the others show that these
+        // dates are valid.
+        let isAlone = members.count > 1 || Self.fault(of: links) > .notYetValid
         return isAlone ? [observer] : owners.sorted()
     }
 
