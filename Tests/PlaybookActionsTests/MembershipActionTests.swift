@@ -44,6 +44,19 @@ extension OnRealClusters {
             }
         }
 
+        @Test("The plan warns about a peer URL whose scheme no member uses")
+        func otherScheme() async throws {
+            try await withEtcdCluster(.one) { cluster in
+                for (scheme, warns) in [("https", true), ("http", false)] {
+                    let url = "\(scheme)://127.0.0.1:\(try FreePorts.reserve(1)[0])"
+                    let plan = try await Rig.plan(
+                        "- action: member-add\n  with: {peer-urls: [\"\(url)\"]}", on: cluster)
+                    let notes = plan.steps[0].notes
+                    #expect(notes.contains { $0.contains("the other members use http for") } == warns, "\(notes)")
+                }
+            }
+        }
+
         @Test("A promotion that ends before the learner has caught up says so, and its guard warned")
         func learnerBehind() async throws {
             try await withEtcdCluster(.three(.v34)) { cluster in

@@ -91,7 +91,18 @@ struct MemberAdd: Action {
             "add", .memberAdd(peerURLs: peerUrls, learner: learner),
             after: "\(name.map { "\($0), " } ?? "")\(promised)", contents: .init(facts: [name ?? ""]))
         return Prediction(
-            effects: [add] + start, notes: seen.notes, edits: ModelEdits([.member(name: name)]), restsOn: [])
+            effects: [add] + start, notes: warningsOnScheme(in: seen.view) + seen.notes,
+            edits: ModelEdits([.member(name: name)]), restsOn: [])
+    }
+
+    /// A scheme that no member uses is usually a typing error, but it may also begin a migration to TLS.
+    private func warningsOnScheme(in view: ClusterView) -> [String] {
+        let used = Set(view.members.flatMap(\.peerURLs).compactMap { MemberURL($0)?.scheme })
+        guard used.count == 1, let usual = used.first else { return [] }
+        return peerUrls.filter { !$0.hasPrefix("\(usual):") }.map {
+            "\(StepNote.warning)the other members use \(usual) for their peer URLs, but \($0) does not. The new "
+                + "member can join only if its --listen-peer-urls has the same scheme as this URL"
+        }
     }
 
     func act(
