@@ -60,7 +60,7 @@ struct CheckUpgrade: Action {
         outputs.install = to.recommended
         return Prediction(
             outputs: outputs,
-            notes: seen.findings.map(\.note) + ["the members' databases are compared when the step runs"])
+            notes: seen.findings.map(\.note) + ["the members' databases are compared in a run, but not in a plan"])
     }
 
     func act(

@@ -56,7 +56,7 @@ enum StepRules {
             Diagnostic(
                 .endlessWait, at: (step.node["action"] ?? step.node).range.firstLine,
                 "\(action.name) may wait forever",
-                help: "set a timeout such as timeout: 10m at the step, at a group around it, or in defaults")
+                help: "add timeout: 10m, for example, to the step, to a group around it, or to defaults")
         ]
     }
 

@@ -164,8 +164,8 @@ extension DiagnosticCode {
         "EP0423", "a step that may wait forever",
         """
         This action waits for an event that may never happen. The run would then hold its lock forever, and \
-        scheduled runs could not start. Set a timeout: timeout at the step, at a group around it, or in defaults. \
-        If the time is exceeded, the step fails, and a rescue can handle it.
+        scheduled runs could not start. Set a timeout on the step, on a group around it, or in defaults. \
+        When the timeout expires, the step fails, and a rescue can handle it.
         """,
         wrong: .steps("- action: wait-for\n  with: {until: cluster.healthy}"),
         right: .steps("- action: wait-for\n  with: {until: cluster.healthy}\n  timeout: 5m"))
