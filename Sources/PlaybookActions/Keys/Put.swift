@@ -114,7 +114,8 @@ struct Put: Action {
         return Prediction(
             effects: [
                 Effect(
-                    "put", .key(key), before: words.before, after: words.after, value: ValueDigest(of: written.value),
+                    Effect.putID, .key(key), before: words.before, after: words.after,
+                    value: ValueDigest(of: written.value),
                     contents: .init(replacing: found, with: written.value, lease: written.lease))
             ], outputs: outputs, edits: ModelEdits([.put(written, replacing: found)]))
     }

@@ -134,11 +134,14 @@ final class PredictedOutputs: Sendable {
     }
 }
 
+extension Effect {
+    /// The id of the only effect of a `put` step.
+    package static let putID = "put"
+}
+
 extension [Effect] {
-    fileprivate var isOnePut: Bool {
-        guard count == 1, case .key? = first?.change else { return false }
-        return first?.after != nil
-    }
+    /// Whether this is the write of a `put` step. Other steps that write a single key go on to make further calls.
+    fileprivate var isOnePut: Bool { count == 1 && first?.id == Effect.putID }
 
     /// Whether the journal must be synced to disk before and after these effects. Key writes do not need it: they
     /// compare what they overwrite, and can be checked afterwards. So a playbook of a thousand puts does not wait for
