@@ -162,6 +162,8 @@ struct Delete: Action {
         listedIn == nil ? keys.possibleDeletion(Self.effectID, isTouched) : []
     }
 
+    func effectsOnOtherKeys(_ found: Found) -> [Effect] { keys.possibleDeletion(Self.effectID) { _ in true } }
+
     func act(
         _ found: Found, _ prediction: Prediction<Outputs>, through performer: Performer
     ) async throws(StepFailure) -> Outputs {
@@ -307,6 +309,12 @@ extension KeyRange {
     /// The deletion of the range, if an earlier step of the plan may write keys in it.
     func possibleDeletion(_ id: String, _ isTouched: (Subject) -> Bool) -> [Effect] {
         isTouched(.keys(key, end: rangeEnd)) ? [Effect(id, deletion, before: "what earlier steps write")] : []
+    }
+
+    /// The writes in the range that are needed only if an earlier step of the plan changes keys.
+    func possibleWrite(_ id: String) -> Effect {
+        let change: Change = isSingleKey ? .key(KeyText(key)) : .keysWritten(KeyText(key), end: KeyText(rangeEnd))
+        return Effect(id, change, after: "depending on earlier steps")
     }
 }
 

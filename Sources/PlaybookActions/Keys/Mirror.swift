@@ -167,6 +167,8 @@ struct Mirror: Action {
         prune ? target.possibleDeletion(Self.pruning) { _ in reads.contains(where: isTouched) } : []
     }
 
+    func effectsOnOtherKeys(_ seen: MirrorDifference) -> [Effect] { [target.possibleWrite(Self.copying)] }
+
     func act(
         _ seen: MirrorDifference, _ prediction: Prediction<Outputs>, through performer: Performer
     ) async throws(StepFailure) -> Outputs {

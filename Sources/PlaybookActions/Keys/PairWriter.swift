@@ -52,6 +52,11 @@ struct PairWriter: Sendable {
         /// Keys that the step has written before, and that have changed since.
         var changedSince: Int64 = 0
         var edits = ModelEdits.unknown
+        /// What the keys that need no write have in common.
+        fileprivate(set) var unwritten = SharedPrefix()
+
+        /// The writes that are needed if an earlier step of the plan changes one of these keys.
+        var possibleWrites: [Effect] { unwritten.bytes.map { [KeyRange.prefix($0).possibleWrite("unwritten")] } ?? [] }
     }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
@@ -89,8 +94,10 @@ struct PairWriter: Sendable {
             let isEqual = found.map { $0.value == pairs[place].value && (!comparesLeases || $0.lease == lease($0.key)) }
             if isEqual == true || written.contains(place) {
                 part.equal += 1
+                part.unwritten.add(pairs.key(at: place))
             } else if found != nil, existing == .keep {
                 part.kept.append(pairs[place].key)
+                part.unwritten.add(pairs.key(at: place))
             } else {
                 part.writes.append(place, replacing: found)
             }
@@ -248,6 +255,18 @@ private struct ImportPart {
     var kept: [[UInt8]] = []
     /// Keys that the step has written before, and that have changed since.
     var changedSince: Int64 = 0
+    var unwritten = SharedPrefix()
+}
+
+/// The longest prefix that some keys share.
+struct SharedPrefix: Sendable, Equatable {
+    /// Nil if there are no keys.
+    private(set) var bytes: [UInt8]?
+
+    mutating func add(_ key: some Collection<UInt8>) {
+        guard let known = bytes else { return bytes = Array(key) }
+        if !key.starts(with: known) { bytes = zip(known, key).prefix { $0 == $1 }.map(\.0) }
+    }
 }
 
 extension PairWriter.Observation {
@@ -255,6 +274,7 @@ extension PairWriter.Observation {
         summary.add(part.writes)
         summary.equal += part.equal
         changedSince += part.changedSince
+        if let prefix = part.unwritten.bytes { unwritten.add(prefix) }
         summary.kept += Int64(part.kept.count)
     }
 }

@@ -126,6 +126,10 @@ struct Put: Action {
         return try attempt.predict(found)
     }
 
+    func effectsOnOtherKeys(_ found: KeyValue?) -> [Effect] {
+        [KeyRange.key(fields.key.bytes).possibleWrite(Effect.putID)]
+    }
+
     func act(
         _ found: KeyValue?, _ prediction: Prediction<Outputs>, through performer: Performer
     ) async throws(StepFailure) -> Outputs {

@@ -53,6 +53,8 @@ struct PutBatch: Action {
         try seen.writer.predict(seen.pairs)
     }
 
+    func effectsOnOtherKeys(_ seen: Observation) -> [Effect] { seen.pairs.possibleWrites }
+
     func act(
         _ seen: Observation, _ prediction: Prediction<WrittenKeys>, through performer: Performer
     ) async throws(StepFailure) -> WrittenKeys {

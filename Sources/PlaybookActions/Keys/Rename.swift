@@ -142,6 +142,8 @@ struct Rename: Action {
         old.possibleDeletion("delete", isTouched)
     }
 
+    func effectsOnOtherKeys(_ seen: Found) -> [Effect] { [new.possibleWrite("write")] }
+
     func act(
         _ seen: Found, _ prediction: Prediction<Outputs>, through performer: Performer
     ) async throws(StepFailure) -> Outputs {

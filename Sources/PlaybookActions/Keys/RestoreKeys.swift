@@ -170,6 +170,8 @@ struct RestoreKeys: Action {
         return prediction
     }
 
+    func effectsOnOtherKeys(_ seen: Observation) -> [Effect] { seen.pairs.possibleWrites }
+
     func act(
         _ seen: Observation, _ prediction: Prediction<WrittenKeys>, through performer: Performer
     ) async throws(StepFailure) -> WrittenKeys {

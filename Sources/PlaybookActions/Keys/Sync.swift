@@ -98,6 +98,11 @@ struct Sync: Action {
         return prediction
     }
 
+    func effectsOnOtherKeys(_ seen: SyncChanges) -> [Effect] {
+        (seen.difference.equal > 0 ? [range.possibleWrite(SyncChanges.writing)] : [])
+            + range.possibleDeletion(SyncChanges.deleting) { _ in true }
+    }
+
     func act(
         _ seen: SyncChanges, _ prediction: Prediction<Outputs>, through performer: Performer
     ) async throws(StepFailure) -> Outputs {

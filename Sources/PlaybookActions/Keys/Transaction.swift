@@ -159,6 +159,16 @@ struct Transaction: Action {
         }
     }
 
+    func effectsOnOtherKeys(_ seen: Observation) -> [Effect] {
+        fields.txn.writes().flatMap { write -> [Effect] in
+            switch write.operation {
+            case .put(let request): [KeyRange.key(request.key).possibleWrite(write.path)]
+            case .delete(let request): request.range.possibleDeletion(write.path) { _ in true }
+            case .get, .txn: []
+            }
+        }
+    }
+
     func act(
         _ seen: Observation, _ prediction: Prediction<Outputs>, through performer: Performer
     ) async throws(StepFailure) -> Outputs {

@@ -16,10 +16,11 @@ extension Planner {
         let followsChanges = touched.step(touching: action.reads(in: view)) != nil
         (planned.record.status, planned.record.doubt) = (doubt == nil ? .planned : .may, doubt)
         planned.record.notes = notes(around: step) + ready.notes
-        planned.record.changed = (ready.effects + possible).contains { $0.change.facts.kind != .file }
+        let further = doubt == nil ? [] : effectsAfterUnknownStep(of: ready, besides: ready.effects + possible)
+        planned.record.changed = (ready.effects + possible + further).contains { $0.change.facts.kind != .file }
         // This looks at all arguments, and a batch has as many of them as it has effects.
         let openValue = (ready.effects + possible).contains { $0.value != nil } ? valueMayDiffer(step) : nil
-        for effect in ready.effects + possible {
+        for effect in ready.effects + possible + further {
             record(effect, naming: ready.edits.memberName, openValue: openValue, in: &planned, place)
         }
         if setting.catalog.action(named: step.action)?.findsKeysToDelete == true {
@@ -28,6 +29,7 @@ extension Planner {
             if deletions.count > 1 { for index in deletions { planned.record.effects[index].kind = .destructive } }
         }
         if followsChanges { await postponeConfirmation(of: action, possible, in: &planned) }
+        planned.confirmedLater.formUnion(further.map(\.id))
         apply(ready, possible, of: &planned, place)
         if let id = model.newID, planned.isInModel { outputs["id"] = .string(String(id, radix: 16)) }
         if doubt == nil { scope.expect(step, outputs: outputs) }

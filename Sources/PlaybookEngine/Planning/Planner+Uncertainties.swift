@@ -80,6 +80,18 @@ extension Planner {
         }
     }
 
+    /// The further changes of keys that a step with a doubt can make after a step that a recorded state cannot predict.
+    ///
+    /// A plan against the cluster can be saved, and its run then makes no change that the plan lacks. A plan against a
+    /// recorded state has no such protection, so the reviewer must see these changes.
+    func effectsAfterUnknownStep(of ready: any PlannedAction, besides known: [Effect]) -> [Effect] {
+        guard setting.recorded != nil, planned.contains(where: \.mayChangeAnything) else { return [] }
+        let ids = Set(known.map(\.id))
+        return ready.effectsOnOtherKeys.filter { effect in
+            !ids.contains(effect.id) && !verdicts(on: effect).contains { $0.ruling == .refuses }
+        }
+    }
+
     /// Finds the irreversible changes that need their confirmation only when the run comes to them: those that only
     /// earlier steps make necessary. In version 2 of the language, that holds only for such a change in a step with a
     /// doubt, and only if its action cannot announce it as possible.

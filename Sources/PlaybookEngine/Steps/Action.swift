@@ -116,6 +116,8 @@ package protocol Action: ArgumentSet {
     ///
     /// - Parameter isTouched: whether an earlier step changes, or may change, a part of the cluster.
     func possibleEffects(_ seen: Observation, isTouched: (Subject) -> Bool) -> [Effect]
+    /// The further changes of keys that the step can make if the keys are not as they were observed.
+    func effectsOnOtherKeys(_ seen: Observation) -> [Effect]
     /// Makes the changes, each through `performer`.
     func act(
         _ seen: Observation, _ prediction: Prediction<Outputs>, through performer: Performer
@@ -164,6 +166,8 @@ extension Action {
     package func predictAttempt(_ seen: Observation) throws(StepFailure) -> Prediction<Outputs> { try predict(seen) }
 
     package func possibleEffects(_ seen: Observation, isTouched: (Subject) -> Bool) -> [Effect] { [] }
+
+    package func effectsOnOtherKeys(_ seen: Observation) -> [Effect] { [] }
 
     package func settle(
         _ earlier: [EarlierIntent], _ cluster: ClusterReader
