@@ -78,6 +78,8 @@ package struct PlannedStep: Sendable {
     package var action: (any PlannedAction)?
     /// Whether the model has what the step does, for certain.
     var isInModel = false
+    /// Whether the step needs something that only the cluster has, and the plan is made without the cluster.
+    var lacksCluster = false
     /// Whether neither unknown values nor earlier steps can affect the step, so that the run may use its plan.
     package var isCertain: Bool
     /// The same for one iteration of a loop.

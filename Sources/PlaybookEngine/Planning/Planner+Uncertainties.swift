@@ -83,9 +83,12 @@ extension Planner {
     /// The further changes of keys that a step with a doubt can make after a step that a recorded state cannot predict.
     ///
     /// A plan against the cluster can be saved, and its run then makes no change that the plan lacks. A plan against a
-    /// recorded state has no such protection, so the reviewer must see these changes.
+    /// recorded state has no such protection, so the reviewer must see these changes. As long as the state has answered
+    /// everything, the plan is the same as that against the cluster.
     func effectsAfterUnknownStep(of ready: any PlannedAction, besides known: [Effect]) -> [Effect] {
-        guard setting.recorded != nil, planned.contains(where: \.mayChangeAnything) else { return [] }
+        guard setting.recorded != nil, planned.contains(where: \.mayChangeAnything),
+            planned.contains(where: { $0.lacksCluster || $0.leavesKeysUnknown })
+        else { return [] }
         let ids = Set(known.map(\.id))
         return ready.effectsOnOtherKeys.filter { effect in
             !ids.contains(effect.id) && !verdicts(on: effect).contains { $0.ruling == .refuses }
@@ -147,6 +150,13 @@ extension Planner {
             help:
                 "a majority of the voters must be running and reachable from this host; check them with etcd-playbook "
                 + "health. If a majority is lost for good, \(ClusterView.recovery)")
+    }
+}
+
+extension PlannedStep {
+    /// Whether the step certainly changes keys, and the model does not have the result.
+    fileprivate var leavesKeysUnknown: Bool {
+        record.status == .planned && !isInModel && action?.effects.contains(where: \.changesKeys) == true
     }
 }
 

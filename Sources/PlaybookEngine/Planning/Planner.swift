@@ -186,6 +186,7 @@ package struct Planner: PlaybookWalk {
             }
         } catch {
             recordOutcome(error.whereItRuns(planned.uncertainties ?? []), in: &planned)
+            planned.lacksCluster = error.lacksCluster
             if error.lacksCluster, let bound { await addIntent(of: bound, to: &planned) }
         }
         if waitsForOthers(step) {
