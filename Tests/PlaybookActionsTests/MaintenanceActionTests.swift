@@ -3,6 +3,7 @@ import EtcdSandbox
 import Foundation
 import PlaybookLanguage
 import PlaybookRecord
+import Synchronization
 import SystemTools
 import TestSupport
 import Testing
@@ -60,6 +61,8 @@ extension OnRealClusters {
             proxy.faults = .delayed(.milliseconds(500))
             var configuration = cluster.clientConfiguration
             configuration.endpoints = cluster.endpoints.enumerated().map { $0 == slow ? proxy.url : $1 }
+            let window = DefragmentationWindow()
+            configuration.interceptors = [window]
             let record = try await Rig.run(
                 "- action: defragment\n  with: {min-reclaim: 0B, members: [\"name:\(followers[0].name)\"]}",
                 on: cluster,
@@ -71,7 +74,8 @@ extension OnRealClusters {
                 Issue.record("no members: \(record.steps[0].outputs)")
                 return
             }
-            #expect(blocked < 0.5)
+            // A slow disk lengthens both sides. The second that the guards wait for the proxy is outside the window.
+            #expect(try .seconds(blocked) <= #require(window.length))
         }
 
         @Test("a release that can lose data is refused without consent")
@@ -228,5 +232,37 @@ extension RecordedValue {
         case .integer(let value), .size(let value): value
         default: nil
         }
+    }
+}
+
+/// The time from the last answer to `Status` before a defragmentation to the first request for it afterwards.
+private final class DefragmentationWindow: EtcdInterceptor {
+    private struct Times {
+        var lastAnswer: ContinuousClock.Instant?
+        var defragmented: EtcdEndpoint?
+        var nextRequest: ContinuousClock.Instant?
+    }
+
+    private struct Answer: EtcdAttemptObserver {
+        let window: DefragmentationWindow
+
+        func end(_ end: EtcdAttempt.End) {
+            window.times.withLock { if $0.defragmented == nil { $0.lastAnswer = .now } }
+        }
+    }
+
+    private let times = Mutex(Times())
+
+    var length: Duration? {
+        times.withLock { times in times.nextRequest.flatMap { times.lastAnswer?.duration(to: $0) } }
+    }
+
+    func begin(_ attempt: inout EtcdAttempt) -> (any EtcdAttemptObserver)? {
+        let (method, endpoint) = (attempt.method, attempt.endpoint)
+        times.withLock { times in
+            if method == "Defragment" { times.defragmented = endpoint }
+            if method == "Status", times.defragmented == endpoint, times.nextRequest == nil { times.nextRequest = .now }
+        }
+        return method == "Status" ? Answer(window: self) : nil
     }
 }
