@@ -99,14 +99,19 @@ enum LogSources {
 
     private static func journal(of unit: String, _ limit: String) async throws(FileProblem) -> LogReader {
         var reader = LogReader()
-        reader.begin("journalctl -u \(unit) \(limit)")
+        let command = "journalctl -u \(unit) \(limit)"
+        reader.begin(command)
         let arguments = ["-u", unit, limit, "--output=short-iso-precise", "--all", "--quiet", "--no-pager"]
         var launch = ChildLaunch("journalctl", arguments, environment: nil)
         launch.output = .pipe
         let child = try await ChildProcess.start(launch)
         while case let piece = await child.read(), !piece.isEmpty { reader.take(piece[...]) }
-        _ = await child.finish()
+        let status = await child.finish()
         reader.end()
+        // Entries that were read are useful even if a later journal file is corrupt.
+        guard status == .exited(0) || reader.records.first?.first != nil else {
+            throw FileProblem(command, "failed with \(status); run it yourself to see why, with sudo if necessary")
+        }
         return reader
     }
 }

@@ -129,6 +129,37 @@ struct DiagnoseTests {
         #expect(text.contains("the log of m3: \(root.file("var/log/pods")) cannot be listed"), "\(text)")
     }
 
+    /// The journal is read only for a unit that the host has, and every host with systemd has this unit.
+    private static let unit = "systemd-journald.service"
+
+    @Test(
+        "A journalctl that fails is not reported as a log without entries",
+        .enabled(if: isRegularFile("/lib/systemd/system/\(unit)")))
+    func failedJournal() async throws {
+        let folder = try TemporaryFolder(prefix: "journal")
+        let settings = """
+            [Service]
+            ExecStart=/usr/bin/etcd --name=m3 --data-dir=\(folder.file("data")) \
+            --listen-peer-urls=unix://p:1 --listen-client-urls=unix://c:1
+            """
+        try writeFile(folder.file(Self.unit), Array(settings.utf8))
+        let arguments = [
+            "diagnose", "--endpoints", "unix://" + folder.file("none"), "--etcd-config", folder.file(Self.unit),
+        ]
+        let entry = "2026-12-24T02:15:00.100000+0000 m3 etcd[7]: flag provided but not defined: -quota-backend-byte"
+        for (script, expected) in [
+            ("exit 1", "--since=-24h failed with exit code 1"), ("exit 0", "contains no etcd log entries"),
+            ("echo '\(entry)'; exit 1", "problem[unknown-flag]: m3"),
+        ] {
+            try writeFile(folder.file("journalctl"), Array("#!/bin/sh\n\(script)\n".utf8))
+            try FileManager.default.setAttributes([.posixPermissions: 0o755], ofItemAtPath: folder.file("journalctl"))
+            let run = try await BuiltCommand.run(
+                arguments, environment: ["PATH": folder.path + ":/usr/bin:/bin", "ETCD_PLAYBOOK_TEST_ROOT": ""])
+            let text = run.outputText.split(whereSeparator: \.isWhitespace).joined(separator: " ")
+            #expect(text.contains(expected), "\(text)\(run.errorText)")
+        }
+    }
+
     @Test("explain knows each cause, and the page has its table")
     func manual() async throws {
         let table = try await BuiltCommand.run(["explain", "causes", "--format", "markdown"]).outputText
