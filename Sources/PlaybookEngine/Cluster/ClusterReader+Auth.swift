@@ -132,7 +132,18 @@ extension ClusterReader {
     /// - Throws: `refused` if a member with such a release is unavailable, or if a member that does not respond may run
     ///   one.
     package func memberForPasswords() async throws(StepFailure) -> EtcdEndpoint? {
-        let view = try await view()
+        let glance = try await view()
+        do { return try await memberForPasswords(in: glance) } catch {
+            guard context.need < .members else { throw error }
+        }
+        // This job waited only briefly for members that are not among its endpoints. That is no basis for a refusal:
+        // 3.4 rejects the tokens of 3.5, so a read through such a member first needs another login.
+        let view = try await ClusterObserver(observer.client).observe()
+        try context.expectSameCluster(view)
+        return try await memberForPasswords(in: view)
+    }
+
+    private func memberForPasswords(in view: ClusterView) async throws(StepFailure) -> EtcdEndpoint? {
         let older = view.members.filter { $0.version.map { ServerVersion.isOlder($0, "3.5.0") } ?? false }
         guard older.count < view.members.count else { return nil }
         if let member = older.first(where: { $0.isServing && !$0.isLearner }) { return member.endpoint }
