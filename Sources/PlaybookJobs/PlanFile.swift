@@ -69,7 +69,11 @@ package struct PlanFile: Sendable {
         let flag = plan.steps.flatMap(\.effects).contains { !$0.change.command.isEmpty } ? " --allow-command" : ""
         let confirmation = plan.confirmation == .name ? ["--confirm", plan.playbook.name] : []
         let command = CommandWords.line(["etcd-playbook", "run", path] + confirmation) + flag
-        output.console.say("Saved to \(path). Valid until \(expires).\nTo apply it: \(command)")
+        let need =
+            saved.files.isEmpty
+            ? "\nThe run also needs \(plan.playbook.path): it may contain secrets, so the saved plan has no copy of it."
+            : ""
+        output.console.say("Saved to \(path). Valid until \(expires).\(need)\nTo apply it: \(command)")
     }
 }
 

@@ -76,9 +76,10 @@ package struct PlaybookJob: Sendable {
                 return Outcome(record: record)
             }
             let isSaved = plan.blocker == nil
+            let copy = session.hasHiddenText ? nil : session.copy
             return Outcome(
                 record: record,
-                saves: isSaved ? file.map { Saving(file: $0, inputs: session.inputs, playbook: session.copy) } : nil)
+                saves: isSaved ? file.map { Saving(file: $0, inputs: session.inputs, playbook: copy) } : nil)
         }
     }
 

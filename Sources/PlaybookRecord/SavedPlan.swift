@@ -14,7 +14,7 @@ package struct SavedPlan: Sendable {
     /// Whether the plan has these digests. Plans of earlier releases have only the sizes of values.
     package let hasDigests: Bool
 
-    /// The playbook and the files that it includes; empty in version 1, and if the playbook has a secret.
+    /// The playbook and the files that it includes; empty in version 1, and if they have anything that plans hide.
     package var files: [File] = []
 
     /// Version 2 plans each step on the result of the earlier ones. It adds the playbook, the digests of the effects'

@@ -372,7 +372,7 @@ extension Command {
             try await cutOff(
                 "folder", "  - action: user-add\n    with: {user: resumed-here, password: {env: RESUMED_PASSWORD}}",
                 environment: ["RESUMED_PASSWORD": secret])
-            #expect(try !folder.read("state/runs/\(try journals[0])").contains(secret))
+            #expect(try !LeakSearch.finds(secret, in: folder.read("state/runs/\(try journals[0])")))
             (try await folder.run(["resume"] + (try flags))).expect(
                 66, "cannot change to the directory", "start a new run")
         }

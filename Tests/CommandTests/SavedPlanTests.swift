@@ -116,7 +116,7 @@ extension Command {
                 try await client.put("\(prefix)-source/a", "db-2")
                 try await client.put("\(prefix)/a", "db-1")
                 (try await plan()).expect(0)
-                #expect(!(try folder.read("reviewed.plan")).contains("db-1"))
+                #expect(try !LeakSearch.finds("db-1", in: folder.read("reviewed.plan")))
 
                 try await client.put("\(prefix)/a", "db-3")
                 (try await run("--confirm", "put")).expect(3, "out of date: key \(prefix)/a was changed")
@@ -216,7 +216,7 @@ extension Command {
                 ["plan", "put.yaml", "--out", "reviewed.plan"] + flags,
                 environment: ["ETCDCTL_USER": "root:planted-secret"])
             planned.expect(0)
-            #expect(!(try folder.read("reviewed.plan")).contains("planted-secret"))
+            #expect(try !LeakSearch.finds("planted-secret", in: folder.read("reviewed.plan")))
         }
     }
 }

@@ -176,7 +176,7 @@ extension Command {
             resumed.expect(1, source == "lost" ? "this run sends no notifications" : "Resuming")
             #expect(hook.calls.count { $0.head.hasPrefix("POST /T0KEN ") } == (source == "lost" ? 2 : 3))
             for name in try FileManager.default.contentsOfDirectory(atPath: folder.file("state/runs")) {
-                #expect(try !folder.read("state/runs/\(name)").contains("T0KEN"))
+                #expect(try !LeakSearch.finds("T0KEN", in: folder.read("state/runs/\(name)")))
             }
         }
 
@@ -200,7 +200,7 @@ extension Command {
             (try await folder.run(["resume", "--state-dir", "state"])).expect(1, "Resuming")
             #expect(hook.calls.count { $0.head.hasPrefix("POST /T0KEN-") } == 4)
             for name in try FileManager.default.contentsOfDirectory(atPath: folder.file("state/runs")) {
-                #expect(try !folder.read("state/runs/\(name)").contains("T0KEN"))
+                #expect(try !LeakSearch.finds("T0KEN", in: folder.read("state/runs/\(name)")))
             }
         }
 
@@ -218,7 +218,7 @@ extension Command {
             let ended = try await folder.run(["validate", "user.yaml"] + reports)
             #expect(ended.code != 0 && !"\(ended)".contains("Hunter2"), "\(ended)")
             for name in folder.names where name.hasSuffix(".out") {
-                #expect(try !folder.read(name).contains("Hunter2"), "\(name)")
+                #expect(try !LeakSearch.finds("Hunter2", in: folder.read(name)), "\(name)")
             }
         }
 

@@ -22,6 +22,8 @@ package struct Session: Sendable {
     package fileprivate(set) var rehearsal: RehearsalRecord?
     /// What `resume` needs of the playbook; nil if it must not be stored, because it has a secret or is no file.
     package fileprivate(set) var copy: PlaybookCopy?
+    /// Whether the playbook has text that plans hide. It is known only if the session is for a plan.
+    package fileprivate(set) var hasHiddenText = true
     /// Says that the run uses the playbook as it was, and not as it is now; nil if there is no difference.
     package fileprivate(set) var changeWarning: String?
     /// How the operator has edited steps that can destroy something and that a resumed run still has to do.
@@ -172,6 +174,7 @@ private struct SessionOpening {
             // An input with a secret is stored nowhere.
             session.inputs.webhooks.removeAll { redactor.redact($0) != $0 }
             session.copy = copy(bytes, checked, webhooks: session.inputs.webhooks)
+            if request.isOnlyPlanned { session.hasHiddenText = checked.hasHiddenText }
             session.changeWarning = changeWarning
             if session.changeWarning != nil { session.edits = edits(of: playbook, bytes) }
             session.loginHelp = client?.loginHelp

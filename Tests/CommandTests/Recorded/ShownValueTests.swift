@@ -43,7 +43,7 @@ extension Command {
                 #expect(!all.output.contains("a-known-secret") && !all.output.contains("of-kubernetes"), "\(all)")
                 #expect(format != "markdown" || all.output.contains("````diff"))
             }
-            #expect(try !folder.read("p.plan").contains("old-l"))
+            #expect(try !LeakSearch.finds("old-l", in: folder.read("p.plan")))
             #expect(try await !run("do put key=shown/limit value=typed-value --dry-run").output.contains("typed-value"))
         }
 
@@ -52,7 +52,7 @@ extension Command {
             try folder.playbook("old", "  - {action: put, with: {key: rendered, value: made-up-4711}}")
             for format in ["text", "markdown", "html", "json"] {
                 let plan = try await run("plan old.yaml -w \(format)")
-                #expect(plan.code == 0 && !"\(plan)".contains("made-up-4711"), "\(plan)")
+                #expect(plan.code == 0 && !LeakSearch.finds("made-up-4711", in: "\(plan)"), "\(plan)")
             }
             (try await run("plan old.yaml --show-values")).expect(0, "+ made-up-4711")
         }

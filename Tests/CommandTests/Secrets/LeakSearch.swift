@@ -28,6 +28,11 @@ struct LeakSearch {
         }
     }
 
+    /// Whether a text has the whole of a value in any form. Unlike a piece, that also works for short values.
+    static func finds(_ value: String, in text: String) -> Bool {
+        forms(of: Array(value.utf8)).contains { Data(text.utf8).range(of: Data($0)) != nil }
+    }
+
     /// The secret as plain, percent-encoded, JSON-escaped, hexadecimal and base 64 text.
     private static func forms(of secret: [UInt8]) -> [[UInt8]] {
         var forms = [secret]
