@@ -702,6 +702,10 @@ extension Starter {
                     type: string
                     default: ""
                     description: A snapshot, a directory of snapshots, or a continuous backup. By default, the surviving disks.
+                  from_member:
+                    type: string
+                    default: ""
+                    description: The member whose disk is the source, if the disks have different histories.
                   at:
                     type: string
                     default: ""
@@ -739,6 +743,7 @@ extension Starter {
                     action: rebuild
                     with:
                       from: ${{ inputs.from }}
+                      from-member: ${{ inputs.from_member }}
                       at: ${{ inputs.at }}
                       gone: ${{ inputs.gone }}
                       initial-cluster: ${{ inputs.initial_cluster }}

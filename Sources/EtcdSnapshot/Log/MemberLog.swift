@@ -15,6 +15,8 @@ package struct MemberLog: Sendable, Hashable {
     /// The raft term and index of the last entry in the data; 0 for a term that is unknown.
     package var lastTerm: UInt64 = 0
     package var lastIndex: UInt64 = 0
+    /// The index up to which this member knew that a quorum has the entries.
+    package var committed: UInt64 = 0
     /// What can be missing, and what to do about it.
     package var notes: [String] = []
 
@@ -34,6 +36,7 @@ package struct MemberLog: Sendable, Hashable {
         }
         var found = MemberLog(isFound: true)
         found.note(log.end)
+        found.committed = max(index, log.committed)
         (found.lastTerm, found.lastIndex) = (log.entries.isEmpty ? log.lastTerm : 0, index)
         guard let first = log.entries.first else { return (none, found) }
         guard first.index == index + 1, let replay = try LogReplay(log.entries, on: database) else {

@@ -45,7 +45,7 @@ struct RaftLog {
     /// The entry that was read last, also if it is not kept.
     private var previous: (index: UInt64, term: UInt64) = (0, 0)
     /// The index of the newest snapshot.
-    private var snapshot: UInt64 = 0
+    private(set) var snapshot: UInt64 = 0
 
     /// Reads a log.
     ///

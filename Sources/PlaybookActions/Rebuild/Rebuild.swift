@@ -52,6 +52,9 @@ struct Rebuild: Action {
         "A snapshot, a directory of snapshots, or a continuous backup; by default the surviving disks.",
         isPath: true, mayBeObject: true)
     var from: String?
+    @Argument(
+        "The member whose disk is the source; by default the newest. Required if the disks have different histories.")
+    var fromMember = ""
     @Argument("Of a continuous backup, the state at this time, as 2026-12-24T02:15:00Z.") var at = ""
     @Argument("For a continuous backup: the revision to restore.", in: 1...Int64.max) var revision: Int64?
     @ArgumentGroup var backup: OldBackupArguments
@@ -87,6 +90,10 @@ struct Rebuild: Action {
                 FieldProblem(
                     "from", "the arguments go-back, at and revision require a backup",
                     help: "specify a backup with the argument from"))
+        }
+        if source != nil, !fromMember.isEmpty {
+            problems.append(
+                FieldProblem("from-member", "from and from-member are two sources", help: "remove one of them"))
         }
         if !at.isEmpty, revision != nil || Timestamp(reading: at) == nil {
             problems.append(
@@ -135,7 +142,8 @@ struct Rebuild: Action {
         guard earlier == nil else { return seen }
         seen.layout = try RebuildLayout(self, view, listed, cluster)
         if seen.serves { seen.notes.append("saves the current state to before-rebuild-STAMP.db first") }
-        seen.notes += seen.layout.notes(fromDisks: source == nil) + cluster.notesOnProgram(of: command.words)
+        seen.notes +=
+            seen.layout.notes(fromDisks: source == nil, of: fromMember) + cluster.notesOnProgram(of: command.words)
         return seen
     }
 
@@ -171,7 +179,7 @@ struct Rebuild: Action {
     func predict(_ seen: Observation) throws(StepFailure) -> Prediction<Outputs> {
         let phases: [RebuildWork.Phase] = source == nil ? [.stop, .send, .install] : [.send, .stop, .install]
         var effects = phases.flatMap(seen.layout.effects)
-        for index in effects.indices { effects[index].contents.facts = seen.source + [seen.script.text] }
+        for index in effects.indices { effects[index].contents.facts = seen.source + [seen.script.identity] }
         return Prediction(effects: effects, notes: seen.notes)
     }
 

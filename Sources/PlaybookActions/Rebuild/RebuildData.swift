@@ -69,33 +69,23 @@ struct FetchedDisk: Sendable {
     let backup: OpenedBackup
     let summary: DatabaseSummary
     let log: MemberLog?
-    let cluster: UInt64?
-    private let folder: ScratchFolder
+    let owner: LogOwner?
+    let folder: ScratchFolder
 
     /// Checks every page of the copy.
     init(_ name: String, _ folder: ScratchFolder) async throws(BackupProblem) {
         (self.name, self.folder) = (name, folder)
         backup = OpenedBackup(LocalBackup(path: folder.path), name: "the data of \(name)")
-        (summary, log, cluster) = try await backup.read(damage: .checkedByWork) { database throws(SnapshotError) in
+        (summary, log, owner) = try await backup.read(damage: .checkedByWork) { database throws(SnapshotError) in
             (
                 try database.summarize(), database.log,
-                try LogOwner(folder: folder.path + "/wal")?.cluster
+                try LogOwner(folder: folder.path + "/wal")
             )
         }
     }
 
     /// Whether etcd can start with it.
     var isIntact: Bool { log?.isFound == true && log?.damage == nil }
-
-    /// Raft's rule, because a deposed leader can have more entries than its successor, but none that were acknowledged.
-    func isOlder(than other: FetchedDisk) -> Bool {
-        guard cluster == other.cluster, isIntact, other.isIntact, let log, let otherLog = other.log else {
-            return summary.revision < other.summary.revision
-        }
-        if log.lastIndex < other.summary.consistentIndex { return true }
-        if otherLog.lastIndex < summary.consistentIndex { return false }
-        return (log.lastTerm, log.lastIndex) < (otherLog.lastTerm, otherLog.lastIndex)
-    }
 
     /// Stores the files that `hosts/steps.sh` sends. If they end early, the exit code of the command says why.
     static func receive(from pipes: ChildProcess, into folder: String) async throws {

@@ -128,10 +128,14 @@ struct RebuildLayout: Sendable {
     }
 
     /// What a plan says about the hosts.
-    func notes(fromDisks: Bool) -> [String] {
+    ///
+    /// - Parameter member: the member whose disk the operator has chosen; empty for the newest disk.
+    func notes(fromDisks: Bool, of member: String) -> [String] {
         let names = { (hosts: [RebuildHost]) in hosts.map(\.name).joined(separator: ", ") }
         var notes: [String] = []
-        if fromDisks {
+        if !member.isEmpty {
+            notes += ["source: the data on the disk of \(member)", "will be lost: writes that \(member) does not have"]
+        } else if fromDisks {
             let revision = responding.values.max().map { ", at least revision \($0)" } ?? ""
             notes += [
                 "source: the newest data on the disks of \(names(hosts)), up to the moment they stop\(revision)",

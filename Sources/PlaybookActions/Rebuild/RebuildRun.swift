@@ -49,10 +49,10 @@ struct RebuildRun: Sendable {
         guard let backup = seen.backup else {
             try await perform(.stop, seen.layout, seen.script)
             let disks = try await fetch(zip(seen.layout.hosts, checks).filter { $1.size > 0 }.map(\.0))
-            guard let newest = disks.max(by: { $0.isOlder(than: $1) }) else { throw .noDisk }
+            let source = try await SurvivingDisks(disks).source(named: step.fromMember)
             let all = disks.map { "\($0.name) has revision \($0.summary.revision)" }.joined(separator: ", ")
-            performer.note("uses the data of \(newest.name): \(all)")
-            return try await send(newest.backup, checks)
+            performer.note("uses the data of \(source.name): \(all)")
+            return try await send(source.backup, checks)
         }
         let proof = try await send(backup, checks)
         if seen.serves { try await saveCurrentState() }
@@ -191,8 +191,7 @@ extension RebuildRun {
             try expectRoom(for: largest, checks, isStopped: false)
             try expectRoomHere(for: checks.map(\.size).reduce(largest, +))
         }
-        let disks = seen.serves ? [] : try await expectNoRepair(checks)
-        if seen.backup == nil, disks.isEmpty { try await expectUsableDisk(checks) }
+        if !seen.serves { try await expectNoRepair(checks) }
         return checks
     }
 
@@ -226,25 +225,18 @@ extension RebuildRun {
         }
     }
 
-    /// A member that still responds may have its data only in memory, so none is stopped before one disk was read.
-    private func expectUsableDisk(_ checks: [RebuildHost.Reply]) async throws(StepFailure) {
-        for (host, check) in zip(seen.layout.hosts, checks) where check.size > 0 {
-            if try await !fetch([host]).isEmpty { return }
-        }
-        throw .noDisk
-    }
-
-    /// Refuses if the old cluster can work again without a loss of data.
-    ///
-    /// - Returns: the usable disks that it has read for that.
-    private func expectNoRepair(_ checks: [RebuildHost.Reply]) async throws(StepFailure) -> [FetchedDisk] {
+    /// Refuses if the old cluster can work again without a loss of data, or if the disks do not give one source.
+    private func expectNoRepair(_ checks: [RebuildHost.Reply]) async throws(StepFailure) {
         var layout = seen.layout
         let stored = zip(layout.hosts, checks).filter { $1.size > 0 }
-        var disks: [FetchedDisk]?
+        var surviving: SurvivingDisks?
+        func read() async throws(StepFailure) -> SurvivingDisks {
+            let found = if let surviving { surviving } else { try await SurvivingDisks(fetch(stored.map(\.0))) }
+            surviving = found
+            return found
+        }
         if layout.voters == nil {
-            disks = try await fetch(stored.map(\.0))
-            guard let newest = disks?.max(by: { $0.isOlder(than: $1) }) else { throw .noDisk }
-            layout.voters = newest.summary.members.filter(\.mayVote)
+            layout.voters = try await read().source(named: step.fromMember).summary.members.filter(\.mayVote)
             try layout.expectAllKnown()
         }
         let quorum = (layout.voters?.count ?? 0) / 2 + 1
@@ -254,11 +246,18 @@ extension RebuildRun {
             if try await performer.reader.viewIfReachable(peers: false)?.hasQuorum == true { throw .stillServes }
             if !step.evenIfRepairable { throw .onlyCutOff(running) }
         }
-        guard old.count >= quorum, !step.goBack, !step.evenIfRepairable else { return disks ?? [] }
-        let stopped = old.filter { !$1.isRunning }.map(\.0)
-        let read = if let disks { disks } else { try await fetch(stopped) }
-        let intact = stopped.map(\.name).filter { name in read.contains { $0.name == name && $0.isIntact } }
-        guard running.count + intact.count >= quorum else { return read }
+        // A member that still responds may have its data only in memory, so none is stopped before there is a source.
+        if seen.backup == nil { _ = try await read().source(named: step.fromMember) }
+        guard old.count >= quorum, !step.goBack, !step.evenIfRepairable else { return }
+        let found = try await read()
+        let stopped = old.filter { !$1.isRunning }.map(\.0.name)
+        let intact = stopped.filter { name in found.disks.contains { $0.name == name && $0.isIntact } }
+        guard running.count(where: { !found.blank.contains($0) }) + intact.count >= quorum else { return }
+        if found.diverge {
+            guard seen.backup != nil else { return }
+            throw found.refusal(
+                "To rebuild from a disk, set from-member instead of from. To use the backup anyway, set go-back=true")
+        }
         throw .noRebuild(
             "a majority of the members has intact data, so a rebuild is not needed",
             help: """
@@ -293,9 +292,4 @@ extension RebuildRun {
 
 extension RebuildHost {
     fileprivate func isOld(in layout: RebuildLayout) -> Bool { layout.voters?.contains(where: isHost) == true }
-}
-
-extension StepFailure {
-    fileprivate static let noDisk = noRebuild(
-        "no host has usable data", help: "specify a backup with the argument from")
 }

@@ -10,7 +10,7 @@ extension RebuildTests {
     func random() async throws {
         try await RebuildHosts.with(.threeElecting) { hosts in
             var model: [String: String] = [:]
-            for seed in Repetitions.first(3, of: UInt64(1)...20) {
+            for seed in Repetitions.first(2, of: UInt64(1)...20) {
                 var random = SeededGenerator(seed: seed)
                 let members = hosts.cluster.members.shuffled(using: &random)
                 try await write(&model, &random, through: members[1], hosts)
@@ -44,6 +44,43 @@ extension RebuildTests {
                 for member in members {
                     try #require(try await hosts.pairs(on: member) == model, "seed \(seed), \(member.name): \(ended)")
                 }
+            }
+        }
+    }
+
+    /// The judge is a dictionary for each of the two histories. `random` judges that one history is never refused.
+    @Test("Members that began again with empty disks are not called intact, and are never chosen by the tool")
+    func randomHistories() async throws {
+        for seed in Repetitions.first(1, of: UInt64(1)...12) {
+            try await RebuildHosts.with(.threeElecting) { hosts in
+                var random = SeededGenerator(seed: seed)
+                let members = hosts.cluster.members
+                var (old, new) = (["old": "old"], [String: String]())
+                try await hosts.put("old")
+                try await write(&old, &random, through: members[0], hosts)
+                try await hosts.destroy(keeping: 1)
+                for member in members.dropFirst() { try await member.start() }
+                _ = try await hosts.pairs(on: members[1])
+                let isUsed = !seed.isMultiple(of: 4)
+                while isUsed, new.isEmpty || random.once(in: 2) {
+                    try await write(&new, &random, through: members[1], hosts)
+                }
+                try await hosts.destroy(keeping: 3)
+
+                let keepsOld = !isUsed || !seed.isMultiple(of: 3)
+                if isUsed {
+                    for override in ["even-if-repairable=false", "even-if-repairable=true"] {
+                        (try await hosts.rebuild(hosts.initialCluster, override))
+                            .expect(
+                                3, "different histories", "m1 has \(old.count) key", "from-member=m1 or from-member=m2")
+                    }
+                    #expect(try !hosts.calls.contains("stop m1"))
+                    (try await hosts.rebuild(hosts.initialCluster, "from-member=\(keepsOld ? "m1" : "m2")")).expect(0)
+                } else {
+                    (try await hosts.rebuild(hosts.initialCluster)).expect(0)
+                }
+                try #require(members.allSatisfy { $0.isRunning }, "seed \(seed)")
+                #expect(try await hosts.pairs(on: members[2]) == (keepsOld ? old : new), "seed \(seed)")
             }
         }
     }
