@@ -33,7 +33,7 @@ package struct DiagnoseJob: Sendable {
         try await SessionFailure.ofStep { () async throws(StepFailure) in
             var unchecked: [String] = []
             var past: DiagnosisRecord?
-            let local = try await localMember(&past, &unchecked)
+            var local = try await localMember(&past, &unchecked)
             // An address on loopback may be a port that is forwarded to another cluster.
             let isAmongEndpoints = client.endpoints.contains { endpoint in
                 local?.serves(endpoint) == true && !endpoint.host.hasPrefix("127.")
@@ -43,6 +43,7 @@ package struct DiagnoseJob: Sendable {
             let (view, failure) = try await look(client, isNamed ? local : nil)
             let isOwn = isNamed || view.map { local?.isListed(in: $0) == true } == true
             if !isOwn, logs.isEmpty { past = nil }
+            if isOwn, let view { await local?.compare(with: view, client) }
             guard let local, isOwn, case let findings = local.findings(in: view), !findings.isEmpty else {
                 guard let view else { throw failure ?? StepFailure(.unreachable, "no member responds") }
                 var record = try await observe(client, view)

@@ -134,11 +134,20 @@ struct LocalMemberTests {
     }
 
     @Test(
-        "Data is kept if the endpoints may be those of the wrong cluster",
-        arguments: [("m3", 3, true), ("m3", 5, false), (nil, 1, false)])
-    func otherCluster(listed: String?, known: Int, isMoved: Bool) throws {
-        let finding = try Self.finding(log: LogOwner(member: 3, cluster: 8), listed: listed) { $0.knownMembers = known }
+        "The data of another cluster is given up only if it never had a key, and the endpoints list the member",
+        arguments: [("m3", 1, true), ("m3", 2, false), ("m3", nil, false), (nil, 1, false)] as [(String?, Int64?, Bool)]
+    )
+    func otherCluster(listed: String?, revision: Int64?, isMoved: Bool) throws {
+        let finding = try Self.finding(log: LogOwner(member: 3, cluster: 8), listed: listed) { member in
+            (member.knownMembers, member.stored) = (1, revision.map { (Int($0) - 1, $0) })
+        }
         #expect(finding?.cause == .ownCluster && finding?.now.contains("aside") == isMoved)
+    }
+
+    @Test("Data with a revision that the cluster has not reached is kept, also under the same cluster ID")
+    func emptiedOthers() throws {
+        let finding = try Self.finding(log: LogOwner(member: 4, cluster: 9), listed: "") { $0.stored = (9, 1 << 40) }
+        #expect(finding?.now.contains("aside") == false && finding?.now.contains("from-member=m3") == true)
     }
 
     @Test("A healthy member gets no finding about its start")

@@ -121,19 +121,15 @@ extension LocalMember {
             when a member joins an existing cluster, never start it with --initial-cluster-state new, or with old data
             """
         guard log.cluster == view.id else {
-            // The endpoints may be those of the stray member, or of an unrelated cluster.
-            let isStray = byURL != nil && view.members.count >= max(knownMembers, settings.initialCluster.count)
-            let doubt =
-                """
-                keep \(settings.dataFolder) as it is: the cluster at the endpoints may be the wrong one. Check the \
-                endpoints, and compare the members and revisions of the data directory and of that cluster with \
-                etcd-playbook snapshot status and health
-                """
+            // Neither the larger member list nor the quorum says which of the two has the data that clients need.
+            let hasNothing = stored?.revision ?? .max <= 1 && byURL != nil
             return finding(
                 .ownCluster, "the data directory of \(name) belongs to a different cluster than the endpoints do",
-                "It has the cluster ID \(String(log.cluster, radix: 16)), and may hold writes of clients. The endpoints have "
-                    + "\(String(view.id, radix: 16)), with \(HumanValue.count(view.members.count, "member")).",
-                now: isStray ? moveAside(view, then: join(view, byURL)) : doubt, later: later)
+                "It has the cluster ID \(String(log.cluster, radix: 16)), with "
+                    + "\(Self.content(stored?.keys, stored?.revision)). The endpoints have \(String(view.id, radix: 16)), "
+                    + "with \(HumanValue.count(view.members.count, "member")), and "
+                    + "\(Self.content(keysOfCluster.map { Int($0) }, view.revision)).",
+                now: hasNothing ? moveAside(view, then: join(view, byURL)) : choice, later: later)
         }
         guard let own = view.member(log.member) else {
             let id = String(log.member, radix: 16)
@@ -221,7 +217,25 @@ extension LocalMember {
 
     /// Data is given up only while the others have a quorum.
     func moveAside(_ view: ClusterView?, then next: String) -> String {
-        withQuorum(view, "stop etcd, and move \(settings.dataFolder) aside. Then \(next)")
+        // Members that were emptied together form a quorum with the old cluster ID.
+        if let view, view.hasQuorum, let stored, stored.revision > max(view.revision, 1) {
+            return "\(name) has revision \(stored.revision), which the cluster has not reached, so \(choice)"
+        }
+        return withQuorum(view, "stop etcd, and move \(settings.dataFolder) aside. Then \(next)")
+    }
+
+    private var choice: String {
+        """
+        keep \(settings.dataFolder) as it is: it may have the only copy of your data. Check the endpoints, and compare the \
+        keys of both sides with etcd-playbook diff \(CommandWords.quoted(settings.dataFolder)). If \(name) has the right \
+        data, stop etcd on all hosts, and use the action rebuild with from-member=\(CommandWords.quoted(name)). If the \
+        endpoints have the right data, stop \(name), rename its data directory, and diagnose again
+        """
+    }
+
+    private static func content(_ keys: Int?, _ revision: Int64?) -> String {
+        (keys.map { HumanValue.count($0, "key") } ?? "an unknown number of keys")
+            + (revision.map { " at revision \($0)" } ?? "")
     }
 
     private func withQuorum(_ view: ClusterView?, _ cure: String) -> String {

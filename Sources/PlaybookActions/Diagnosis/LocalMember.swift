@@ -1,4 +1,4 @@
-import ClusterObservation
+package import ClusterObservation
 package import EtcdClient
 import EtcdSnapshot
 import Glibc
@@ -25,6 +25,10 @@ package struct LocalMember: Sendable {
     var hasFolder = true
     /// How many members its database knows; 0 if it was not read.
     var knownMembers = 0
+    /// What its database has; nil if it was not read.
+    var stored: (keys: Int, revision: Int64)?
+    /// How many keys the cluster at the endpoints has; nil if they were not counted.
+    var keysOfCluster: Int64?
     /// Another process that has locked the database.
     var locker: HostProcess?
     var log: LogOwner?
@@ -79,6 +83,20 @@ package struct LocalMember: Sendable {
             await member.readFlags()
         }
         return member
+    }
+
+    /// If its data is of another cluster than the client's, reads how much each of the two has.
+    ///
+    /// The finding names what could not be read: the user may lack the permission, and a running member may be writing.
+    package mutating func compare(with view: ClusterView, _ client: EtcdClient) async {
+        guard let log, log.cluster != view.id else { return }
+        var request = GetRequest(.prefix(""))
+        request.countOnly = true
+        if let found = try? await client.get(request), found.header.clusterID == view.id { keysOfCluster = found.count }
+        guard stored == nil else { return }
+        let summary = await BlockingThread.run { [settings] in try? EtcdDatabase(path: settings.dataFolder).summarize()
+        }
+        stored = summary.map { ($0.keys, $0.revision) }
     }
 
     /// Whether this member would respond at an endpoint.
@@ -138,7 +156,9 @@ package struct LocalMember: Sendable {
             damage = log.damage
             guard isRegularFile(settings.database) else { return damage = "\(settings.database) is missing" }
             let database = try EtcdDatabase(path: settings.dataFolder)
-            let members = try database.verify().summary.members
+            let summary = try database.verify().summary
+            let members = summary.members
+            stored = (summary.keys, summary.revision)
             damage = damage ?? database.log?.damage
             knownMembers = members.count
             others = members.filter { $0.id != log.member }.flatMap(\.clientURLs) + others
