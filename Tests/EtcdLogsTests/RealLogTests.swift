@@ -5,7 +5,8 @@ import PlaybookRecord
 import SystemTools
 import Testing
 
-/// The files are the journals of three test hosts, one after the other, from the trials in `Tests/Diagnosis`.
+/// The files are the journals of three test hosts, one after the other, from the trials in `Tests/Diagnosis`. Those
+/// with a version in their name are the log of one member.
 @Suite("Logs of real servers")
 struct RealLogTests {
     static func path(_ name: String) -> String {
@@ -38,6 +39,11 @@ struct RealLogTests {
         #expect(record.findings.allSatisfy { $0.evidence?.line.isEmpty == false })
         // A log alone proves neither the member list nor a quorum.
         #expect(!record.findings.contains { $0.now.contains(/aside|replace-member|member-remove/) })
+    }
+
+    @Test("A full database is found although no line names the alarm", arguments: ["3.6", "3.7"])
+    func quota(version: String) throws {
+        #expect(try Self.read(Self.path("quota-\(version)")).problems.map(\.cause).contains(.quota))
     }
 
     @Test("The timeline has the cause, then the election, then the end")

@@ -47,6 +47,9 @@ extension Stretch {
         } else if message.hasPrefix("message exceeded backend quota") {
             // Since 3.6, an alarm has no line of its own.
             add(.noSpace(id))
+        } else if message.hasPrefix("failed to apply request"), line.error.hasPrefix("etcdserver: no space") {
+            // If the quota is reached before a request is applied, these rejections are the only lines about it.
+            add(.noSpace(nil))
         } else if message.hasPrefix("Detected compaction hash mismatch") || message.hasPrefix("found hash mismatch") {
             add(.corrupt(nil))
         } else if message.hasPrefix("db file is flocked") || message.hasPrefix("another etcd process is using") {
