@@ -45,7 +45,9 @@ extension Command {
         @Test("check-upgrade finds variables that the next release ignores, and says whose it cannot see")
         func upgrade() async throws {
             let member = cluster.members[0]
-            let next = "\(EtcdRelease.v35.version)".hasPrefix("3.4") ? "3.5" : "3.7"
+            let (next, removed) =
+                EtcdRelease.v35.version < "3.7"
+                ? ("3.7", "--experimental-backend-bbolt-freelist-type=map") : ("3.8", "--max-snapshots=3")
             try await folder.run("check-upgrade", "--to", next, environment: environment).expectWords(
                 "not checked: the ETCD_ variables and configuration files of \(member.name)")
             try folder.write(
@@ -53,9 +55,10 @@ extension Command {
                 ETCD_NAME=\(member.name)
                 ETCD_INITIAL_ADVERTISE_PEER_URLS=\(member.peerURL)
                 ETCD_EXPERIMENTAL_BACKEND_BBOLT_FREELIST_TYPE=map
+                ETCD_MAX_SNAPSHOTS=3
                 """, to: "etc/default/etcd")
             try await folder.run("check-upgrade", "--to", next, environment: environment).expectWords(
-                "no longer has these settings", "--experimental-backend-bbolt-freelist-type=map")
+                "no longer has these settings", removed)
         }
 
         @Test("A run of the packaged service is resumed with its user, its variables and its cluster")

@@ -115,6 +115,7 @@ extension TargetRelease {
             "proxy-read-timeout", "proxy-refresh-interval", "proxy-write-timeout",
         ],
         "3.7": ["discovery", "discovery-proxy"],
+        "3.8": ["max-snapshots", "v2-deprecation"],
     ]
 
     /// The feature gates that replace flags.

@@ -43,7 +43,7 @@ extension UpgradeFacts {
 
     private var unknownRelease: UpgradeFinding {
         warning(
-            "this version of etcd-playbook does not know etcd \(target.line), so it may miss blockers",
+            "this version of etcd-playbook does not know etcd \(target.line) as it was released, so it may miss blockers",
             "read etcd's upgrade guide for \(target.line), or use a newer version of etcd-playbook")
     }
 

@@ -171,6 +171,8 @@ struct UpgradeFindingsTests {
             ),
             ("3.5.30", "3.6", ["--enable-v2"], "remove them"), ("3.4.23", "3.5", ["--debug"], "remove them"),
             ("3.5.30", "3.6", ["--experimental-initial-corrupt-check=true"], nil), ("3.7.1", "3.7", ["--proxy"], nil),
+            ("3.7.1", "3.8", ["--max-snapshots=5"], "remove them"), ("3.6.14", "3.7", ["--max-snapshots=5"], nil),
+            ("3.7.1", "3.8", ["--v2-deprecation=gone"], "remove them"), ("3.7.1", "3.8", ["--max-wals=5"], nil),
         ])
     func flags(from: String, target: String, arguments: [String], cure: String?) throws {
         let found = try Self.facts(from, from, from, to: target) {
