@@ -295,6 +295,22 @@ if Context.environment["ETCD_PLAYBOOK_BENCHMARKS"] != nil {
             name: "EtcdBenchmark", dependencies: ["EtcdClient", "EtcdRecipes"], path: "Benchmarks/EtcdBenchmark"))
 }
 
+// So are the fuzzers, which scripts/fuzz.sh builds with libFuzzer's coverage.
+if Context.environment["ETCD_PLAYBOOK_FUZZERS"] != nil {
+    let fuzzers: KeyValuePairs<String, [Target.Dependency]> = [
+        "FuzzYAML": ["PlaybookReports"], "FuzzExpressions": ["PlaybookLanguage"], "FuzzValues": ["PlaybookLanguage"],
+        "FuzzSnapshot": ["EtcdSnapshot"], "FuzzSegment": ["EtcdSnapshot"], "FuzzAge": ["BackupPlaces"],
+        "FuzzXML": ["ObjectStorage"], "FuzzAWSSettings": ["ObjectStorage"], "FuzzLogs": ["EtcdLogs"],
+        "FuzzUnits": ["PlaybookEngine"],
+    ]
+    package.targets.append(.systemLibrary(name: "CLibFuzzer", path: "Fuzzing/CLibFuzzer"))
+    package.targets.append(.target(name: "Driver", dependencies: ["CLibFuzzer"], path: "Fuzzing/Driver"))
+    for (name, tested) in fuzzers {
+        package.targets.append(
+            .executableTarget(name: name, dependencies: ["Driver"] + tested, path: "Fuzzing/\(name)"))
+    }
+}
+
 // Stated once, for every target of ours.
 let everywhere: [SwiftSetting] = [
     .enableUpcomingFeature("ExistentialAny"),  // `any` is written where a call is dynamic

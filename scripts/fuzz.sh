@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
 # Builds the programs of Fuzzing and runs each of them on one core. What was interesting is kept in
-# Fuzzing/.build/corpus; an input that crashes, hangs or takes much memory is written to the current folder, and
+# .build/corpus; an input that crashes, hangs or takes much memory is written to the current folder, and
 # becomes a test.
 #
 #   scripts/fuzz.sh                 ten minutes each
 #   scripts/fuzz.sh 60 FuzzValues   a minute of one
+#   scripts/fuzz.sh --brief         ten seconds each, without optimisation, which builds much faster
 #
 # Servers is no program of Fuzzing but a test: it makes calls to servers that answer anything at all, and prints the seed
 # of each before it does.
@@ -13,9 +14,15 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 seconds=${1:-600}
 shift || true
+# gold, the linker taken otherwise, cannot read what libFuzzer brings.
+flags=(-c release --disable-index-store -Xswiftc -sanitize=fuzzer -Xswiftc -use-ld=lld)
+scratch=.build/fuzz
+if [ "$seconds" = --brief ]; then
+    seconds=10 scratch=.build/fuzz-brief
+    flags+=(-debug-info-format none -Xswiftc -Onone -Xswiftc -no-emit-module-separately-wmo)
+fi
 targets=("$@")
-[ "${#targets[@]}" -gt 0 ] ||
-    targets=(FuzzYAML FuzzExpressions FuzzValues FuzzSnapshot FuzzSegment FuzzAge FuzzXML FuzzAWSSettings Servers)
+[ "${#targets[@]}" -gt 0 ] || mapfile -t targets < <(basename -a Fuzzing/Fuzz* Servers)
 
 # What people write is what to start from.
 seeds() {
@@ -47,9 +54,21 @@ head = struct.pack("<10QBI", 1, 2, 2, 1, 1000, 2, 0, 0, 0, 1, 17, 9) + struct.pa
 sys.stdout.buffer.write(b"etcdlog2" + head + bytes([10, 1, 107, 16, 2, 24, 2, 32, 1]))' >"$2/content"
         ;;
     FuzzAge)
-        cp Tests/StoredFiles/age.key Tests/StoredFiles/*/*.age "$2/"
-        printf '%s\n' '-----BEGIN AGE ENCRYPTED FILE-----' "$(base64 -w 64 Tests/StoredFiles/*/*.age)" \
+        cp Tests/StoredFiles/age.key Tests/StoredFiles/version-3/*.age "$2/"
+        printf '%s\n' '-----BEGIN AGE ENCRYPTED FILE-----' "$(base64 -w 64 Tests/StoredFiles/version-3/*.age)" \
             '-----END AGE ENCRYPTED FILE-----' >"$2/armored"
+        ;;
+    FuzzLogs)
+        local log
+        for log in Tests/EtcdLogsTests/Logs/*.gz; do gzip -dc "$log" | split -C 4000 - "$2/${log##*/}-"; done
+        ;;
+    FuzzUnits)
+        printf '%b\n' '[Service]' 'Environment="A=b c" ETCD_NAME=%H' 'EnvironmentFile=-/env' 'UnsetEnvironment=A' \
+            'ExecStart=-/usr/bin/etcd --data-dir /d/${NAME} \\' ' $FLAGS --election-timeout=10' \
+            '\0NAME=m1' "FLAGS='--initial-cluster a=http://a:1,b=http://b:1'" >"$2/unit"
+        printf '%b\n' 'ExecStart=etcd --config-file /env' '\0data-dir: /d' 'peer-transport-security: {key-file: /k}' >"$2/file"
+        printf '%s\n' 'spec: {volumes: [{name: d, hostPath: {path: /h}}], containers: [{image: "etcd:3.6.1",' \
+            ' command: [etcd, --data-dir=/d], volumeMounts: [{name: d, mountPath: /d}]}]}' >"$2/pod"
         ;;
     FuzzXML)
         printf '%s' '<Contents><Key>a%2F+&amp;&#x41;&#66;</Key><Size>1</Size><LastModified>2026</LastModified></Contents>' \
@@ -70,12 +89,11 @@ for target in "${targets[@]}"; do
             scripts/test.sh --filter 'GarbageServerTests/manyMixtures'
         continue
     fi
-    # gold, the linker taken otherwise, cannot read what libFuzzer brings.
-    swift build --package-path Fuzzing -c release --product "$target" -Xswiftc -sanitize=fuzzer -Xswiftc -use-ld=lld
-    corpus=Fuzzing/.build/corpus/$target
+    ETCD_PLAYBOOK_FUZZERS=1 swift build --scratch-path "$scratch" "${flags[@]}" --product "$target"
+    corpus=.build/corpus/$target
     mkdir -p "$corpus"
     seeds "$target" "$corpus"
     echo "$target, $seconds seconds"
-    Fuzzing/.build/release/"$target" "$corpus" -max_total_time="$seconds" -timeout=10 -rss_limit_mb=1024 -max_len=4096 \
+    "$scratch/release/$target" "$corpus" -max_total_time="$seconds" -timeout=10 -rss_limit_mb=1024 -max_len=4096 \
         -artifact_prefix="$target-" -print_final_stats=1 -verbosity=0
 done
