@@ -7,6 +7,10 @@ SECONDS ?= 60
 SEED ?=
 # Which tests to run, for example: make test TEST='--filter EtcdClientTests'
 TEST ?=
+# The etcd of the server tests, as a version or a path, for example: make test ETCD=3.7
+ifeq ($(origin ETCD),command line)
+export ETCD_PLAYBOOK_TEST_ETCD = $(ETCD)
+endif
 # The parts of `make test-all` to run, for example: make test-all PARTS='long examples'
 PARTS ?=
 # The build of the demo and the tests: quick, or debug for a debugger. scripts/build.sh explains them.
@@ -38,7 +42,7 @@ help:
 	@echo 'make demo      plan and run a playbook on a temporary cluster of three etcd processes'
 	@echo 'make check     the lint, and the tests that need no server; installs nothing'
 	@echo 'make test      these tests, and those with real servers of etcd 3.5'
-	@echo '               (TEST="--filter NAME": only some; ETCD_PLAYBOOK_TEST_ETCD=PATH: with the etcd at PATH)'
+	@echo '               (TEST="--filter NAME": only some; ETCD=3.7 or ETCD=PATH: with another etcd)'
 	@echo 'make test-all  also the long tests, other releases of etcd, old jobs, the public API and the examples'
 	@echo '               (PARTS="long examples": only these parts)'
 	@echo 'make test-hosts  run the documented commands on five test hosts with systemd (needs root)'
@@ -59,7 +63,6 @@ help:
 	@echo 'make generate  write the generated files again'
 
 demo: libraries
-	@scripts/demo-etcd.sh
 	@scripts/build.sh --product etcd-playbook
 	@scripts/demo.sh
 
@@ -127,6 +130,7 @@ generate:
 	@scripts/generate.sh
 
 check-generated:
+	@scripts/install-dependencies.sh --build python3
 	@scripts/generate.sh --check
 
 # What the build needs. `sudo make install` has another PATH, and finds swift by the file.
@@ -138,7 +142,8 @@ libraries:
 # What the tests need: packages, and further releases of etcd next to the system's.
 tools: libraries
 	@scripts/install-dependencies.sh
-	@scripts/install-etcd.sh
+	@scripts/install-etcd.sh >/dev/null
+	@scripts/install-etcd.sh 3.5.1
 
 linters:
 	@scripts/install-linters.sh

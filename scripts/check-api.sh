@@ -5,13 +5,12 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-release=${1:-$(awk '/^[^#]/ { commit = $2 } END { print commit }' Tests/Releases/releases.txt)}
-commit=$(git rev-parse --verify --quiet --short=12 "$release^{commit}") ||
-    { echo "check-api: this clone has no commit $release; the check needs the whole history" >&2; exit 1; }
+sources=$(scripts/release-sources.sh "$@")
+release=$(basename "$sources")
 work=$PWD/.build/api
 build=$PWD/scripts/build.sh
 # Another compiler describes the same API differently.
-baseline=$work/$commit-$(swift --version 2>&1 | cksum | cut -d ' ' -f 1)
+baseline=$work/$release-$(swift --version 2>&1 | cksum | cut -d ' ' -f 1)
 digester=$(dirname "$(realpath "$(command -v swiftc)")")/swift-api-digester
 [ -x "$digester" ] || digester=swift-api-digester
 
@@ -58,15 +57,10 @@ dump() {
 }
 
 build_baseline() {
-    local sources=$work/release module modules
+    local module modules
     echo "Building the libraries of $release. This takes some minutes, once."
-    mkdir -p "$sources/.build"
-    find "$sources" -mindepth 1 -maxdepth 1 ! -name .build -exec rm -rf {} +
-    git archive "$commit" | tar -x -C "$sources"
-    # With today's versions of the dependencies.
-    cp Package.resolved "$sources"
     rm -rf "$baseline.part"
-    mkdir "$baseline.part"
+    mkdir -p "$baseline.part"
     modules=$(library_modules "$sources")
     for module in $modules; do
         (cd "$sources" && "$build" --target "$module" --quiet)

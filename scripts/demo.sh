@@ -10,12 +10,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 folder=${1:-.build/demo}
 command=$(realpath -e "${ETCD_PLAYBOOK:-$(scripts/build.sh --show-bin-path)/etcd-playbook}")
-etcd=${ETCD_SANDBOX_ETCD_35:-$PWD/.tools/etcd-3.5/etcd}
-if [ ! -x "$etcd" ] && ! etcd=$(command -v etcd); then
-    echo "The demo needs the program etcd. Install it, or set ETCD_SANDBOX_ETCD_35 to its path." >&2
-    exit 1
-fi
-etcd=$(realpath -e "$etcd")
+etcd=$(scripts/install-etcd.sh)
 
 mkdir -p "$folder"
 rm -f "$folder/before.db" "$folder/report.html"

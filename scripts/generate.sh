@@ -7,13 +7,23 @@
 #
 #   scripts/generate.sh           writes all of it, and the digests of what the messages were made of
 #   scripts/generate.sh --printed writes only what the command prints of itself, and needs no protoc
-#   scripts/generate.sh --check   fails where a schema or a generated file is not the one those digests were taken of
+#   scripts/generate.sh --check   fails where a schema or a generated file is not the one those digests were taken of,
+#                                 and where an embedded playbook or host script differs from its source
 set -eu
 cd "$(dirname "$0")/.."
 
 schemas=schemas/etcd
 output=Sources/EtcdProtos
 digests=$schemas/generated.sha256
+playbooks=Sources/PlaybookActions/Starter+Shipped.swift
+host_scripts=Sources/PlaybookActions/Rebuild/HostScript+Shipped.swift
+
+# expect_embedded GENERATOR FILE SOURCE
+expect_embedded() {
+    "$1" | cmp -s - "$2" && return
+    echo "$2 differs from $3. Run scripts/generate.sh --printed and commit the result." >&2
+    exit 1
+}
 
 digest_all() {
     sha256sum scripts/generate.sh "$schemas"/*.proto "$output"/*.pb.swift
@@ -21,8 +31,8 @@ digest_all() {
 
 # What the command prints of itself.
 print_all() {
-    scripts/embed-playbooks.py >Sources/PlaybookActions/Starter+Shipped.swift
-    scripts/embed-host-scripts.py >Sources/PlaybookActions/Rebuild/HostScript+Shipped.swift
+    scripts/embed-playbooks.py >"$playbooks"
+    scripts/embed-host-scripts.py >"$host_scripts"
     scripts/build.sh --product etcd-playbook
     command=$(scripts/build.sh --show-bin-path)/etcd-playbook
     "$command" schema >schemas/playbook.schema.json
@@ -41,6 +51,8 @@ if [ "${1-}" = --printed ]; then
 fi
 
 if [ "${1-}" = --check ]; then
+    expect_embedded scripts/embed-playbooks.py "$playbooks" playbooks/
+    expect_embedded scripts/embed-host-scripts.py "$host_scripts" hosts/
     if digest_all | cmp -s - "$digests"; then
         exit 0
     fi

@@ -1,16 +1,13 @@
 #!/usr/bin/env bash
 # Checks new Python files with ruff and mypy, new shell files with shellcheck, and the workflows with actionlint.
-# Python files below Tests need no mypy. The files of release 0.2.0 are older than these rules, and are exempt.
+# Python files below Tests need no mypy. The files in lint-exempt.txt are older than these rules.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-exempt=921aa1c
 PATH=$PWD/.tools/linters/bin:$PWD/.tools/actionlint/bin:$PATH
 for linter in ruff mypy shellcheck; do
     command -v "$linter" >/dev/null || { echo "lint: $linter is missing; run make dependencies" >&2; exit 1; }
 done
-old=$(git ls-tree -r --name-only "$exempt") ||
-    { echo "lint: this clone has no commit $exempt; run git fetch --unshallow" >&2; exit 1; }
 
 python=() typed=() shell=()
 while IFS= read -r file; do
@@ -22,7 +19,7 @@ while IFS= read -r file; do
             ;;
         *'.sh '* | *' #!'*[/\ ]sh | *' #!'*bash) shell+=("$file") ;;
     esac
-done < <(git ls-files --cached --others --exclude-standard | grep -vxF "$old")
+done < <(scripts/list-files.sh | grep -vxFf scripts/lint-exempt.txt)
 
 if [ "${#python[@]}" -gt 0 ]; then ruff check --quiet --no-cache --line-length 120 --select E,F,W,B,I "${python[@]}"; fi
 for file in "${typed[@]}"; do
@@ -32,7 +29,7 @@ if [ "${#shell[@]}" -gt 0 ]; then shellcheck "${shell[@]}"; fi
 echo "lint: ${#python[@]} new Python files and ${#shell[@]} new shell files are clean"
 
 if command -v actionlint >/dev/null; then
-    actionlint
+    actionlint .github/workflows/*.yaml
     echo "lint: the workflows are clean"
 else
     echo "lint: the workflows were not checked, because actionlint is not installed"

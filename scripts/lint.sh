@@ -4,12 +4,8 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-mapfile -t swift < <(git ls-files --cached --others --exclude-standard -- Package.swift 'Sources/*.swift' \
-    'Tests/*.swift' 'Benchmarks/*.swift' 'Fuzzing/*.swift' | grep -v '\.pb\.swift$')
-existing=()
-for file in "${swift[@]}"; do
-    if [ -e "$file" ]; then existing+=("$file"); fi
-done
+mapfile -t existing < <(scripts/list-files.sh -- Package.swift 'Sources/*.swift' 'Tests/*.swift' 'Benchmarks/*.swift' \
+    'Fuzzing/*.swift' | grep -v '\.pb\.swift$')
 if [ "${#existing[@]}" -lt 2 ]; then
     echo "lint: found no Swift files to check" >&2
     exit 1
@@ -35,7 +31,7 @@ fi
 
 # Phrases that readers do not search for, and do not understand at once. Generated pages are left out.
 phrases='answers? nobody|gone on with|puts out|anew|nobody can tell|is wanted here|stands above|to go over|once more|mends?'
-mapfile -t pages < <(git ls-files --cached --others --exclude-standard -- '*.md' | grep -vE '^docs/(actions|commands|diagnostics)\.md$')
+mapfile -t pages < <(scripts/list-files.sh -- '*.md' | grep -vE '^docs/(actions|commands|diagnostics)\.md$')
 mapfile -t sources < <(printf '%s\n' "${existing[@]}" | grep -v '^Tests/')
 found=0
 grep -nEwi "$phrases" "${pages[@]}" && found=1

@@ -13,6 +13,6 @@ if [ -z "${ETCD_PLAYBOOK:-}" ]; then
 fi
 if [[ $* != *.md* || $* == *patroni.md* ]]; then scripts/install-dependencies.sh patroni python3-etcd postgresql; fi
 scripts/install-dependencies.sh socat
-scripts/install-etcd.sh 3.5 >&2
-export ETCD_PLAYBOOK ETCD_SANDBOX_ETCD=${ETCD_SANDBOX_ETCD_35:-$PWD/.tools/etcd-3.5/etcd}
+ETCD_SANDBOX_ETCD=$(scripts/install-etcd.sh)
+export ETCD_PLAYBOOK ETCD_SANDBOX_ETCD
 exec python3 -B Tests/Manual/main.py "$@"

@@ -25,9 +25,7 @@ check() {
 refresh() {
     mkdir -p "$copy"
     find "$copy" -mindepth 1 -maxdepth 1 -not -name .build -exec rm -rf {} +
-    git ls-files -z --cached --others --exclude-standard | while IFS= read -r -d '' file; do
-        if [ -e "$file" ]; then printf '%s\0' "$file"; fi
-    done | tar --null --files-from=- -cf - | tar -xf - -C "$copy"
+    scripts/list-files.sh -z | tar --null --files-from=- -cf - | tar -xf - -C "$copy"
     if [ -d .tools ]; then ln -sfn "$PWD/.tools" "$copy/.tools"; fi
 }
 

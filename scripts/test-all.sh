@@ -3,12 +3,13 @@
 #
 #   scripts/test-all.sh [PART]…    by default all parts
 #
-# ETCD_PLAYBOOK_TEST_OTHERS has the paths of further etcd programs, such as 3.6 and 3.7, with spaces between them.
+# ETCD_PLAYBOOK_TEST_OTHERS has the versions or paths of etcd for the part other-etcd; by default "3.6 3.7".
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-parts=(api releases long system-etcd other-etcd examples diagnosis ways manual hosts)
-etcd=${ETCD_SANDBOX_ETCD_35:-$PWD/.tools/etcd-3.5/etcd}
+parts=(api releases long system-etcd other-etcd examples diagnosis ways manual fuzz hosts kubeadm contributor)
+etcd=$(scripts/install-etcd.sh)
+export ETCD_PLAYBOOK_TEST_SAMPLED=0
 
 run() {
     local other result=0
@@ -40,7 +41,10 @@ run() {
                     python3 -B Tests/Ways/main.py
             ;;
         manual) scripts/manual.sh ;;
+        fuzz) scripts/fuzz.sh --brief ;;
         hosts) scripts/test-hosts.sh ;;
+        kubeadm) scripts/test-hosts.sh kubeadm ;;
+        contributor) scripts/test-contributor.sh ;;
     esac
 }
 
@@ -49,20 +53,11 @@ for part in "$@"; do
     [[ " ${parts[*]} " == *" $part "* ]] || { echo "There is no part \"$part\". Choose from: ${parts[*]}" >&2; exit 2; }
 done
 
-read -ra others <<<"${ETCD_PLAYBOOK_TEST_OTHERS:-}"
-# Debian's packages of a newer etcd, next to the project.
-if [ -d ../shared/etcd ]; then
-    scripts/unpack-etcd.sh ../shared/etcd .tools/etcd-newer
-    others+=(.tools/etcd-newer/etcd)
-fi
+read -ra others <<<"${ETCD_PLAYBOOK_TEST_OTHERS:-3.6 3.7}"
 
 summary=() status=0
 for part in "$@"; do
-    if [ "$part" = other-etcd ] && [ "${#others[@]}" = 0 ]; then
-        summary+=("Part $part was left out, because ETCD_PLAYBOOK_TEST_OTHERS names no etcd")
-        continue
-    fi
-    if [ "$part" = hosts ] && [ "$(id -u)" != 0 ]; then
+    if [[ $part =~ ^(hosts|kubeadm|contributor)$ ]] && [ "$(id -u)" != 0 ]; then
         summary+=("Part $part was left out, because it needs root")
         continue
     fi

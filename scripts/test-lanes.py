@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Runs the built tests, lane by lane. scripts/test.sh builds them and calls this.
 
-It prints its progress, what failed, and one line of totals. The output of the tests and their times are in
-.build/test-logs. It fails if a test fails, hangs or was left out, and if no test was chosen.
+It prints its progress, what was skipped and why, what failed, and one line of totals. The output of the tests and
+their times are in .build/test-logs. It fails if a test fails, hangs or was left out, and if no test was chosen.
 """
 import argparse
 import collections
@@ -68,6 +68,8 @@ class Run:
         self.log = f"{LOGS}/{lane}-{name}.log"
         self.problems = []
         self.ended, self.skipped, self.failed, self.parameterized = set(), set(), set(), set()
+        # Why each test was skipped.
+        self.reasons = {}
         # For each test: how many of its cases are running, and the sum of their times without those that they waited.
         self.running = collections.Counter()
         self.seconds = collections.Counter()
@@ -105,8 +107,8 @@ class Run:
 
     def environment(self, waits):
         environment = dict(os.environ, ETCD_PLAYBOOK_TEST_LANE=self.lane, ETCD_PLAYBOOK_TEST_WAITS=waits)
-        if self.lane != "long" and not os.environ.get("ETCD_PLAYBOOK_TEST_ETCD"):
-            environment["ETCD_PLAYBOOK_TEST_SAMPLED"] = "1"
+        if self.lane != "long":
+            environment.setdefault("ETCD_PLAYBOOK_TEST_SAMPLED", "1")
         if self.name == "libraries":
             environment["ETCD_PLAYBOOK_TEST_SLOTS"] = str(len(os.sched_getaffinity(0)))
         if self.lane == "unit":
@@ -127,7 +129,11 @@ class Run:
                 print(f"FAILED: {test}", flush=True)
             self.failed.add(test)
         elif kind == "testSkipped":
-            self.skipped.update(each for each in self.tests if f"{each}/".startswith(f"{test}/"))
+            reason = payload["messages"][0]["text"].partition(" skipped: ")[2].strip('"')
+            if not reason:
+                self.problems.append(f"{test} was skipped without a reason. Add a comment to its condition.")
+            self.reasons.update((each, reason) for each in self.tests if f"{each}/".startswith(f"{test}/"))
+            self.skipped.update(self.reasons)
         elif kind == "testEnded":
             self.ended.add(test)
         start, end = ("testCaseStarted", "testCaseEnded") if test in self.parameterized else ("testStarted", "testEnded")
@@ -228,6 +234,9 @@ def report(runs, seconds):
     times = [(run.seconds[test], test) for run in runs for test in run.tests & run.ended]
     with open(f"{LOGS}/times.txt", "w") as file:
         file.writelines(f"{spent:7.1f} s  {test}\n" for spent, test in sorted(times, reverse=True))
+    reasons = {test: reason for run in runs for test, reason in run.reasons.items()}
+    for reason in sorted(set(reasons.values())):
+        print(listed(f"Skipped, because {reason}:", sorted(test for test in reasons if reasons[test] == reason)))
     problems = [problem for run in runs for problem in run.problems]
     if problems:
         print("\nWhat failed:", *problems[:60], sep="\n")

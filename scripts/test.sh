@@ -3,23 +3,38 @@
 #
 #   scripts/test.sh [unit] [servers] [long] [--list] [--filter REGEX] [--skip REGEX] [--repetitions COUNT]
 #
-# Without a lane it runs all three. Servers are etcd 3.5 (scripts/install-etcd.sh), or the etcd at the path in
-# ETCD_PLAYBOOK_TEST_ETCD, with etcdctl next to it. If that is 3.4, tests that need a newer release too still get 3.5.
+# Without a lane it runs all three. Servers are the etcd of scripts/install-etcd.sh, unless ETCD_PLAYBOOK_TEST_ETCD has a
+# version such as 3.7, or the path of an etcd with etcdctl next to it. If that is 3.4, tests that need a newer release
+# too still get 3.5.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
+choose_etcd() {
+    local etcd version
+    case "${ETCD_PLAYBOOK_TEST_ETCD:-}" in
+        '') etcd=$(scripts/install-etcd.sh) ;;
+        */* | etcd) etcd=$(realpath -e "$ETCD_PLAYBOOK_TEST_ETCD") ;;
+        *) etcd=$(scripts/download-etcd.sh "$ETCD_PLAYBOOK_TEST_ETCD") ;;
+    esac
+    # Without it, etcd 3.4 does not even print its version there.
+    if [ "$(uname -m)" = aarch64 ]; then export ETCD_UNSUPPORTED_ARCH=arm64; fi
+    version=$("$etcd" --version | sed -n 's/^etcd Version: //p')
+    echo "The servers are etcd $version." >&2
+    if [[ $version == 3.4.* && -n ${ETCD_PLAYBOOK_TEST_ETCD:-} ]]; then
+        ETCD_SANDBOX_ETCD_35=$(scripts/install-etcd.sh)
+    else
+        ETCD_SANDBOX_ETCD_35=$etcd
+    fi
+    export ETCD_SANDBOX_ETCD=$etcd ETCD_SANDBOX_ETCD_35
+    # For the documented commands that call etcd or etcdctl.
+    PATH=$(dirname "$etcd"):$PATH
+}
+
+# The unit lane alone needs no etcd, and must install nothing.
+if [[ ${1:-} != unit || " $* " =~ \ (servers|long)\  ]]; then choose_etcd; fi
+# A login allows 1,024 open files at first, and one process of tests runs many clusters and proxies.
+if [ "$(ulimit -Sn)" -lt 8192 ]; then ulimit -Sn 8192 2>/dev/null || ulimit -Sn hard; fi
+
 scripts/build.sh --tests >&2
 programs=("$(scripts/build.sh --show-bin-path)"/*PackageTests.xctest)
-
-etcd=${ETCD_SANDBOX_ETCD_35:-$PWD/.tools/etcd-3.5/etcd}
-if [ -n "${ETCD_PLAYBOOK_TEST_ETCD:-}" ]; then
-    etcd=$(realpath -e "$ETCD_PLAYBOOK_TEST_ETCD")
-    version=$("$etcd" --version | sed -n 1p)
-    echo "$version" >&2
-    case "$version" in *' 3.4.'*) ;; *) export ETCD_SANDBOX_ETCD_35=$etcd ;; esac
-fi
-export ETCD_SANDBOX_ETCD=$etcd
-# For the documented commands that call etcd or etcdctl.
-PATH=$(dirname "$etcd"):$PATH
-
 exec python3 scripts/test-lanes.py "${programs[0]}" "$@"

@@ -20,10 +20,10 @@ jobs:
       # Some tests create namespaces, and trace or wait for the processes that they start.
       options: --privileged --init
     steps:
-      - run: apt-get update -q && apt-get install -y -q --no-install-recommends make python3 python3-pip
+      - run: apt-get update -q && apt-get install -y -q --no-install-recommends make
       - uses: actions/checkout@v7
         with:
-          # The lint, the API check and the jobs of the last release read its commit.
+          # The API check and the jobs of the last release read its commit.
           fetch-depth: 0
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
@@ -34,3 +34,40 @@ jobs:
           name: test-logs
           path: .build/test-logs
           include-hidden-files: true
+
+  etcd:
+    strategy:
+      fail-fast: false
+      matrix:
+        version: ["3.4", "3.5", "3.6", "3.7"]
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    container:
+      image: swift:6.3-bookworm
+      options: --privileged --init
+    steps:
+      - run: apt-get update -q && apt-get install -y -q --no-install-recommends make
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - run: make test ETCD=${{ matrix.version }}
+      - uses: actions/upload-artifact@v7
+        if: failure()
+        with:
+          name: test-logs-${{ matrix.version }}
+          path: .build/test-logs
+          include-hidden-files: true
+
+  oldest-swift:
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    container:
+      # The oldest version that the README names.
+      image: swift:6.2-bookworm
+    steps:
+      - run: apt-get update -q && apt-get install -y -q --no-install-recommends make
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - run: make demo
+      - run: scripts/build.sh --tests

@@ -110,7 +110,7 @@ extension SandboxError {
 
     fileprivate static let noEtcd351 = SandboxError(
         .binaryNotFound,
-        "no etcd 3.5.1 in .tools/etcd-3.5.1; run scripts/install-etcd.sh or name one in ETCD_SANDBOX_ETCD_351")
+        "no etcd 3.5.1 in .tools/etcd-3.5.1; run make tools or name one in ETCD_SANDBOX_ETCD_351")
 }
 
 extension EtcdBinary {
@@ -123,11 +123,13 @@ extension EtcdBinary {
         guard let pipe else { throw .system("start \(path)", errno) }
         defer { pclose(pipe) }
         var line = [CChar](repeating: 0, count: 256)
-        guard fgets(&line, Int32(line.count), pipe) != nil else { throw .noVersion(path) }
-        let words = String(decoding: line.prefix { $0 != 0 }.map(UInt8.init(bitPattern:)), as: UTF8.self)
-            .split(whereSeparator: \.isWhitespace)
-        guard words.count == 3, words.starts(with: ["etcd", "Version:"]) else { throw .noVersion(path) }
-        return String(words[2])
+        // On arm64, etcd 3.4 prints a warning first.
+        while fgets(&line, Int32(line.count), pipe) != nil {
+            let words = String(decoding: line.prefix { $0 != 0 }.map(UInt8.init(bitPattern:)), as: UTF8.self)
+                .split(whereSeparator: \.isWhitespace)
+            if words.count == 3, words.starts(with: ["etcd", "Version:"]) { return String(words[2]) }
+        }
+        throw .noVersion(path)
     }
 }
 

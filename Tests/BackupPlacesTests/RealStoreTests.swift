@@ -11,7 +11,9 @@ import Testing
 
 /// The same on real stores, each of which accepts mistakes that the other refuses. `scripts/install-stores.sh` installs
 /// them.
-@Suite("Real object stores", .enabled(if: RealStore.areInstalled), .startsProcesses, .serialized)
+@Suite(
+    "Real object stores", .enabled(if: RealStore.areInstalled, "the stores are not installed, which needs micromamba"),
+    .startsProcesses, .serialized)
 struct RealStoreTests {
     @Test("Backups are written once, listed, read, and deleted", arguments: RealStore.Kind.allCases)
     func backups(_ kind: RealStore.Kind) async throws {

@@ -134,7 +134,7 @@ struct DiagnoseTests {
 
     @Test(
         "A journalctl that fails is not reported as a log without entries",
-        .enabled(if: isRegularFile("/lib/systemd/system/\(unit)")))
+        .enabled(if: isRegularFile("/lib/systemd/system/\(unit)"), "systemd is not installed"))
     func failedJournal() async throws {
         let folder = try TemporaryFolder(prefix: "journal")
         let settings = """

@@ -155,6 +155,9 @@ extension Command {
 
         @Test(
             "F7: a disk that is full or read-only, or a limit on files: an error with the path, and the old file stays",
+            .enabled("mounting a disk needs root or user namespaces") {
+                try await PlaybookFolder().shell("\(Self.unshare) mount -t tmpfs none .").code == 0
+            },
             arguments: ["snapshot", "report", "plan", "events"])
         func full(kind: String) async throws {
             try folder.write("old\n", to: "disk/x")
@@ -173,7 +176,7 @@ extension Command {
                 let command = "\"$ETCD_PLAYBOOK\" \(try #require(flags[kind])) --endpoints \(address) --progress none"
                 let after = "code=$?; cat disk/x; ls -A disk; exit $code"
                 let ended = try await folder.shell(
-                    "unshare -m bash -c '\(disk) && \(command) 2>&1 | cat; (exit ${PIPESTATUS[0]}); \(after)'")
+                    "\(Self.unshare) bash -c '\(disk) && \(command) 2>&1 | cat; (exit ${PIPESTATUS[0]}); \(after)'")
                 // A snapshot is refused before it fills the disk.
                 let isTooSmall = kind == "snapshot" && disk.contains("size=16k")
                 let isTold = isTooSmall ? [3] : kind == "snapshot" ? [1] : [73, 1]
@@ -184,6 +187,7 @@ extension Command {
             }
         }
 
+        private static let unshare = geteuid() == 0 ? "unshare --mount" : "unshare --map-root-user --mount"
         private static let wordy = Array(repeating: Steps.status, count: 100).joined(separator: "\n")
     }
 }

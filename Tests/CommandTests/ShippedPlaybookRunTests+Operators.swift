@@ -7,9 +7,12 @@ import Testing
 
 /// Playbooks for a whole task of an operator.
 extension ShippedPlaybookRunTests {
+    @Test("kubeadm-weekly on a release whose defragmentation is risky", .needs(.v351))
+    func riskyKubeadmWeekly() async throws { try await kubeadmWeekly(.v351) }
+
     @Test(
         "kubeadm-weekly backs up and defragments a cluster that wants client certificates",
-        arguments: EtcdRelease.allCases + [.v351])
+        arguments: EtcdRelease.allCases)
     func kubeadmWeekly(_ release: EtcdRelease) async throws {
         let certificates = try await TestTLS.make(days: 90)
         let folder = try TemporaryFolder(prefix: "kubeadm")

@@ -8,9 +8,12 @@ import Testing
 /// Each playbook that ships does its job on a real cluster, through the built command.
 @Suite("The playbooks that ship, run", .startsProcesses)
 struct ShippedPlaybookRunTests {
+    @Test("rolling-defragmentation on a release whose defragmentation is risky", .needs(.v351))
+    func riskyRollingDefragmentation() async throws { try await rollingDefragmentation(.v351) }
+
     @Test(
         "rolling-defragmentation gives space back, and a second plan shows no changes",
-        arguments: EtcdRelease.allCases + [.v351])
+        arguments: EtcdRelease.allCases)
     func rollingDefragmentation(_ release: EtcdRelease) async throws {
         try await withEtcdCluster(.three(release)) { cluster in
             try await cluster.fill(keys: 1_500, valueBytes: 8_000)

@@ -34,7 +34,8 @@ extension ShippedPlaybookRunTests {
     }
 
     @Test(
-        "downgrade goes back to an older release of the same minor version", .only(.v35, from: "3.5.2", before: "3.6"))
+        "downgrade goes back to an older release of the same minor version", .only(.v35, from: "3.5.2", before: "3.6"),
+        .needs(.v351))
     func downgrade() async throws {
         try await withEtcdCluster(.three(.v35)) { cluster in
             let run = try OperatedRun("downgrade", ["to=3.5.1"], on: cluster)
@@ -46,7 +47,7 @@ extension ShippedPlaybookRunTests {
         }
     }
 
-    @Test("check-upgrade finds a voter that 3.5.1 recorded as a learner, and a newer 3.5 repairs it")
+    @Test("check-upgrade finds a voter that 3.5.1 recorded as a learner, and a newer 3.5 repairs it", .needs(.v351))
     func recordedLearner() async throws {
         try await withEtcdCluster(.three(.v351)) { cluster in
             try await cluster.addPromotedLearner("m4")

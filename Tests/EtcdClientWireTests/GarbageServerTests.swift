@@ -23,7 +23,7 @@ extension TransportTests {
 
         @Test(
             "Any mixture does, for as long as it is looked at, and takes no memory",
-            .enabled(if: Self.seconds > 0, "for make fuzz"))
+            .enabled(if: Self.seconds > 0, "only make fuzz runs this"))
         func manyMixtures() async throws {
             let before = residentBytes()
             let end = ContinuousClock.now + .seconds(Self.seconds)

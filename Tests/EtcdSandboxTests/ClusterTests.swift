@@ -56,9 +56,11 @@ struct ReleaseTests {
         }
     }
 
+    @Test("The release for known bugs is 3.5.1", .needs(.v351))
+    func oldProgram() throws { #expect(try EtcdBinary.version351.version() == "3.5.1") }
+
     @Test("A program reports its version; another program is named in the error")
     func programs() throws {
-        #expect(try EtcdBinary.version351.version() == "3.5.1")
         for release in EtcdRelease.withV35 { #expect(try release.binary.version().hasPrefix("\(release.version)")) }
         let error = #expect(throws: SandboxError.self) { try EtcdBinary.path("/bin/true").version() }
         #expect(error?.description.contains("/bin/true") == true)

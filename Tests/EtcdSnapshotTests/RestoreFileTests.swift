@@ -46,7 +46,7 @@ struct RestoredFilesOnClusters {
         .only(.v35, from: "3.5", before: "3.7"))
     func sameAsEtcdutl() async throws {
         let file = try await Self.snapshot()
-        guard let tool = try? EtcdBinary.version35.tool("etcdutl") else { return }
+        let tool = try EtcdBinary.version35.tool("etcdutl")
         let urls = "http://127.0.0.1:1003,http://127.0.0.1:1002"
         let run = try await ToolRun.run(
             tool,
@@ -241,18 +241,18 @@ struct RestoreRequestsOnClusters {
         #expect(try file.database.restore(request { $0.rise = .by(0) }).options.bumpRevision == 0)
     }
 
-    @Test("A new file system with lost+found is an empty folder, whose owner gets the files")
+    @Test("A new file system with lost+found is an empty folder, whose owner gets the files", .needsRoot)
     func mountedDisk() async throws {
         let file = try await Self.snapshot()
         let request = request()
         let data = try #require(request.data)
         try FileManager.default.createDirectory(atPath: data + "/lost+found", withIntermediateDirectories: true)
-        if geteuid() == 0 { chown(data, 1234, 1235) }
+        chown(data, 1234, 1235)
         _ = try file.database.restore(request)
         for path in ["member", "member/snap", "member/snap/db", "member/wal/0000000000000000-0000000000000000.wal"] {
             var facts = stat()
             #expect(stat("\(data)/\(path)", &facts) == 0)
-            if geteuid() == 0 { #expect(facts.st_uid == 1234 && facts.st_gid == 1235, "\(path)") }
+            #expect(facts.st_uid == 1234 && facts.st_gid == 1235, "\(path)")
         }
     }
 

@@ -47,7 +47,10 @@ extension OnRealClusters {
                 "- action: defragment\n  with: {min-reclaim: 0B, order: move-leader, allow-risky-release: true}",
                 on: cluster)
             #expect(record.verdict == .done, "\(record.problems)")
-            guard case .list(let members)? = record.output(1, "members") else { return }
+            guard case .list(let members)? = record.output(1, "members") else {
+                Issue.record("the step has no list of members")
+                return
+            }
             #expect(members.allSatisfy { $0["leader"] == .bool(false) })
         }
 
@@ -78,7 +81,7 @@ extension OnRealClusters {
             #expect(try .seconds(blocked) <= #require(window.length))
         }
 
-        @Test("a release that can lose data is refused without consent")
+        @Test("a release that can lose data is refused without consent", .needs(.v351))
         func riskyRelease() async throws {
             try await withEtcdCluster(.three(.v351)) { cluster in
                 try await cluster.fill(keys: 1000, valueBytes: 8_000)

@@ -13,7 +13,8 @@ extension OnRealClusters {
             ? "--experimental-stop-grpc-service-on-defrag" : "--feature-gates=StopGRPCServiceOnDefrag=true"
 
         @Test(
-            "The plan advises the flag, and with it a client leaves the member", .enabled(if: version >= "3.5.14"),
+            "The plan advises the flag, and with it a client leaves the member",
+            .enabled(if: version >= "3.5.14", "this needs etcd 3.5.14 or newer"),
             arguments: [false, true])
         func flag(isSet: Bool) async throws {
             var options = ClusterOptions.three

@@ -143,7 +143,7 @@ import Testing
         #expect(events.settings.certificate != nil)
     }
 
-    @Test("A key that cannot be read asks for sudo", .enabled(if: getuid() != 0))
+    @Test("A key that cannot be read asks for sudo", .enabled(if: getuid() != 0, "root can read every file"))
     func unreadable() throws {
         try write(Distribution.kubeadm.files)
         #expect(chmod(host.path + Distribution.kubeadm.key, 0) == 0)

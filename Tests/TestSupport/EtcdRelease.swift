@@ -1,4 +1,5 @@
 package import EtcdSandbox
+import Glibc
 package import Testing
 
 /// The releases of etcd that the tests run against.
@@ -9,7 +10,8 @@ package import Testing
 package enum EtcdRelease: Sendable, Hashable, CaseIterable, CustomTestStringConvertible {
     /// The lane's release, whichever it is.
     case v34
-    /// The lane's release, or `.tools/etcd-3.5` if that is older than 3.5.
+    /// The lane's release, or `.tools/etcd-3.5` if that is older than 3.5. On a platform that has only 3.4, it is 3.4
+    /// too, so a test that depends on the version declares `.needs(.v35)`.
     case v35
     /// Etcd 3.5.1, in `.tools/etcd-3.5.1`: only for tests that need its faults.
     case v351
@@ -90,6 +92,16 @@ package struct EtcdVersion: Sendable, Hashable, Comparable, ExpressibleByStringL
 extension Trait where Self == ConditionTrait {
     /// For tests of the v2 API, which ended with etcd 3.5.
     package static var servesV2: ConditionTrait { .only(.v34, from: "3.0", before: "3.6") }
+
+    /// For a test that needs 3.5 or newer (`v35`), or 3.5.1. Not every platform can get them.
+    package static func needs(_ release: EtcdRelease) -> ConditionTrait {
+        .enabled(
+            if: release.binary.isAvailable && release.version >= "3.5",
+            "etcd \(release == .v351 ? "3.5.1" : "3.5 or newer") is not installed")
+    }
+
+    /// For a test that only root can run.
+    package static var needsRoot: ConditionTrait { .enabled(if: geteuid() == 0, "this needs root") }
 
     /// For a test whose expectation is about some versions of etcd only. If `release` is another one, the test is
     /// skipped, and the log says why. For example `.only(.v35, from: "3.5.10", before: "3.6")`.

@@ -6,7 +6,7 @@ import TestSupport
 import Testing
 
 extension ShippedPlaybookRunTests {
-    @Test("upgrade needs no operator if it has a command", .only(.v35, from: "3.5.2", before: "3.6"))
+    @Test("upgrade needs no operator if it has a command", .only(.v35, from: "3.5.2", before: "3.6"), .needs(.v351))
     func unattendedUpgrade() async throws {
         try await withEtcdCluster(.three(.v351)) { cluster in
             let hosts = try MemberHosts(cluster)
@@ -24,7 +24,7 @@ extension ShippedPlaybookRunTests {
 
     @Test(
         "Without a command, upgrade changes nothing, so it needs neither the lock nor a confirmation",
-        .only(.v35, from: "3.5.2", before: "3.6"))
+        .only(.v35, from: "3.5.2", before: "3.6"), .needs(.v351))
     func attendedUpgrade() async throws {
         try await withEtcdCluster(.three(.v351)) { cluster in
             let hosts = try MemberHosts(cluster)

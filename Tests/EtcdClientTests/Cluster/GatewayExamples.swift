@@ -111,7 +111,7 @@ struct GatewayExamplesOnClusters {
 
     @Test(
         "A printed call does what the call does",
-        .enabled(if: FileManager.default.isExecutableFile(atPath: "/usr/bin/curl")),
+        .enabled(if: FileManager.default.isExecutableFile(atPath: "/usr/bin/curl"), "curl is not installed"),
         arguments: EtcdRelease.allCases)
     func printed(release: EtcdRelease) async throws {
         try await withEtcdClient(try configuration(release)) { client in

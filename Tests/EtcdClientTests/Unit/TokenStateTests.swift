@@ -77,7 +77,10 @@ struct TokenStateTests {
     @Test("What was fetched for other credentials is dropped")
     func staleTicket() {
         var state = TokenState()
-        guard case .fetch(let ticket) = state.next(rejected: .none, now: Self.now) else { return }
+        guard case .fetch(let ticket) = state.next(rejected: .none, now: Self.now) else {
+            Issue.record("a new state does not fetch a token")
+            return
+        }
         state.reset()
         state.finish(ticket, .token("old"), now: Self.now)
         #expect(state.present == nil)
@@ -87,7 +90,10 @@ struct TokenStateTests {
     @Test("A fetch that failed for another reason is tried again by the next caller")
     func fetchFailed() {
         var state = TokenState()
-        guard case .fetch(let ticket) = state.next(rejected: .none, now: Self.now) else { return }
+        guard case .fetch(let ticket) = state.next(rejected: .none, now: Self.now) else {
+            Issue.record("a new state does not fetch a token")
+            return
+        }
         state.finish(ticket, .failure(EtcdError(.unavailable, "", outcome: .notSent)), now: Self.now)
         #expect(Self.word(state.next(rejected: .none, now: Self.now)) == "fetch")
     }
@@ -95,7 +101,10 @@ struct TokenStateTests {
     @Test("A member may not know the token of a login yet, for a while and unless users have changed since")
     func spreads() {
         var state = TokenState()
-        guard case .fetch(let ticket) = state.next(rejected: .none, now: Self.now) else { return }
+        guard case .fetch(let ticket) = state.next(rejected: .none, now: Self.now) else {
+            Issue.record("a new state does not fetch a token")
+            return
+        }
         state.finish(ticket, .login("t1"), now: Self.now)
         #expect(state.present == "t1")
         #expect(state.isSpreading("t1", now: Self.now + TokenState.spreadTime / 2))

@@ -25,7 +25,9 @@ extension OnRealClusters.Examples {
         try await Self.attempt(example, on: try TestCluster.of(release))
     }
 
-    @Test("With etcd 3.5.1, whose defragmentation is risky", arguments: onThree.filter { $0.trial.refusalOn351 != nil })
+    @Test(
+        "With etcd 3.5.1, whose defragmentation is risky", .needs(.v351),
+        arguments: onThree.filter { $0.trial.refusalOn351 != nil })
     func risky(_ example: Example) async throws {
         try await withEtcdCluster(.three(.v351)) { cluster in
             try await Self.attempt(example, on: cluster, expecting: example.trial.refusalOn351)

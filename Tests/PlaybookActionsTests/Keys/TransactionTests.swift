@@ -200,7 +200,10 @@ struct TransactionTests {
             Transaction.self,
             "{then: [{txn: {then: [{put: {key: a, value: x}}]}}, {txn: {then: [{delete: {key: a}}]}}]}")
         let txn = action.fields.txn
-        guard case .txn(let first) = txn.then[0], case .txn(let second) = txn.then[1] else { return }
+        guard case .txn(let first) = txn.then[0], case .txn(let second) = txn.then[1] else {
+            Issue.record("the operations are not nested transactions")
+            return
+        }
         let prediction = try action.predict(
             seen([
                 TransactionStep(path: "then[0]", operation: txn.then[0], answer: .inner(true)),
