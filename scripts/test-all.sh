@@ -63,7 +63,13 @@ for part in "$@"; do
     fi
     echo "== $part"
     start=$SECONDS verdict=passed
-    run "$part" || { verdict=FAILED; status=1; }
+    code=0
+    run "$part" || code=$?
+    case "$part $code" in
+        *' 0') ;;
+        'kubeadm 77') verdict='was left out, because it needs micromamba,' ;;
+        *) verdict=FAILED status=1 ;;
+    esac
     summary+=("Part $part $verdict after $((SECONDS - start)) s")
 done
 printf '%s\n' '' "${summary[@]}"

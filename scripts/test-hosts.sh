@@ -1,13 +1,25 @@
 #!/usr/bin/env bash
-# Installs the Debian package on five test hosts with systemd, and runs the trials of Tests/Hosts there. Needs root.
+# Installs the Debian package on test hosts with systemd, and runs the trials of Tests/Hosts there. Needs root.
 #
-#   scripts/test-hosts.sh [TRIAL]…    by default all trials
+#   scripts/test-hosts.sh [TRIAL]…            on five hosts with etcd.service; by default all trials
+#   scripts/test-hosts.sh kubeadm [TRIAL]…    on three control plane nodes with real kubelets
 #
-# The package has the command of the tests' build, or the one in ETCD_PLAYBOOK. The trial with Kubernetes needs
-# KUBERNETES, a directory with kubeadm, kubectl and kube-apiserver of 1.31 or later.
+# The package has the command of the tests' build, or the one in ETCD_PLAYBOOK.
+#
+# Without root or micromamba, the kubeadm trials are left out, with exit code 77. They use etcd 3.5, or the program in
+# ETCD_PLAYBOOK_TEST_ETCD. HOST_SCRIPT names a file to use instead of the built-in copy of hosts/kubeadm.sh.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
+export LAB=$PWD/.tools/hosts LAB_SCRIPT=$PWD/Tests/Hosts/lab.sh FILES
+trials=main etcd=${ETCD_SANDBOX_ETCD_35:-.tools/etcd-3.5/etcd}
+if [ "${1:-}" = kubeadm ]; then
+    shift
+    leave_out() { echo "test-hosts: the kubeadm trials were left out, because they need $1" >&2 && exit 77; }
+    [ "$(id -u)" = 0 ] || leave_out root
+    command -v micromamba >/dev/null || leave_out "micromamba to install Kubernetes"
+    trials=kubeadm LAB=$PWD/.tools/kubeadm LAB_SCRIPT=$PWD/Tests/Hosts/kubeadm-lab.sh
+fi
 [ "$(id -u)" = 0 ] || { echo "test-hosts: the test hosts need root; run sudo make test-hosts" >&2; exit 1; }
 scripts/install-dependencies.sh debootstrap iproute2 binutils
 if [ -z "${ETCD_PLAYBOOK:-}" ]; then
@@ -15,17 +27,20 @@ if [ -z "${ETCD_PLAYBOOK:-}" ]; then
     ETCD_PLAYBOOK=$(scripts/build.sh --show-bin-path)/etcd-playbook
 fi
 
-export LAB=$PWD/.tools/hosts FILES
 FILES=$(mktemp -d)
-trap 'Tests/Hosts/lab.sh down; rm -rf "$FILES"' EXIT
+trap '"$LAB_SCRIPT" down; rm -rf "$FILES"' EXIT
 chmod 755 "$FILES"
 scripts/package.sh --debian "$ETCD_PLAYBOOK" "$FILES" >/dev/null
-cp "${ETCD_SANDBOX_ETCD_35:-.tools/etcd-3.5/etcd}" "$FILES/etcd-3.5"
-if [ -n "${KUBERNETES:-}" ]; then install -D -t "$FILES/kubernetes" "$KUBERNETES"/{kubeadm,kubectl,kube-apiserver}; fi
+if [ "$trials" = kubeadm ]; then
+    cp "${ETCD_PLAYBOOK_TEST_ETCD:-$etcd}" "$FILES/etcd"
+    if [ -n "${HOST_SCRIPT:-}" ]; then cp "$HOST_SCRIPT" "$FILES/host-script"; fi
+else
+    cp "$etcd" "$FILES/etcd-3.5"
+fi
 # Only the optimised command has Swift's runtime linked in.
 mkdir "$FILES/lib"
 ldd "$ETCD_PLAYBOOK" | awk '$3 ~ /\/swift\// { print $3 }' | xargs -r cp -t "$FILES/lib"
 
-Tests/Hosts/lab.sh down
-Tests/Hosts/lab.sh up
-python3 -B Tests/Hosts/main.py "$@"
+"$LAB_SCRIPT" down
+"$LAB_SCRIPT" up
+python3 -B "Tests/Hosts/$trials.py" "$@"

@@ -1,4 +1,4 @@
-"""The hosts of lab.sh, and the blocks of the docs that run on them."""
+"""The hosts of lab.sh or kubeadm-lab.sh, and the blocks of the docs that run on them."""
 
 import contextlib
 import os
@@ -8,7 +8,7 @@ import textwrap
 import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-LAB = f"{HERE}/lab.sh"
+LAB = os.environ.get("LAB_SCRIPT", f"{HERE}/lab.sh")
 MEMBERS = ["m1", "m2", "m3"]
 
 
@@ -32,6 +32,12 @@ def block(page, words):
     blocks = [text for language, text in fences if words in text and language != "output"]
     assert len(blocks) == 1, f"{page} has {len(blocks)} blocks with {words}"
     return textwrap.dedent(blocks[0])
+
+
+def install_package(hosts):
+    for host in hosts:
+        on(host, "echo /opt/files/lib >/etc/ld.so.conf.d/swift.conf; ldconfig; cd /opt/files\n"
+           + block("installing.md", "apt install"))
 
 
 def expect(output, *phrases):

@@ -2,7 +2,6 @@
 """The trials of `make test-hosts`. They share one cluster, which each leaves healthy. Arguments are prefixes of names.
 
 Commands come from the docs, as they are written. systemd and etcdctl are the judges.
-A trial that cannot run returns the reason.
 """
 
 import re
@@ -10,10 +9,9 @@ import sys
 import time
 import traceback
 
-import kubeadm
 import rebuilds
 
-from hosts import MEMBERS, block, each, eventually, expect, follower, on, serves, write, writer
+from hosts import MEMBERS, block, each, eventually, expect, follower, install_package, on, serves, write, writer
 
 TRIALS = []
 STARTS = "systemctl show -P InvocationID etcd"
@@ -32,9 +30,7 @@ def all_differ(before, after):
 
 def set_up():
     """Installs the package, and sets up the nightly backup, whose certificates other services use, too."""
-    for host in ["op", *MEMBERS]:
-        on(host, "echo /opt/files/lib >/etc/ld.so.conf.d/swift.conf; ldconfig; cd /opt/files\n"
-           + block("installing.md", "apt install"))
+    install_package(["op", *MEMBERS])
     expect(on("op", block("connecting.md", "ETCDCTL_CACERT=")), "Health: OK")
     on("op", "etcdctl put /app/key value")
     on("op", block("backups.md", "etcd-playbook@backup.timer"))
@@ -286,7 +282,7 @@ def whole_cluster():
     each("rm -r /var/lib/etcd/before-restore")
 
 
-TRIALS += [*rebuilds.TRIALS, kubeadm.rebuild_kubeadm]
+TRIALS += rebuilds.TRIALS
 
 
 @trial
@@ -309,20 +305,17 @@ def replace_ca():
 
 
 set_up()
-failed, skipped = [], []
+failed = []
 chosen = [function for function in TRIALS if function.__name__.startswith(tuple(sys.argv[1:] or [""]))]
 for function in chosen:
     start = time.monotonic()
     try:
         serves()
-        if reason := function():
-            skipped.append(function)
-            print(f"{function.__name__}: skipped; {reason}", flush=True)
-            continue
+        function()
     except Exception:
         traceback.print_exc()
         failed.append(function.__name__)
     verdict = "FAILED" if function.__name__ in failed else "passed"
     print(f"{function.__name__}: {verdict} after {time.monotonic() - start:.0f} s", flush=True)
-print(f"{len(chosen) - len(failed) - len(skipped)} of {len(chosen)} trials passed", *failed)
+print(f"{len(chosen) - len(failed)} of {len(chosen)} trials passed", *failed)
 sys.exit(bool(failed) or not chosen)
