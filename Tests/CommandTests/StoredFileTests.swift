@@ -42,7 +42,7 @@ extension Command {
         @Test("A saved plan is run, and imports an export with its bytes", arguments: StoredCopy.all)
         func plan(version: String) async throws {
             let stored = try StoredCopy(version)
-            try stored.change("reviewed.plan") { $0.replacing(/"expires": "\d{4}/, with: #""expires": "2096"#) }
+            try stored.extend(plan: "reviewed.plan")
             try await StoredCopy.onItsCluster { client, endpoint in
                 (try await stored.run("run", "reviewed.plan", "--endpoints", endpoint)).expect(0)
                 #expect(try await client.get("/reviewed")?.valueText == "planned")
@@ -133,7 +133,7 @@ extension Command {
             #expect(try await stored.keys(in: "place", "--revision", "6")["/followed/c"] == "during the upgrade")
         }
 
-        @Test("A recorded state is planned against, with its keys and roles", arguments: ["version-4"])
+        @Test("A recorded state is planned against, with its keys and roles", arguments: StoredCopy.since(4))
         func recorded(version: String) async throws {
             let stored = try StoredCopy(version)
             for (value, role, code) in [("green", "reader", 0), ("brown", "reader", 2), ("green", "writer", 2)] {
@@ -147,6 +147,88 @@ extension Command {
             }
         }
 
+        @Test("A saved plan without its playbook changes keys, users and the history", arguments: StoredCopy.since(5))
+        func changes(version: String) async throws {
+            let stored = try StoredCopy(version)
+            try await StoredCopy.onItsCluster { client, endpoint in
+                for key in Self.reviewedKeys { try await client.put(key, "before") }
+                (try await stored.runChanges(on: endpoint)).expect(0)
+                let pairs = try await client.get(prefix: "/").keyValues.map { "\($0.keyText)=\($0.valueText)" }
+                #expect(pairs == ["/copy/a=before", "/source/a=before", "/synced/changed=after", "/synced/new=after"])
+                #expect(try await client.userGet("ann").roles == ["reader"])
+                var request = GetRequest(key: "/old/a")
+                request.revision = 5
+                #expect(try await client.get(request).keyValues.count == 1)
+                request.revision = 4
+                let error = await #expect(throws: EtcdError.self) { try await client.get(request) }
+                #expect(error?.code == .compacted)
+            }
+        }
+
+        @Test("A saved plan deletes no value that was written after its review", arguments: StoredCopy.since(5))
+        func unreviewed(version: String) async throws {
+            let stored = try StoredCopy(version)
+            try await StoredCopy.onItsCluster { client, endpoint in
+                for key in Self.reviewedKeys { try await client.put(key, "before") }
+                try await client.put("/old/a", "recent")
+                (try await stored.runChanges(on: endpoint)).expect(3, "out of date")
+                #expect(try await client.get("/old/a")?.valueText == "recent")
+            }
+        }
+
+        @Test("A note spares the same process a second defragmentation", arguments: StoredCopy.since(5))
+        func defragmented(version: String) async throws {
+            let stored = try StoredCopy(version)
+            let name = try #require(try stored.names(in: "defragmented").first)
+            let note = "state/etcd-playbook/defragmented/\(name)"
+            try stored.move("defragmented/\(name)", to: note)
+            try await withEtcdCluster(StoredCopy.options) { cluster in
+                try await withEtcdClient(cluster.clientConfiguration) { client in
+                    for value in ["1", "2", "3"] { try await client.put("/compacted", value) }
+                    _ = try await client.compact(CompactRequest(revision: 3, physical: true))
+                }
+                try stored.folder.playbook("again", "  - {action: defragment, with: {allow-downtime: true}}")
+                let plan = ["plan", "again.yaml", "--detailed-exitcode", "--endpoints", cluster.endpoints[0]]
+                // The stored note is about an earlier process of this member.
+                (try await stored.folder.run(plan, environment: stored.environment)).expect(2)
+                let seconds = try #require(try await cluster.members[0].metric("process_start_time_seconds"))
+                let started = "started=\(Int64((seconds * 1000).rounded()))"
+                try stored.change(note) { $0.replacing(/started=\d+/, with: started) }
+                (try await stored.folder.run(plan, environment: stored.environment)).expect(0)
+            }
+        }
+
+        @Test("A rebuild that was killed before the switch is finished by resume", arguments: StoredCopy.since(5))
+        func rebuild(version: String) async throws {
+            try await RebuildHosts.with(StoredCopy.options) { hosts in
+                let stored = try StoredCopy(version, in: hosts.folder)
+                let member = hosts.cluster.members[0]
+                try await hosts.put("/rebuilt/later")
+                await member.kill()
+                let unpack = "tar -xzf rebuild-host.tar.gz --no-same-owner -C '\(member.dataDirectory)'"
+                (try await stored.folder.shell(unpack)).expect(0)
+                let endpoint = member.clientURL
+                for name in try stored.names(in: "rebuild/runs") {
+                    try stored.change("rebuild/runs/\(name)") {
+                        $0.replacing("/opt/playbooks", with: stored.folder.path)
+                            .replacing("http://127.0.0.1:2379", with: endpoint)
+                    }
+                }
+                (try await stored.folder.shell("chmod -R go= rebuild")).expect(0)
+                let resume = ["resume", "--state-dir", stored.folder.file("rebuild"), "--confirm", "rebuild"]
+                (try await hosts.tool(resume)).expect(0, "proven on m1")
+                // A slow start of etcd makes the command check the host.
+                let calls = try hosts.calls.filter { $0 != "check m1" }
+                #expect(calls == ["install m1"])
+                #expect(try await hosts.pairs() == ["/rebuilt/saved": "yes"])
+                #expect(try hosts.kept(by: member).count == 1)
+            }
+        }
+
+        /// The keys that `changes.plan` was made for, in the order of their revisions.
+        private static let reviewedKeys = [
+            "/old/a", "/old/b", "/source/a", "/copy/stale", "/synced/changed", "/synced/stale",
+        ]
         private static let backup = "backup.db.zst.age"
     }
 }
@@ -162,19 +244,27 @@ private struct StoredCopy {
         return Set(names.filter { $0.hasPrefix("version-") } + ["version-1"]).sorted()
     }
 
-    /// The folders of the releases that had a format; the third had all that are tested so far.
+    /// The folders of the releases that had a format which the third release already had.
     static func having(_ name: String) -> [String] {
         all.filter { $0 == "version-3" || FileManager.default.fileExists(atPath: "\(root)/\($0)/\(name)") }
     }
 
-    /// Starts an empty cluster with the IDs that are in the files. They follow from the peer URL and the token.
-    static func onItsCluster(_ body: (EtcdClient, _ endpoint: String) async throws -> Void) async throws {
+    /// The folder with this number, and all later ones.
+    static func since(_ first: Int) -> [String] { (first...max(first, all.count)).map { "version-\($0)" } }
+
+    /// A cluster with the IDs that are in the files. They follow from the peer URL and the token.
+    static var options: ClusterOptions {
         var options = ClusterOptions.one
         options.etcd = EtcdRelease.v35.binary
         options.extraArguments += [
             "--initial-advertise-peer-urls=http://127.0.0.1:1", "--initial-cluster=m1=http://127.0.0.1:1",
             "--initial-cluster-token=stored",
         ]
+        return options
+    }
+
+    /// Starts that cluster, without keys.
+    static func onItsCluster(_ body: (EtcdClient, _ endpoint: String) async throws -> Void) async throws {
         try await withEtcdCluster(options) { cluster in
             try await withEtcdClient(cluster.clientConfiguration) { try await body($0, cluster.endpoints[0]) }
         }
@@ -182,8 +272,8 @@ private struct StoredCopy {
 
     let folder: PlaybookFolder
 
-    init(_ version: String) throws {
-        folder = try PlaybookFolder()
+    init(_ version: String, in existing: PlaybookFolder? = nil) throws {
+        folder = try existing ?? PlaybookFolder()
         for name in try FileManager.default.contentsOfDirectory(atPath: "\(Self.root)/\(version)") {
             try FileManager.default.copyItem(atPath: "\(Self.root)/\(version)/\(name)", toPath: folder.file(name))
         }
@@ -201,6 +291,19 @@ private struct StoredCopy {
 
     func change(_ name: String, _ change: (String) -> String) throws {
         try folder.write(change(try folder.read(name)), to: name)
+    }
+
+    /// Keeps a saved plan from expiring.
+    func extend(plan name: String) throws {
+        try change(name) { $0.replacing(/"expires": "\d{4}/, with: #""expires": "2096"#) }
+    }
+
+    /// Runs `changes.plan`.
+    func runChanges(on endpoint: String) async throws -> Ended {
+        try extend(plan: "changes.plan")
+        return try await folder.run(
+            ["run", "changes.plan", "--confirm", "changes", "--endpoints", endpoint],
+            environment: environment.merging(["ANN_PASSWORD": "made-up-for-the-test"]) { $1 })
     }
 
     /// Moves a file into folders that only their owner can read, as the command creates them.

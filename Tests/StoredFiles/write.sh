@@ -7,20 +7,22 @@ hostname db1
 ip link set lo up
 
 here=$(dirname "$(realpath "$0")") tool=$(realpath "$1") target=$(realpath -m "$2") work=$(mktemp -d)
-trap 'kill $(jobs -p); wait; rm -rf "$work"' EXIT
+trap 'kill $(jobs -p) 2>/dev/null || true; wait; rm -rf "$work"' EXIT
 export PATH=$here/../../.tools/etcd-3.5:$PATH XDG_CONFIG_HOME=$work/config XDG_STATE_HOME=$work/state
 export ETCDCTL_ENDPOINTS=http://127.0.0.1:2379
 mkdir -p "$work/files" "$target"
 cd "$work/files"
 
 await() { until "$@" >/dev/null 2>&1; do sleep 0.2; done; }
+end() { kill -s "$1" "$2" && { wait "$2" || true; }; }
 has() { "$tool" --help | grep "^  $1 " >/dev/null; }
 prints() { "$tool" "${@:2}" | grep "$1"; }
 
 # A new cluster, with the IDs that StoredFileTests.swift gives its own.
 new_cluster() {
-    if [ -n "${etcd:-}" ]; then kill "$etcd" && wait "$etcd" || true; fi
-    etcd --name m1 --data-dir "$(mktemp -d -p "$work")" --initial-advertise-peer-urls http://127.0.0.1:1 \
+    if [ -n "${etcd:-}" ]; then end TERM "$etcd"; fi
+    data=$(mktemp -d -p "$work")
+    etcd --name m1 --data-dir "$data" --initial-advertise-peer-urls http://127.0.0.1:1 \
         --initial-cluster m1=http://127.0.0.1:1 --initial-cluster-token stored 2>/dev/null &
     etcd=$!
     await etcdctl get any
@@ -45,7 +47,7 @@ playbook interrupted '{id: first, action: put, with: {key: /first, value: once, 
     '{action: put, with: {key: /last, value: "version ${{ steps.first.outputs.version }}"}}'
 "$tool" run interrupted.yaml --state-dir "$work/interrupted" &
 await grep -r '^{"step"' "$work/interrupted"
-kill -KILL $! && wait $! || true
+end KILL $!
 cp "$work"/interrupted/runs/*.jsonl interrupted.jsonl
 
 if has context; then
@@ -54,20 +56,21 @@ if has context; then
         'production: {endpoints: ["http://127.0.0.1:2379"]}' >"$XDG_CONFIG_HOME/etcd-playbook/contexts.yaml"
     "$tool" context use production
     cp -r "$XDG_CONFIG_HOME/etcd-playbook" contexts
+    rm -r "$XDG_CONFIG_HOME"
 fi
 
 if "$tool" actions | grep record-state >/dev/null; then
     new_cluster
     etcdctl put /recorded/mode green
     etcdctl role add reader
-    "$tool" do record-state to=recorded.yaml prefixes=/recorded/
+    "$tool" "do" record-state to=recorded.yaml prefixes=/recorded/
 fi
 
 if has follow; then
     new_cluster
     etcdctl put /followed/a 1
     "$tool" follow --to place --interval 1s --state-dir "$work/follower" --metrics follow.prom &
-    await prints '\(any\|one\) moment' snapshot list place
+    await prints '\(any\|one\) moment\|^restorable' snapshot list place
     etcdctl put /followed/b precious
     etcdctl put /followed/a 2
     etcdctl del /followed/b
@@ -75,6 +78,51 @@ if has follow; then
     kill $! && wait $!
     cp "$work"/follower/follow-*/state.json follower-state.json
     "$tool" snapshot save backup.db.zst.age compress=true "encrypt-for=$(grep -o 'age1.*' "$here/age.key")"
+fi
+
+# The release that added rebuild also added the notes of defragmentations, and version 2 of saved plans.
+if prints '^ *rebuild ' actions >/dev/null; then
+    new_cluster
+    for key in /old/a /old/b /source/a /copy/stale /synced/changed /synced/stale; do etcdctl put $key before; done
+    echo '[{"key": "/synced/changed", "value": "after"}, {"key": "/synced/new", "value": "after"}]' >synced.json
+    playbook changes '{action: delete, with: {prefix: /old/}}' \
+        '{action: mirror, with: {prefix: /source/, to-prefix: /copy/, prune: true}}' \
+        '{action: sync, with: {prefix: /synced/, from: synced.json}}' \
+        '{action: role-add, with: {role: reader}}' \
+        '{action: user-add, with: {user: ann, password: {env: ANN_PASSWORD}}}' \
+        '{action: user-grant-role, with: {user: ann, role: reader}}' \
+        '{action: compact, with: {revision: 5}}'
+    sed -i 's/^version: 1/version: 2/' changes.yaml
+    ANN_PASSWORD=made-up-for-the-test "$tool" plan changes.yaml --out changes.plan
+    # The plan carries its playbook.
+    rm changes.yaml
+
+    new_cluster
+    for value in 1 2 3; do etcdctl put /compacted $value; done
+    etcdctl compact --physical 3
+    "$tool" "do" defragment allow-downtime=true --yes --state-dir "$work/notes"
+    cp -r "$work/notes/defragmented" .
+
+    new_cluster
+    etcdctl put /rebuilt/saved yes
+    "$tool" snapshot save rebuild.db
+    etcdctl put /rebuilt/later lost
+    # The run is killed when the host has the new data and etcd is stopped, but before the switch.
+    cat >login.sh <<'END'
+if [ "$5" = install ]; then kill -KILL "$(cat pid)"; exit; fi
+shift
+exec "$@"
+END
+    cat >own.sh <<END
+locate() { data=$data; }
+stop_etcd() { kill $etcd && flock $data/member/snap/db true; }
+END
+    HOME=$PWD "$tool" "do" rebuild 'script=~/own.sh' from=rebuild.db go-back=true --confirm rebuild \
+        --state-dir "$work/files/rebuild" -- sh login.sh '{name}' &
+    echo $! >pid
+    wait $! || [ $? = 137 ]
+    tar -czf rebuild-host.tar.gz -C "$data" member.new
+    rm rebuild.db login.sh own.sh pid before-rebuild-*.db
 fi
 
 grep -rlI "$work" . | xargs sed -i "s|$work/files|/opt/playbooks|g"
