@@ -22,7 +22,12 @@ class Accepted:
 
 ACCEPTED = [
     Accepted(
-        r"--out",
+        r"^4cebb05 protection: a saved plan hides",
+        r"^file job\.plan \.content\.files \(length\): was 1, is 0$",
+        "the copy of the playbook revealed in base64 what the plan hides, so such a plan no longer carries it",
+    ),
+    Accepted(
+        r"--out|a saved plan hides",
         r"\.savedPlan: was 1, is 2",
         "version 2 of saved plans has the revisions at which the keys were reviewed; version 1 still runs",
     ),
@@ -48,11 +53,6 @@ ACCEPTED = [
         r"add-member",
         r'JSON of plan \.steps\[\d\]\.outputs\.(members \(length\): was 3, is 4|equal: was true, is "missing")',
         "these were checks of the cluster without the new member, whose data no plan can compare",
-    ),
-    Accepted(
-        r"a failed step is rescued, and reported",
-        r'\.resume: was "etcd-playbook resume \S+", is "missing"',
-        "after a rescue, that command could only fail again; the report names it only where it can continue the run",
     ),
     Accepted(
         r"^a4e2f9e",

@@ -85,7 +85,7 @@ class Catalogue:
         if not (scene := self._scene(release, title)):
             return None
         script = f"etcd-playbook plan job.yaml {scene.inputs}\n" if plans else ""
-        script += f"etcd-playbook run job.yaml {scene.inputs} $CONFIRM"
+        script += f"etcd-playbook run job.yaml {scene.inputs} {scene.consent}"
         scene = replace(scene, files=scene.files | {"job.yaml": _filled(text, scene)})
         return Job(release, title, script, scene, f"--confirm {manuals.name_of(text)}")
 
@@ -99,11 +99,12 @@ class Catalogue:
             return
         yield job
         scene = job.scene
-        if not scene.down:
+        if not scene.down and self._scene(release, f"{name} as a plan"):
             saving = f"etcd-playbook plan job.yaml {scene.inputs} --out job.plan"
             planned = replace(scene, before=f"{scene.before}\n{saving}")
-            yield replace(job, title=f"{name} as a plan", script="etcd-playbook run job.plan $CONFIRM", scene=planned)
-        script = f"etcd-playbook run /usr/share/etcd-playbook/{name} {scene.inputs} $CONFIRM"
+            script = f"etcd-playbook run job.plan {scene.consent}"
+            yield replace(job, title=f"{name} as a plan", script=script, scene=planned)
+        script = f"etcd-playbook run /usr/share/etcd-playbook/{name} {scene.inputs} {scene.consent}"
         yield replace(job, title=f"{name} of the package", script=script)
 
 

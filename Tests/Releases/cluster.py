@@ -18,6 +18,8 @@ MEBIBYTE = 1 << 20
 ROOT_PASSWORD = "root-password"
 # Seconds. Only something that hangs takes this long.
 PATIENCE = 300
+# Many short-lived members share the processors, so they should spend little time on idle threads and on garbage.
+GO_SETTINGS = {"GOMAXPROCS": "1", "GOGC": "400"}
 
 
 class Cluster:
@@ -56,6 +58,19 @@ class Cluster:
         numbers = [int(member["peerURLs"][0].rsplit(":", 1)[0].rsplit(".", 1)[1]) for member in members]
         for number in set(numbers) - set(self._numbers) - set(self._processes):
             self._launch(number, numbers, "existing")
+
+    def serve_hosts(self) -> None:
+        """Stops and starts the members for which host/functions.sh has asked."""
+        for number in self._numbers:
+            if (request := self._folder / f"m{number}.stop").exists():
+                if process := self._processes.pop(number, None):
+                    process.kill()
+                    process.wait()
+                request.unlink()
+            if (request := self._folder / f"m{number}.start").exists():
+                if number not in self._processes:
+                    self._launch(number, self._numbers, "existing")
+                request.unlink()
 
     def kill(self, numbers: tuple[int, ...]) -> None:
         """Ends members. If they were the majority, waits until the first one has noticed that."""
@@ -160,7 +175,7 @@ class Cluster:
         self._folder.mkdir(parents=True, exist_ok=True)
         with open(self._folder / f"m{number}.log", "ab") as log:
             arguments = [self._etcd, *(f"--{name}={value}" for name, value in flags.items())]
-            self._processes[number] = subprocess.Popen(arguments, env={}, stdout=log, stderr=log)
+            self._processes[number] = subprocess.Popen(arguments, env=GO_SETTINGS, stdout=log, stderr=log)
 
     def _lead_first(self) -> bool:
         statuses = {number: self.call("maintenance/status", member=number) for number in self._numbers}

@@ -23,6 +23,8 @@ ANY_VALUE = re.compile(r"\.(%s)$" % "|".join(f"{FOR_PEOPLE} {TIMES} {IDS} {MEASU
 GROWING = set("guards diagnostics findings".split())
 # The parts of a report that depend on how the playbook is written.
 OF_THE_PLAYBOOK = set("steps playbook files".split())
+# At this interval, a run renews its lock and writes its current step to the lock's key, which makes a revision.
+RENEWAL_SECONDS = 20
 
 
 @dataclass(frozen=True)
@@ -40,6 +42,14 @@ class Difference:
 
 def differences(old: Outcome, new: Outcome, is_same_playbook: bool) -> Iterator[Difference]:
     """All differences; after an exit code that differs, nothing else is of interest."""
+    old_renewals, new_renewals = (sum(call.seconds // RENEWAL_SECONDS for call in side.calls) for side in (old, new))
+    for one in _differences(old, new, is_same_playbook):
+        is_revision = one.place.lower().endswith("revision") and type(one.old) is type(one.new) is int
+        if not (is_revision and -old_renewals <= one.new - one.old <= new_renewals):
+            yield one
+
+
+def _differences(old: Outcome, new: Outcome, is_same_playbook: bool) -> Iterator[Difference]:
     for before, now in zip(old.calls, new.calls):
         if before.code != now.code:
             yield Difference(f"exit code of `{before.arguments}`", before.code, f"{now.code}: {explanation(now)}")

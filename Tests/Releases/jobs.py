@@ -24,6 +24,7 @@ class Scene:
     other_cluster: bool = False
     """There is a second cluster, at 10.0.9.1."""
     files: dict[str, str] = field(default_factory=dict)
+    environment: dict[str, str] = field(default_factory=dict)
     before: str = ""
     """A script that prepares the job. Its `etcd-playbook` is the earlier release, also if today's does the job."""
     down: tuple[int, ...] = ()
@@ -33,6 +34,8 @@ class Scene:
     """Placeholders and example values in the job's script and playbook, and what they stand for."""
     inputs: str = ""
     """Flags for a playbook that is run without a documented command."""
+    consent: str = "$CONFIRM"
+    """Flags that only the run of such a playbook gets, and not its plan."""
     after: str = ""
     """Lines that follow the job's script."""
     codes: tuple[int, ...] = (0,)
@@ -63,6 +66,11 @@ class Job:
     def name(self) -> str:
         """What the output calls the job, and what --only and the accepted differences match."""
         return f"{self.release.commit} {self.title}"
+
+    @property
+    def uses_package(self) -> bool:
+        """Whether the job or its preparation reads a playbook that the package installs."""
+        return "/usr/share/etcd-playbook/" in self.script + self.scene.before
 
     @property
     def gets_new_playbook(self) -> bool:

@@ -95,6 +95,7 @@ def judge(found: Iterable[tuple[Job, list[Difference] | Exception]], is_complete
 def run(arguments: argparse.Namespace, scratch: Path) -> bool:
     catalogue, earlier = Catalogue(), {}
     for release in all_releases()[-1:] if arguments.last else all_releases():
+        release.require_commit()
         command = release.command(scratch)
         earlier[release] = Installation(command, release.files("playbooks"), subcommands_with_json(command))
         catalogue.add(release, command)

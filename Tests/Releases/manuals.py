@@ -7,8 +7,9 @@ from collections.abc import Iterator
 FENCE = re.compile(r"^ *```(\w*)\n(.*?)^ *```", re.DOTALL | re.MULTILINE)
 INLINE = re.compile(r"`((?:sudo )?etcd-playbook [^`\n]+)`")
 # What may precede a command: a prompt, a line of a unit, a line of a crontab, sudo.
-LAUNCHER = re.compile(r"^(\$ |ExecStart=|[\d*]\S*( \S+){4} root )?(sudo )?(/usr(/local)?/bin/)?")
+LAUNCHER = re.compile(r"^(\$ |ExecStart=|[\d*]\S*( \S+){4} root )?(sudo (-E )?)?(/usr(/local)?/bin/)?")
 CALL = re.compile(r"(^(\w+=\S* )*|[|&;] )etcd-playbook [-a-z]")
+CONTINUATION = re.compile(r"( *\\|(?<= \|))\n *")
 NO_COMMANDS = ("yaml", "json", "swift", "output")
 ASSIGNMENT = re.compile(r"(export )?([A-Z_]+=[^\s$`]+ ?)+$")
 
@@ -20,7 +21,7 @@ def scripts(page: str) -> Iterator[str]:
     """
     blocks = [text for language, text in FENCE.findall(page) if language not in NO_COMMANDS]
     for block in blocks + INLINE.findall(FENCE.sub("", page)):
-        lines = [LAUNCHER.sub("", line.strip()) for line in re.sub(r" *\\\n *", " ", block).splitlines()]
+        lines = [LAUNCHER.sub("", line.strip()) for line in CONTINUATION.sub(" ", block).splitlines()]
         if any(CALL.search(line) for line in lines):
             yield "\n".join(line for line in lines if CALL.search(line) or ASSIGNMENT.match(line))
 

@@ -1,9 +1,12 @@
 """What a job has left behind."""
 
+import base64
+import binascii
 import json
 import re
 import stat
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
+from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -21,6 +24,8 @@ CHANGING = {
 }
 # How many of these there are depends on the speed of the machine.
 REPEATED_EVENTS = ("waiting", "progress")
+# A match cannot span lines, so a single quotation mark in a message does not hide the JSON after it.
+JSON_STRING = re.compile(rb'"[^"\\\n]*(?:\\.[^"\\\n]*)*"')
 
 
 @dataclass(frozen=True)
@@ -32,6 +37,7 @@ class Call:
     output: Any
     """The JSON that it printed; None for text."""
     messages: str
+    seconds: float = 0
 
 
 @dataclass(frozen=True)
@@ -60,7 +66,8 @@ def read_calls(records: Path) -> list[Call]:
         arguments, output, errors = (
             code.with_suffix(suffix).read_text(errors="replace") for suffix in (".arguments", ".output", ".errors")
         )
-        calls.append(Call(arguments.strip(), int(code.read_text()), _json(output), errors + output))
+        seconds = max(0, code.stat().st_mtime - float(code.stem))
+        calls.append(Call(arguments.strip(), int(code.read_text()), _json(output), errors + output, seconds))
     return calls
 
 
@@ -76,7 +83,21 @@ def find_secrets(
             if path.is_file() and name not in given and not name.endswith(".wal"):
                 place = f"the file {steady(name)}"
                 places[place] = places.get(place, b"") + path.read_bytes()
-    return {(secret, place) for secret in secrets for place, data in places.items() if secret.encode() in data}
+    texts = {place: b"\n".join(readings(data)) for place, data in places.items()}
+    return {(secret, place) for secret in secrets for place, data in texts.items() if secret.encode() in data}
+
+
+def readings(data: bytes) -> Iterator[bytes]:
+    """The data, and what its JSON strings hold behind escapes or in base64, at any depth."""
+    yield data
+    for literal in set(JSON_STRING.findall(data)):
+        content = literal[1:-1]
+        if b"\\" in content:
+            with suppress(ValueError):
+                content = json.loads(literal).encode()
+                yield from readings(content)
+        with suppress(binascii.Error):
+            yield from readings(base64.b64decode(content, validate=True))
 
 
 def read_web(web: Web) -> dict[str, Any]:

@@ -2,10 +2,15 @@
 
 # Runs the command, and records its arguments, output and exit code. Where it can print JSON, it is asked to.
 etcd-playbook() {
-    local record=$RECORDS/$EPOCHREALTIME json=() status=0
+    local record=$RECORDS/$EPOCHREALTIME json=() status=0 own=0 word
     if [[ "$* " =~ ^($PRINTS_JSON)\  && ! " $* " =~ \ (--format|-w)\  ]]; then json=(--format json); fi
     echo "$*" >"$record.arguments"
-    "$TOOL" "$@" "${json[@]}" <&0 >"$record.output" 2>"$record.errors" &
+    # The words after -- belong to another command.
+    for word; do
+        [ "$word" != -- ] || break
+        own=$((own + 1))
+    done
+    "$TOOL" "${@:1:own}" "${json[@]}" "${@:own+1}" <&0 >"$record.output" 2>"$record.errors" &
     echo $! >"$record.pid"
     wait $! || status=$?
     rm "$record.pid"

@@ -11,6 +11,7 @@ from typical import RUN, one, playbook
 FIRST, SECOND, THIRD, FOURTH = "a4e2f9e", "4b2da17", "238fd6b", "921aa1c"
 ALL_REPORTS = "--format text --report json=r.json --report html=r.html --report markdown=r.md --report junit=r.xml"
 PUT = "{action: put, with: {key: /config/mode, value: amber}}"
+SAVED_PLAN = "etcd-playbook plan job.yaml --out job.plan\netcd-playbook run job.plan"
 KUBERNETES = "etcdctl put /registry/namespaces/default k8s\netcdctl put compact_rev_key 1"
 
 
@@ -112,6 +113,21 @@ JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
         (FOURTH,),
         f"etcd-playbook plan job.yaml {ALL_REPORTS}\n{RUN} {ALL_REPORTS}",
         replace(one("{action: put, with: {key: /db/password, value: rendered-4711}}"), secrets=("rendered-4711",)),
+    ),
+    (
+        "a saved plan hides a password that is a value",
+        (FOURTH,),
+        SAVED_PLAN,
+        replace(one("{action: put, with: {key: /db/password, value: rendered-4711}}"), secrets=("rendered-4711",)),
+    ),
+    (
+        "a saved plan hides the URL of a webhook",
+        (FIRST,),
+        SAVED_PLAN,
+        replace(
+            one('{action: notify, with: {url: "https://chat.example.com/hook-4711", message: done}}'),
+            secrets=("hook-4711",),
+        ),
     ),
     (
         "values of the cluster are read, replaced and deleted",

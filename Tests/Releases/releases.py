@@ -39,22 +39,30 @@ class Release:
                         shutil.copyfileobj(source, copy)
                     (scratch / name).chmod(0o755)
                     return scratch / name
-        built = REPOSITORY / ".tools/releases" / name
-        if not built.exists():
-            self._build(built)
-        return built
+        return self._build()
 
-    def _build(self, target: Path) -> None:
-        print(f"Building {self.commit} into {target.parent}. This takes some minutes, once.", flush=True)
-        sources = target.with_name(f"sources-{self.commit}")
-        sources.mkdir(parents=True, exist_ok=True)
-        subprocess.run(["tar", "-x", "-C", sources], input=git("archive", self.commit), check=True)
-        # With Swift's libraries inside, the command survives an upgrade of the toolchain.
-        build = ["swift", "build", "--static-swift-stdlib", "--product", "etcd-playbook"]
-        if subprocess.run(build, cwd=sources, stdin=subprocess.DEVNULL).returncode != 0:
-            raise Problem(f"{self.commit} cannot be built. Put {target.name} into the folder $ETCD_PLAYBOOK_RELEASES.")
-        (sources / ".build/debug/etcd-playbook").rename(target)
-        shutil.rmtree(sources)
+    def require_commit(self) -> None:
+        """Fails if the repository lacks the release, whose pages are needed even if its command is stored."""
+        try:
+            git("cat-file", "-e", f"{self.commit}^{{commit}}")
+        except Problem as problem:
+            raise Problem(
+                f"the commit {self.commit} of release {self.version} cannot be read, and the test needs the whole "
+                "history. In a shallow clone, run `git fetch --unshallow`. If these sources are from an archive, "
+                f"use a clone of the repository instead.\n{problem}"
+            ) from None
+
+    def _build(self) -> Path:
+        """Builds in the checkout that scripts/check-api.sh uses too, so that the libraries are compiled only once."""
+        print(f"Building the command of {self.commit}. The first time, this takes some minutes.", flush=True)
+        sources = _printed_path(REPOSITORY, REPOSITORY / "scripts/release-sources.sh", self.commit)
+        build = REPOSITORY / "scripts/build.sh"
+        if subprocess.run([build, "--product", "etcd-playbook"], cwd=sources, stdin=subprocess.DEVNULL).returncode != 0:
+            raise Problem(
+                f"{self.commit} cannot be built in {sources}. "
+                f"Put etcd-playbook-{self.commit} into the folder $ETCD_PLAYBOOK_RELEASES."
+            )
+        return _printed_path(sources, build, "--show-bin-path") / "etcd-playbook"
 
 
 def all_releases() -> list[Release]:
@@ -67,5 +75,9 @@ def git(*arguments: str) -> bytes:
     """The output of Git in this repository."""
     run = subprocess.run(["git", "-C", REPOSITORY, *arguments], capture_output=True)
     if run.returncode != 0:
-        raise Problem(f"git {' '.join(arguments)}: {run.stderr.decode().strip()}\nThe test needs the whole history.")
+        raise Problem(f"git {' '.join(arguments)}: {run.stderr.decode().strip()}")
     return run.stdout
+
+
+def _printed_path(folder: Path, *command: str | Path) -> Path:
+    return folder / subprocess.check_output(command, cwd=folder, stdin=subprocess.DEVNULL, text=True).strip()

@@ -93,9 +93,33 @@ ETCD_INITIAL_ADVERTISE_PEER_URLS=http://10.0.0.3:2380
 ETCD_LISTEN_PEER_URLS=http://10.0.0.3:2380
 ETCD_LISTEN_CLIENT_URLS=http://10.0.0.3:2379
 """
+LOGS = """
+cp "$TESTS/EtcdLogsTests/Logs/crowded-host.log.gz" night.log.gz
+for member in m1 m2 m3; do gzip -dc night.log.gz | grep " $member etcd" >$member.log; done
+gzip m3.log
+"""
+# A listing counts the files of a follower. Their number depends on its timing, so both runs list a stored place.
+STORED_PLACE = """
+cp -r "$TESTS/StoredFiles/version-4/place" /var/backups/etcd
+cd /var/backups/etcd
+python3 -c 'import sys, urllib.request as r
+for name in sys.argv[2:]:
+    r.urlopen(r.Request(sys.argv[1] + name, open(name, "rb").read(), method="PUT"))' \\
+    "$AWS_ENDPOINT_URL/backups/etcd/prod/" */*/*
+"""
+DELETED_ROUTE = f"etcdctl put /apisix/routes/checkout upstream\n{SAVE}\netcdctl del /apisix/routes/checkout"
+DELETED_APP = "etcdctl put /app/limit 10\netcdctl put /app/mode green\netcdctl del --prefix /app/"
+AS_ROOT = "ETCDCTL_USER=root ETCDCTL_PASSWORD=$ETCD_ROOT_PASSWORD"
 
 OFFLINE = Scene(members=0)
 ONE = Scene(members=1)
+CONTEXTS = Scene(
+    tls=True,
+    login=True,
+    other_cluster=True,
+    files={".config/etcd-playbook/archive.yaml": "endpoints: [10.0.0.1:2379]\n", "backup.yaml": BACKUP_OF_EACH},
+    replace={"etcd-playbook ": "ETCDCTL_USER= ETCDCTL_PASSWORD= ETCDCTL_CACERT= etcd-playbook ", "prod-*": "prod*"},
+)
 RESTARTS = LeftOut("it waits until an operator has restarted each member with another release or certificate")
 
 SCENES: dict[str, Scene | LeftOut] = {
@@ -110,13 +134,79 @@ SCENES: dict[str, Scene | LeftOut] = {
     r"etcd-playbook diagnose( --for 5m.*)?`": LeftOut("its findings depend on the load of the machine"),
     r"lock break 2026": LeftOut("the ID is that of a lock; a typical job breaks one"),
     r"action: restart with: where": RESTARTS,
-    r"do restart -- ssh|action: restart with: command": LeftOut(
+    r"do restart (member-timeout=\S+ )?-- ssh|action: restart with: command": LeftOut(
         "it logs in to the members' hosts; CommandTests restart members with a command"
     ),
-    # Jobs that release 0.2.0 is the first to document.
-    r"run auth-bootstrap.yaml --yes; etcd-playbook do auth-list": Scene(
-        members=1, replace={"etcd-playbook do": "ETCDCTL_USER=root ETCDCTL_PASSWORD=$ETCD_ROOT_PASSWORD etcd-playbook do"}
+    r"rebuild.yaml as a plan": LeftOut("release 0.3.0 refuses each saved plan of a rebuild as out of date"),
+    # Rebuilds. host/ssh stands in for the hosts.
+    r"do rebuild gone=m2,m3 initial-cluster": Scene(
+        fragmented=False, before=SAVE, down=(1, 2, 3), replace={" -- ": " --confirm rebuild -- "}
     ),
+    r"do rebuild gone=|action: rebuild": Scene(
+        fragmented=False,
+        before=SAVE,
+        down=(2, 3),
+        consent="--allow-command --confirm example",
+        replace={" -- ": " --confirm rebuild -- "},
+    ),
+    r"do rebuild from=backup.db --": Scene(
+        fragmented=False,
+        before=BACKUP,
+        down=(1, 2, 3),
+        replace={"etcd-playbook": "rm -r ../members/m?/member\netcd-playbook", " -- ": " --confirm rebuild -- "},
+    ),
+    r"do rebuild from=|rehearse rebuild": Scene(members=1, before=BACKUP, replace={" -- ": " --confirm rebuild -- "}),
+    r"^(init rebuild|playbooks/rebuild)": Scene(
+        members=1,
+        before=BACKUP,
+        inputs="--set from=backup.db --set go_back=true",
+        consent="--allow-command --confirm rebuild",
+    ),
+    # Other jobs that release 0.3.0 is the first to document, or to show without the commands that prepare them.
+    r"apisix-user": Scene(members=1, environment={"APISIX_ETCD_PASSWORD": "app-password"}),
+    r"/apisix/": Scene(members=1, before=DELETED_ROUTE),
+    r"patroni": Scene(before="etcdctl put /service/main/leader pg1"),
+    r"helm.md: .*ETCDCTL_USER=root": Scene(login=True, fragmented=False, replace={":12379": ":2379"}),
+    r"helm.md: .*:22379": Scene(replace={f"127.0.0.1:{number}2379": f"10.0.0.{number}:2379" for number in (1, 2, 3)}),
+    r"`etcd-playbook snapshot verify backup.db.age": Scene(
+        members=1, before='etcd-playbook snapshot save backup.db.age encrypt-for="$PUBLIC_KEY"'
+    ),
+    r"`etcd-playbook rehearse \S+ --snapshot backups\b": Scene(
+        members=1,
+        before=f"{FINISHED_RUN} --set folder=$PWD/backups\ncp age.key rehearse-backup.yaml /etc/etcd-playbook/",
+        replace={"/backup.yaml": "/rehearse-backup.yaml"},
+    ),
+    r"`etcd-playbook snapshot list s3://etcd-backups/": Scene(
+        members=1, before="etcd-playbook snapshot save s3://etcd-backups/prod/today.db"
+    ),
+    r"continuous-backup.md: `etcd-playbook snapshot list \S+`|`etcd-playbook snapshot list s3://backups/etcd/prod`": (
+        Scene(members=0, before=STORED_PLACE)
+    ),
+    r"`etcd-playbook plan playbooks/`": Scene(
+        members=1, before="rm playbooks/*\ncp backup.yaml users.yaml playbooks"
+    ),
+    r"do compact keep-revisions=1000`": Scene(
+        members=1, before="etcdctl put /config/mode red", replace={"1000": "1 --confirm compact"}
+    ),
+    r"do export .*to=config.yaml": Scene(members=1, replace={"config.yaml": "exported.yaml"}),
+    r"`etcd-playbook snapshot status`": Scene(
+        members=1, before=SAVE + DATA_FOLDER, replace={"status": "status /var/lib/etcd"}
+    ),
+    r"restore .\$DATA-old": Scene(
+        fragmented=False, before=f"{SAVE}\nmkdir -p /var/lib/etcd\ncp -r ../members/m1 /var/lib/etcd/default-old"
+    ),
+    r"undelete --prefix /app/": Scene(members=1, before=DELETED_APP, replace={"undelete ": "undelete --yes "}),
+    r"undelete --prefix /config/ --revision": Scene(
+        members=1, before="etcdctl del --prefix /config/", replace={"48212": "2 --yes"}
+    ),
+    r"diagnose --log": Scene(members=0, before=LOGS, codes=(1,)),
+    r"do check-certificates": Scene(members=1, tls=True),
+    r"explain GUARD|context use NAME": Scene(members=0, replace={"GUARD": "leader-and-quorum", "NAME": "production"}),
+    r"plan --offline playbooks/`": OFFLINE,
+    r"plan --detailed-exitcode (apply-config|users)": Scene(members=1, codes=(2,)),
+    r"plan users.yaml|playbook users$": ONE,
+    # Jobs that release 0.2.0 is the first to document.
+    r"; etcd-playbook do auth-list": Scene(members=1, replace={"etcd-playbook do": f"{AS_ROOT} etcd-playbook do"}),
     r"resume 20261121T030405Z": Scene(
         members=1, files={"waiting.yaml": WAITING}, before=INTERRUPTED_RUN, replace={"20261121T030405Z-8f3a": "20"}
     ),
@@ -140,7 +230,7 @@ SCENES: dict[str, Scene | LeftOut] = {
     r"--against one-down": Scene(before=f"{RECORDED}\nsed '0,/state: up/s//state: down/' states/* >one-down.yaml"),
     r"`etcd-playbook plan --against": Scene(before=RECORDED),
     r"`etcd-playbook run reviewed.plan`": Scene(members=1, before="etcd-playbook plan backup.yaml --out reviewed.plan"),
-    r"commands.md: `etcd-playbook plan --detailed": Scene(codes=(0, 2)),
+    r"commands.md: `etcd-playbook plan --detailed": Scene(members=1, codes=(0, 2)),
     r"run weekly.yaml|rehearse weekly.yaml": Scene(),
     r"history (2026|--since)": Scene(members=1, before=FINISHED_RUN, replace={"20261121T030405Z-8f3a": "20"}),
     r"history last; etcd-playbook resume": Scene(members=1, files={"waiting.yaml": WAITING}, before=INTERRUPTED_RUN),
@@ -167,6 +257,7 @@ SCENES: dict[str, Scene | LeftOut] = {
     ),
     r"`(etcd-playbook (validate|explain|actions|schema|init|--version)\b[^;]*(; )?)+`": OFFLINE,
     r"run chat.yaml --endpoints": Scene(members=0, codes=(69,)),
+    r"`etcd-playbook (context (list|use|show)|history --(limit|prune))[^;]*`": OFFLINE,
     # Journals.
     r"etcd-playbook (history|show)( last| RUN.*)?`": Scene(members=1, before=FINISHED_RUN, replace={"RUN": "20"}),
     r"verify /var/lib/etcd-playbook|history --state-dir": Scene(
@@ -179,14 +270,10 @@ SCENES: dict[str, Scene | LeftOut] = {
         members=1, files={"waiting.yaml": WAITING}, before=INTERRUPTED_RUN, replace={"20261121T03": "20"}
     ),
     # Connections.
-    r"--context": Scene(
-        tls=True,
-        login=True,
-        other_cluster=True,
-        files={".config/etcd-playbook/archive.yaml": "endpoints: [10.0.0.1:2379]\n", "backup.yaml": BACKUP_OF_EACH},
-        replace={"etcd-playbook ": "ETCDCTL_USER= ETCDCTL_PASSWORD= ETCDCTL_CACERT= etcd-playbook ", "prod-*": "prod*"},
-    ),
+    r"--context": CONTEXTS,
     r"playbook weekly-defragmentation": Scene(tls=True, login=True),
+    # The file that `init` writes names the real /var/backups.
+    r"init kubeadm-weekly; ": Scene(tls=True, replace={"weekly.yaml": "weekly.yaml --set backups=/var/backups/etcd"}),
     r"kubeadm-weekly(\.yaml)?( |$)": Scene(tls=True, inputs="--set endpoints=https://10.0.0.1:2379"),
     r"--cluster|--cacert|CACERT|kubeadm-weekly|playbook look$": Scene(tls=True),
     # Members.
@@ -238,6 +325,9 @@ SCENES: dict[str, Scene | LeftOut] = {
     r"do defragment": Scene(),
     r"snapshot save": ONE,
     r"action: restore-keys.*revision": Scene(members=1, before="etcdctl put /config/mode red", replace={"1000": "2"}),
+    r"`(etcd-playbook (snapshot (verify|export)|diff|usage) \S*backup[^;]*(; )?)+`|action: restore-keys": Scene(
+        members=1, before=BACKUP
+    ),
     r"backup\.db|/var/backups/etcd|backups/etcd\.db": Scene(before=BACKUP),
     # Keys.
     r"leave-v2": Scene(members=1, before=V2_KEYS, inputs="--set quiet=1s", replace={"quiet=10m": "quiet=1s"}),
@@ -269,6 +359,7 @@ SCENES: dict[str, Scene | LeftOut] = {
     r"application-users": Scene(members=1, inputs="--skip in-use"),
     r"action: check-certificates": Scene(members=1, tls=True),
     # One member is enough, and starts sooner.
+    r"`etcd-playbook do (put|get|delete|rename) [^;]*`|migration-7": ONE,
     r"action: (put|get|delete|txn|export|rename|sync|lease|snapshot|auth|user|role|notify|alarm)": ONE,
     r"auth|backup|init put|apply-config|rename-orders|notifications\.md|lock show|with-defaults": ONE,
 }

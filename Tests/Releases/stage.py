@@ -68,7 +68,7 @@ class Stage:
         scene = job.scene
         with ExitStack() as cleanup:
             cleanup.callback(shutil.rmtree, self._run)
-            self._write_files(scene, installed)
+            self._write_files(scene, installed.playbooks if job.uses_package else {})
             web = Web(f"{self._network}.200")
             cleanup.callback(web.stop)
             clusters = self._start_clusters(scene, cleanup)
@@ -77,7 +77,7 @@ class Stage:
                 raise Problem(f"the scene cannot be prepared:\n{(self._run / 'before/log').read_text()[-1500:]}")
             if scene.down:
                 clusters["cluster"].kill(scene.down)
-            attended = clusters["cluster"] if scene.starts_added_members else None
+            attended = clusters.get("cluster")
             script = f"{job.script}\n{scene.after}"
             self._shell("job", script, scene, installed, environment | {"CONFIRM": confirmation}, attended)
             state = {name: cluster.content() for name, cluster in clusters.items()}
@@ -105,8 +105,8 @@ class Stage:
         text = re.sub(r":2380\b", f":{PEER_PORT}", re.sub(r":2379\b", f":{CLIENT_PORT}", text))
         return re.sub(r"(?<![\w}.~/])/(etc|var|usr/share|srv|opt|root|home)/", rf"{self._home}/\1/", text)
 
-    def _write_files(self, scene: Scene, installed: Installation) -> None:
-        shipped = {f"usr/share/etcd-playbook/{name}": text for name, text in installed.playbooks.items()}
+    def _write_files(self, scene: Scene, packaged: dict[str, str]) -> None:
+        shipped = {f"usr/share/etcd-playbook/{name}": text for name, text in packaged.items()}
         files = {name: self.localized(text, scene.tls) for name, text in (shipped | scene.files).items()}
         files["age.key"] = AGE_KEY
         for source, names in CERTIFICATES.items() if scene.tls else ():
@@ -147,7 +147,7 @@ class Stage:
         # Without endpoints, the command would try the etcd of this host.
         endpoints = clusters["cluster"].endpoints if scene.members else [f"http://{self._network}.1:1"]
         environment = {
-            "PATH": f"{self._etcd.parent}:{os.environ['PATH']}",
+            "PATH": f"{HERE}/host:{self._etcd.parent}:{os.environ['PATH']}",
             "HOME": str(self._home),
             "TMPDIR": str(self._run / "tmp"),
             "XDG_STATE_HOME": str(self._run / "state"),
@@ -156,6 +156,7 @@ class Stage:
             "ETCDCTL_ENDPOINTS": ",".join(endpoints),
             "ETCDCTL_COMMAND_TIMEOUT": f"{PATIENCE}s",
             "PUBLIC_KEY": PUBLIC_KEY,
+            "TESTS": str(HERE.parent),
             "AWS_ENDPOINT_URL": web,
             "AWS_REGION": "eu-central-1",
         }
@@ -167,7 +168,7 @@ class Stage:
             environment["ETCDCTL_CACERT"] = str(self._home / "etc/etcd/ca.pem")
         if scene.login:
             environment |= {"ETCDCTL_USER": "root", "ETCDCTL_PASSWORD": ROOT_PASSWORD}
-        return environment
+        return environment | scene.environment
 
     def _shell(
         self,
@@ -197,8 +198,10 @@ class Stage:
                 with suppress(subprocess.TimeoutExpired):
                     return shell.wait(0.3)
                 if attended:
+                    attended.serve_hosts()
+                if attended and scene.starts_added_members:
                     attended.start_added_members()
-            raise Problem(f"{installed.command.name} has not ended after {PATIENCE} seconds")
+            raise Problem(f"{installed.command} has not ended after {PATIENCE} seconds")
         finally:
             with suppress(ProcessLookupError):
                 os.killpg(shell.pid, signal.SIGKILL)

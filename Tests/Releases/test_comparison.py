@@ -1,7 +1,9 @@
 """The test of releases can fail."""
 
+import base64
 import contextlib
 import io
+import json
 import unittest
 from typing import Any
 
@@ -10,7 +12,7 @@ import trial
 from comparison import differences
 from jobs import Job, Scene
 from main import judge
-from outcome import Call, Outcome
+from outcome import Call, Outcome, readings
 from releases import Problem, Release
 
 JOB = Job(Release("0.0.0", "none"), "job", "etcd-playbook run job.yaml", Scene())
@@ -37,6 +39,14 @@ class Comparison(unittest.TestCase):
         self.assertTrue(differs(outcome(old), outcome({"steps": []})))
         self.assertTrue(differs(outcome(old), outcome(None)))
 
+    def test_a_revision_may_differ_only_by_the_renewals_of_the_lock(self) -> None:
+        def run(revision: int, seconds: int) -> Outcome:
+            return Outcome([Call("run job.yaml", 0, {"revision": revision}, "", seconds)], {}, {})
+
+        self.assertFalse(differs(run(6, 1), run(7, 21)) or differs(run(7, 21), run(6, 1)))
+        for other in run(7, 19), run(8, 21), run(5, 21):
+            self.assertTrue(differs(run(6, 1), other), other)
+
     def test_codes_keys_and_files_are_equal(self) -> None:
         for other in outcome(code=3), outcome(keys={"a": "1"}), outcome(files={"a.db": {"rights": "-rw-------"}}):
             self.assertTrue(differs(outcome(), other), other)
@@ -46,6 +56,19 @@ class Comparison(unittest.TestCase):
         hidden, shown = Outcome([], {}, {}), Outcome([], {}, {}, {("password", "the output of call 1")})
         self.assertTrue(differs(hidden, shown))
         self.assertFalse(differs(shown, hidden))
+
+    def test_a_secret_is_found_in_encoded_strings(self) -> None:
+        def wrapped(data: bytes) -> bytes:
+            return json.dumps({"files": [{"base64": base64.b64encode(data).decode()}]}).replace("/", "\\/").encode()
+
+        secret = "grün???".encode()
+        escaped = json.dumps(secret.decode()).encode()
+        for data in escaped, wrapped(b"a" + secret), wrapped(wrapped(secret)), b'a " b\n' + wrapped(escaped):
+            self.assertNotIn(secret, data)
+            self.assertIn(secret, b"".join(readings(data)))
+
+    def test_a_missing_commit_says_how_to_get_the_history(self) -> None:
+        self.assertRaisesRegex(Problem, "git fetch --unshallow.*archive", Release("0.0.0", "0" * 40).require_commit)
 
     def test_the_earlier_release_must_do_the_job(self) -> None:
         for undone in outcome(code=69), Outcome([], {}, {}):
@@ -61,3 +84,7 @@ class Comparison(unittest.TestCase):
     def test_only_calls_and_variables_are_taken_from_a_page(self) -> None:
         page = "```sh\nsudo make install\nexport A=b\nsudo etcd-playbook run \\\n  a.yaml\n```\n`etcd-playbook health`."
         self.assertEqual(list(manuals.scripts(page)), ["export A=b\netcd-playbook run a.yaml", "etcd-playbook health"])
+
+    def test_a_pipe_continues_on_the_next_line(self) -> None:
+        page = "```sh\netcd-playbook health |\n  jq .\n```"
+        self.assertEqual(list(manuals.scripts(page)), ["etcd-playbook health | jq ."])

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 
 from jobs import Job, Scene
 from releases import Release
-from scenes import BACKUP, SAVE, USERS
+from scenes import BACKUP, CONTEXTS, SAVE, USERS
 
 RUN = "etcd-playbook run job.yaml"
 MANY_KEYS = [{"key": f"/new/{number:05}", "value": "v"} for number in range(5000)]
@@ -136,6 +136,12 @@ JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
         "etcd-playbook run playbooks/backup.yaml",
         Scene(down=(3,)),
     ),
+    (
+        "two contexts are backed up with one command",
+        (*FIRST, "4b2da17", *THIRD),
+        "ETCDCTL_USER= ETCDCTL_PASSWORD= ETCDCTL_CACERT= etcd-playbook run backup.yaml --context staging,production",
+        CONTEXTS,
+    ),
     ("a monitor sees that a member is down", (), "etcd-playbook health", Scene(down=(3,), codes=(1,))),
     (
         "old backups are deleted after the upgrade",
@@ -173,7 +179,7 @@ JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
     ),
     (
         "a weekly backup is rehearsed three days later",
-        (*FIRST, *THIRD, "921aa1c"),
+        (*FIRST, *THIRD, "921aa1c", "4cebb05"),
         "etcd-playbook rehearse playbooks/rehearse-backup.yaml --snapshot weekly",
         Scene(
             members=1,
