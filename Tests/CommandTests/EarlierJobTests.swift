@@ -191,11 +191,11 @@ extension Command {
             }
         }
 
-        @Test("An error in a subfolder fails validate for version 1 only with --strict")
+        @Test("An error in a subfolder fails validate, as in 0.2.0")
         func subfolder() async throws {
             try folder.write("version: 1\nname: good\nsteps:\n  - action: status\n", to: "tree/good.yaml")
             try folder.write("version: 1\nname: old\nsteps:\n  - action: nothing\n", to: "tree/archive/old.yaml")
-            (try await folder.run("validate", "tree")).expect(0, "warning", "nothing")
+            (try await folder.run("validate", "tree")).expect(65, "nothing")
             (try await folder.run("validate", "--strict", "tree")).expect(65)
             (try await folder.run("validate", "tree/archive")).expect(65)
         }

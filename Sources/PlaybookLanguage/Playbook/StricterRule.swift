@@ -17,7 +17,6 @@ package enum StricterRule: Sendable, CaseIterable {
     case cutImport
     case dividedDeletion
     case writtenValues
-    case errorInSubfolder
 
     /// The table in `docs/compatibility.md`.
     package static var markdown: String {
@@ -93,8 +92,6 @@ package enum StricterRule: Sendable, CaseIterable {
             ("[`delete`](actions.md#delete) uses several transactions", "above 500,000 keys", "above 100,000 keys")
         case .writtenValues:
             ("a plan without `--show-values`", "shows no values", "shows the values that are written in the playbook")
-        case .errorInSubfolder:
-            ("`validate DIRECTORY` finds an error in a subdirectory", "warns, and fails with `--strict`", "fails")
         }
     }
 }

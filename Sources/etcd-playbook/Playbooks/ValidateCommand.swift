@@ -176,10 +176,6 @@ private struct Validation {
     /// - Parameter isNested: whether it is in a subfolder, for which `--set` and `--inputs` are not meant.
     private mutating func add(_ checked: CheckedPlaybook, isNested: Bool) {
         var found = checked.findings + (isNested ? [] : inputFindings(checked))
-        // A file that does not state its version is checked as version 1, too.
-        if isNested, !checked.scope.version.has(.errorInSubfolder), checked.source.text.contains(/(?m)^version: *1\b/) {
-            for index in found.indices { found[index].severity = .warning }
-        }
         if !found.isEmpty {
             let secrets = SourceSecrets(checked.sources + (inputs.map { [$0.source] } ?? []))
             found = found.map(secrets.clean)
