@@ -102,6 +102,44 @@ extension Command {
             #expect(refused >= 5 && made >= 5, "\(refused) refused, \(made) made")
         }
 
+        @Test("An ordinary administrator may be removed, but not a user with the name of a distribution's API server")
+        func administrator() async throws {
+            for (user, code) in [("alice", 0), ("etcd-client", 3)] as [(String, Int32)] {
+                try await reset()
+                try await connected(as: "root") { client in
+                    for name in ["root", user] {
+                        try await client.userAddWithoutPassword(name)
+                        try await client.userGrantRole(name, role: "root")
+                    }
+                    try await client.authEnable()
+                }
+                (try await run("  - {action: user-delete, with: {user: \(user)}}", as: "root")).expect(
+                    code, "locked out")
+            }
+        }
+
+        @Test("API servers with prefixes of their own get roles for these prefixes")
+        func tenants() async throws {
+            try await reset()
+            try await connected(as: "root") { client in
+                try await client.delete("/registry/pods/default/web")
+                for key in ["compact_rev_key", "/one/pods/default/web"] { try await client.put(key, "1") }
+            }
+            func bootstrap(_ kind: String) async throws -> Ended {
+                try await run(
+                    """
+                      - action: auth-bootstrap
+                        with:
+                          roles: [{name: one, permissions: [{\(kind): {prefix: /one/}}]}]
+                          users: [{name: root, no-password: true, roles: [root]}, {name: ops, no-password: true, roles: [one]}]
+                    """, as: "root")
+            }
+            (try await bootstrap("read")).expect(3, "no-lockout")
+            (try await bootstrap("readwrite")).expect(0)
+            _ = try await connected(as: "ops") { try await $0.put("/one/pods/default/web", "2") }
+            _ = try await connected(as: "root") { try await $0.delete("compact_rev_key") }
+        }
+
         @Test("The user that it advises keeps the API server working, and root needs no password")
         func advice() async throws {
             try await reset()

@@ -83,7 +83,23 @@ struct LockoutGuard {
     private func writers(in rules: AccessRules) -> [String] {
         let known = knownUser ?? Self.knownNames.first { rules.users[$0] != nil }
         return (known.map { [$0] } ?? rules.users.keys.filter(mayBeAPIServer))
-            .filter { rules.allows($0, toChange: seen.kubernetesKeys) }.sorted()
+            .filter { rules.allows($0, toChange: seen.kubernetesKeys) || isTenant($0, in: rules) }.sorted()
+    }
+
+    /// Whether a user may write a prefix that can be that of an API server. With `--etcd-prefix`, as Kamaji sets it for each
+    /// tenant, only the key for compactions shows that Kubernetes is there.
+    private func isTenant(_ user: String, in rules: AccessRules) -> Bool {
+        seen.kubernetesKeys.isSingleKey
+            && (rules.users[user] ?? []).flatMap { rules.roles[$0] ?? [] }.contains {
+                $0.kind == .readWrite && !$0.range.isSingleKey
+            }
+    }
+
+    /// Whether anything points to the API server: a name as distributions choose them, or a role for exactly its keys.
+    /// The role root alone does not, because every administrator has it.
+    private func isLikelyAPIServer(_ user: String, in rules: AccessRules) -> Bool {
+        user.contains(/api-?server|^kube(rnetes)?$|^k[038]s$|^etcd(-client|-node-.*)?$/)
+            || !rules.isRoot(user) && !seen.kubernetesKeys.isSingleKey
     }
 
     private func kubernetesLockout(_ before: AccessRules, _ after: AccessRules) -> Lockout? {
@@ -104,7 +120,7 @@ struct LockoutGuard {
             )
         }
         // If nobody had the permission, the API server is root, or is locked out already and must be repaired.
-        let lost = writers(in: before)
+        let lost = writers(in: before).filter { isLikelyAPIServer($0, in: before) }
         guard !lost.isEmpty else { return nil }
         return (
             start + "\(Self.words(lost)) could no longer read and write \(keys)",
@@ -117,7 +133,16 @@ struct LockoutGuard {
 
     private func kubernetesNotes(_ before: AccessRules, _ after: AccessRules) -> [String] {
         let left = seen.servesKubernetes && after.isOn ? writers(in: after) : []
-        guard !left.isEmpty else { return [] }
+        guard !left.isEmpty else {
+            let lost = seen.servesKubernetes && before.isOn && after.isOn ? writers(in: before) : []
+            guard !lost.isEmpty, kubernetesLockout(before, after) == nil else { return [] }
+            return [
+                """
+                \(StepNote.warning)afterwards only root can write the keys of Kubernetes. If an API server authenticates as \
+                \(Self.words(lost, "or")), it is locked out
+                """
+            ]
+        }
         let condition = "the Kubernetes API server keeps working only if it authenticates as \(Self.words(left, "or"))"
         guard before.isOn else {
             let limited = left.filter { !after.isRoot($0) }
