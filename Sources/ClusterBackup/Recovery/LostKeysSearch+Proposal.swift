@@ -69,6 +69,11 @@ extension LostKeysSearch {
             (entry.origin, entry.loss.lease) = (origin, lease)
             if try await routine(entry, &found) == nil { entries[index] = entry }
         }
+        if !leases.isEmpty {
+            found.doubts.append(
+                "with --since and --overwrite, a key gets the value that it had at revision \(revision), even if it has "
+                    + "changed several times since. To undo only the last change of a key, pass its name instead")
+        }
         found.candidates.append((origin, origin.state(until: stretch.times[revision + 1])))
     }
 

@@ -156,7 +156,8 @@ package final class SecretStore: SecretResolving {
             .split(whereSeparator: \.isNewline).joined(separator: "; ").prefix(1000)
         if let failure = printed.failure {
             throw .command(
-                program, said.isEmpty ? failure : "\(failure): \(said)", withheld: withholds ? keys : [])
+                program, said.isEmpty ? failure : "\(failure): \(said)",
+                withheld: self.environment.variables.keys.filter { environment.variables[$0] == nil }.sorted())
         }
         if !said.isEmpty {
             notes.withLock {
@@ -211,8 +212,8 @@ extension StepFailure {
     fileprivate static func command(_ program: String, _ what: String, withheld: [String]) -> StepFailure {
         let help =
             """
-            the command does not receive \(withheld.joined(separator: ", ")). If the command needs these variables, \
-            give it its own AWS profile. Alternatively, read the secret into an environment variable before the run \
+            the command does not receive \(withheld.joined(separator: ", ")). If the command needs these secrets, \
+            give it credentials of its own, such as an AWS profile. Alternatively, read the secret into an environment variable before the run \
             and write {env: NAME}
             """
         return StepFailure(
