@@ -6,7 +6,7 @@ package import PlaybookLanguage
 package import PlaybookRecord
 
 /// `notify`: sends the state of the run to a webhook.
-struct Notify: Action {
+struct Notify: LetsOthersAct {
     static let name = "notify"
     static let needs = ClusterNeed.keys
     static let summary = "Send a message about the run to a webhook."

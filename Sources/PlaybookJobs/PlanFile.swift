@@ -40,7 +40,9 @@ package struct PlanFile: Sendable {
     }
 
     /// Saves a plan, and shows how to run it.
-    func save(_ plan: RunRecord, _ inputs: GivenInputs, _ copy: PlaybookCopy?, _ output: CommandOutput)
+    func save(
+        _ plan: RunRecord, _ inputs: GivenInputs, _ copy: PlaybookCopy?, of planned: Plan, _ output: CommandOutput
+    )
         async throws(SessionFailure)
     {
         var plan = plan
@@ -53,6 +55,7 @@ package struct PlanFile: Sendable {
             milliseconds: plan.run.started.milliseconds.addingReportingOverflow(milliseconds).partialValue)
         var saved = SavedPlan(
             expires: expires, inputs: inputs, inputsDigest: SavedPlanFile.digest(of: inputs), plan: plan)
+        saved.review = planned.review
         saved.files = copy?.files(of: plan.playbook) ?? []
         do {
             let text = try JSONReport.render(
@@ -65,6 +68,17 @@ package struct PlanFile: Sendable {
             throw SessionFailure(.outputUnwritable, "the plan \(problem)", help: "set another path with --out")
         } catch {
             throw SessionFailure(.outputUnwritable, "the plan \(path) cannot be saved: \(error)")
+        }
+        var named: Set<Int> = []
+        for step in planned.steps
+        where step.record.isUnknown && step.step.group == nil && (step.mayChangeAnything || step.record.changed)
+            && named.insert(step.record.number).inserted
+        {
+            output.warn(
+                """
+                the changes of step \(step.record.number), "\(step.record.title)", are not known yet, so they cannot be \
+                reviewed. The run stops before that step overwrites or deletes anything that is written after this plan
+                """)
         }
         let flag = plan.steps.flatMap(\.effects).contains { !$0.change.command.isEmpty } ? " --allow-command" : ""
         let confirmation = plan.confirmation == .name ? ["--confirm", plan.playbook.name] : []
@@ -80,14 +94,5 @@ package struct PlanFile: Sendable {
 extension GivenInputs {
     fileprivate func haveSecret(of redactor: Redactor) -> Bool {
         (settings.map(\.text) + environment.values + [file?.text ?? ""]).contains { redactor.redact($0) != $0 }
-    }
-}
-
-extension FailureRecord {
-    /// Why a saved plan does not match the current state of the cluster.
-    static func stale(_ differences: [SavedPlan.Difference]) -> FailureRecord {
-        FailureRecord(
-            kind: "refused", message: "the saved plan is out of date: \(DifferenceText.of(differences))",
-            help: "make a new plan with plan --out, and review the differences")
     }
 }

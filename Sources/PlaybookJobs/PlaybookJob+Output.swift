@@ -30,6 +30,7 @@ extension PlaybookJob {
         var file: PlanFile
         var inputs: GivenInputs
         var playbook: PlaybookCopy?
+        var plan: Plan
     }
 
     /// Opens the reports and the events, runs `body`, and writes the results everywhere.
@@ -86,7 +87,9 @@ extension PlaybookJob {
             ContinuousIntegration(options.ci, output).tell(record)
             try await kept.write { try await $0.render(record, output.redactor) }
             for line in outcome.next?.lines ?? [] { output.console.say(line) }
-            if let saves = outcome.saves { try await saves.file.save(record, saves.inputs, saves.playbook, output) }
+            if let saves = outcome.saves {
+                try await saves.file.save(record, saves.inputs, saves.playbook, of: saves.plan, output)
+            }
             if let missing = unshown ?? missingEvents { throw missing }
             if let place = dropped.first, outcome.failure == nil { throw .replacesStepFile(place) }
         } catch {

@@ -64,12 +64,14 @@ package struct PlaybookJob: Sendable {
             return output.fail(error)
         }
         return await perform(.plan) { session async throws(SessionFailure) in
-            let plan = await progress.during { await Planner.plan(session.setting) }
+            var setting = session.setting
+            setting.isSaved = file != nil
+            let plan = await progress.during { [setting] in await Planner.plan(setting) }
             if let clash = clash(plan, session, saving: file?.path) { return clash }
             if let file { try file.check(session.inputs, in: session.setting.scope.version, output) }
             let isPending = detailed && plan.verdict == .done && plan.hasChanges
             var record = Runner.record(of: plan, session.setting, verdict: isPending ? .changesPending : nil)
-            if let stale = staleness(of: plan, session.setting) {
+            if let stale = staleness(of: plan) {
                 record.verdict = .refused
                 record.exitCode = Verdict.refused.exitCode
                 record.error = stale
@@ -79,15 +81,32 @@ package struct PlaybookJob: Sendable {
             let copy = session.hasHiddenText ? nil : session.copy
             return Outcome(
                 record: record,
-                saves: isSaved ? file.map { Saving(file: $0, inputs: session.inputs, playbook: copy) } : nil)
+                saves: isSaved ? file.map { Saving(file: $0, inputs: session.inputs, playbook: copy, plan: plan) } : nil
+            )
         }
     }
 
     /// Why a saved plan must not run any more; nil if it may, or if there is none.
-    private func staleness(of plan: Plan, _ setting: RunSetting) -> FailureRecord? {
+    private func staleness(of plan: Plan) -> FailureRecord? {
         guard let saved = request.saved, plan.blocker == nil else { return nil }
-        let differences = saved.differences(from: Runner.record(of: plan, setting))
-        return differences.isEmpty ? plan.unreviewed.map { FailureRecord($0) } : .stale(differences)
+        var differences = plan.comparison.differences
+        // Less is left to do because of the plan's own run. A second run would repeat the rest, such as a restart.
+        if differences.isEmpty, !plan.comparison.omissions.isEmpty, let run = earlierRun(of: saved) {
+            differences = ["run \(run) has already applied it"] + plan.comparison.omissions
+        }
+        return differences.isEmpty ? nil : FailureRecord(.outOfDate(differences))
+    }
+
+    /// A run of this saved plan that has changed something, as far as the journals of this host show.
+    private func earlierRun(of saved: SavedPlan) -> String? {
+        guard let folder = try? state.folder(output), let runs = try? folder.list() else { return nil }
+        return runs.first { run in
+            guard run >= saved.plan.run.started.stamp, let journal = try? folder.read(run),
+                let history = RunHistory(journal.records)
+            else { return false }
+            return history.header.origin.saved?.plan.run.id == saved.plan.run.id
+                && (history.isOpen || history.steps.contains(where: \.changed))
+        }
     }
 
     /// Rejects reports and event files that would replace a file of a step, and steps that would replace the playbook;
@@ -124,7 +143,7 @@ package struct PlaybookJob: Sendable {
     ) async throws(SessionFailure) -> Outcome {
         var plan = await progress.during { await Planner.plan(session.setting, waitingForLock: lockTimeout) }
         if let clash = clash(plan, session) { return clash }
-        if let stale = staleness(of: plan, session.setting) {
+        if let stale = staleness(of: plan) {
             return Outcome(record: Runner.refuse(plan, session.setting, because: stale))
         }
         // A run that is refused still takes the backups with which its playbook begins.
@@ -169,7 +188,7 @@ package struct PlaybookJob: Sendable {
         if isUnconfirmed {
             setting.origin.lacksConfirmation = true
             // The run may take another course than its plan.
-            setting.approved = .allThatCanBeUndone(setting.identity.name)
+            setting.approval = Approval(unconfirmed: setting.identity.name)
         }
         let planned = Runner.record(of: plan, session.setting)
         let journal = try await start.value().journal.get()
@@ -209,9 +228,9 @@ package struct PlaybookJob: Sendable {
             setting.assumption = assumption
             let isConfirmed = name == setting.identity.name
             if let saved = origin.saved {
-                setting.approved = ApprovedEffects(saved.plan)
+                setting.approval = Approval(saved, history: setting.history)
             } else if !origin.mayDestroy, !isConfirmed {
-                setting.approved = .allThatCanBeUndone(setting.identity.name)
+                setting.approval = Approval(unconfirmed: setting.identity.name)
             }
             setting.isConfirmed = origin.isConfirmed || isConfirmed
             setting.acceptsChangedFiles = isConfirmed
@@ -285,8 +304,8 @@ package struct PlaybookJob: Sendable {
         _ setting: RunSetting, _ plan: Plan, _ confirmations: Confirmations, at terminal: Console?
     ) -> RunSetting {
         var setting = setting
-        if setting.approved == nil, confirmations.name == nil, !plan.mayDestroy {
-            setting.approved = .allThatCanBeUndone(setting.identity.name)
+        if setting.approval == nil, confirmations.name == nil, !plan.mayDestroy {
+            setting.approval = Approval(unconfirmed: setting.identity.name)
         }
         setting.isConfirmed = confirmations.name == setting.identity.name
         setting.operatorPrompt = terminal.map { TerminalPrompt($0) }

@@ -26,12 +26,20 @@ package struct Effect: Sendable, Hashable, Codable {
         /// value of a key.
         package var oldRevision: Int64?
 
-        /// The facts that `before` and `after` put into words, such as sizes, leases or permissions, but never a value.
-        /// A saved plan is bound to them, so that the words can change.
+        /// The keys of an effect that changes only some keys of its range; nil for other effects.
+        package var keys: ChangedKeys?
+        /// What else the effect sets or removes, such as `lease=77` or `user=ann role=read`. The run of a saved plan may
+        /// have fewer of them, but no others. Saved plans have their digests, so their spelling must stay.
+        package var terms: [String]
+        /// What saved plans of version 2 are bound to instead of keys and terms: sizes, counts, leases or permissions.
         package var facts: [String]
 
-        package init(old: [UInt8]? = nil, new: [UInt8]? = nil, oldRevision: Int64? = nil, facts: [String] = []) {
-            (self.old, self.new, self.oldRevision, self.facts) = (old, new, oldRevision, facts)
+        package init(
+            old: [UInt8]? = nil, new: [UInt8]? = nil, oldRevision: Int64? = nil, keys: ChangedKeys? = nil,
+            terms: [String] = [], facts: [String] = []
+        ) {
+            (self.old, self.new, self.oldRevision) = (old, new, oldRevision)
+            (self.keys, self.terms, self.facts) = (keys, terms, facts)
         }
 
         package static func == (left: Self, right: Self) -> Bool { true }
@@ -55,6 +63,42 @@ package struct Effect: Sendable, Hashable, Codable {
         self.certainty = certainty
         self.overrides = overrides
     }
+}
+
+/// The keys behind an effect that stands for many. Plans name the first ones, and a saved plan is bound to them.
+package struct ChangedKeys: Sendable, Equatable {
+    /// The first keys; at most ``limit``.
+    package var entries: [Entry] = []
+    package var count = 0
+    package let limit: Int
+    /// The size of the largest value that is written.
+    package var largestValue = 0
+
+    /// The change of one key.
+    package struct Entry: Sendable {
+        package var key: [UInt8]
+        /// The digest of the new value; nil for a deletion, and if the value is not known.
+        package var value: String?
+        /// When the key was last written; 0 if it does not exist.
+        package var oldRevision: Int64
+        /// The key of this cluster from which the value is copied; nil if it comes from elsewhere.
+        package var origin: (key: [UInt8], revision: Int64)?
+        /// The values themselves, only for the keys that a report shows.
+        package var shown: (old: [UInt8]?, new: [UInt8]?)
+
+        package init(key: [UInt8], value: String?, oldRevision: Int64) {
+            (self.key, self.value, self.oldRevision) = (key, value, oldRevision)
+        }
+    }
+
+    package init(limit: Int = 0) { self.limit = limit }
+
+    /// How many keys the reports for people show, and how many the JSON has.
+    package static let mostShown = 10
+    package static let mostNamed = 100
+
+    /// The keys follow from an observation, and do not make two observations differ.
+    package static func == (left: Self, right: Self) -> Bool { true }
 }
 
 /// The digest of a value, so that a saved plan can tell whether the same value would be written again.

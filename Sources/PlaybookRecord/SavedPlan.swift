@@ -17,9 +17,45 @@ package struct SavedPlan: Sendable {
     /// The playbook and the files that it includes; empty in version 1, and if they have anything that plans hide.
     package var files: [File] = []
 
+    /// What the plan is bound to; nil up to version 2.
+    package var review: Review?
+
     /// Version 2 plans each step on the result of the earlier ones. It adds the playbook, the digests of the effects'
-    /// facts, and the revisions at which the keys were reviewed.
-    package static let version = 2
+    /// facts, and the revisions at which the keys were reviewed. Version 3 adds ``review``.
+    package static let version = 3
+
+    /// What the reviewer has seen, beyond the record of the plan. All texts are digests.
+    package struct Review: Sendable, Codable {
+        /// The revision of the cluster at which the plan was made.
+        package var revision: Int64 = 0
+        /// The terms of all users and roles; empty unless a step may remove some that the plan does not name.
+        @Exact package var access: [String] = []
+        /// In the order of the plan's steps.
+        package var steps: [Step] = []
+
+        package init() {}
+
+        /// What one step is bound to.
+        package struct Step: Sendable, Codable {
+            /// The file or the keys from which it takes its values; nil if it has none, or if they are not known yet.
+            @Exact package var source: String?
+            /// In the order of its effects.
+            package var effects: [Binding] = []
+
+            package init() {}
+        }
+
+        /// What one effect is bound to.
+        package struct Binding: Sendable, Codable {
+            @Exact package var terms: [String] = []
+            /// Whether the effect changes only some keys of its range.
+            package var isPartial = false
+            /// Each of these keys with its new value; empty if there are too many.
+            @Exact package var keys: [String] = []
+
+            package init() {}
+        }
+    }
 
     /// A file of the playbook.
     package struct File: Sendable, Codable {
@@ -43,7 +79,7 @@ package struct SavedPlan: Sendable {
 
 extension SavedPlan: Codable {
     private enum Key: String, CodingKey {
-        case savedPlan, expires, inputs, inputsDigest, plan, valueDigests, reviewedRevisions, factDigests, files
+        case savedPlan, expires, inputs, inputsDigest, plan, valueDigests, reviewedRevisions, factDigests, files, review
     }
 
     /// The digests are a list of their own, in the order of the effects, with an empty text for an effect without a
@@ -64,6 +100,7 @@ extension SavedPlan: Codable {
         let facts = plan.steps.flatMap(\.effects).map { $0.facts?.text ?? "" }
         try object.encode(Exact(wrappedValue: facts), forKey: .factDigests)
         try object.encode(files, forKey: .files)
+        try object.encodeIfPresent(review, forKey: .review)
     }
 
     package init(from decoder: any Decoder) throws {
@@ -79,6 +116,10 @@ extension SavedPlan: Codable {
         var revisions = (savedPlan > 1 ? try object.decode([Int64].self, forKey: .reviewedRevisions) : [])[...]
         var facts = (savedPlan > 1 ? try object.decode([String].self, forKey: .factDigests) : [])[...]
         files = try object.decodeIfPresent([File].self, forKey: .files) ?? []
+        review = savedPlan > 2 ? try object.decode(Review.self, forKey: .review) : nil
+        if let review, review.steps.map(\.effects.count) != plan.steps.map(\.effects.count) {
+            throw DecodingError.dataCorruptedError(forKey: .review, in: object, debugDescription: "other effects")
+        }
         for step in plan.steps.indices {
             for effect in plan.steps[step].effects.indices {
                 plan.steps[step].effects[effect].facts = facts.popFirst().map { text in ValueDigest { text } }
@@ -144,89 +185,6 @@ package struct GivenInputs: Sendable, Hashable, Codable {
     }
 }
 
-extension SavedPlan {
-    /// A difference between a new plan and the saved one.
-    package enum Difference: Sendable {
-        case cluster(was: String?, is: String?)
-        case memberJoined(MemberRecord)
-        case memberGone(MemberRecord)
-        /// A learner has become a voter, or the reverse.
-        case memberRole(MemberRecord)
-        case effectNew(StepRecord, EffectRecord)
-        case effectGone(StepRecord, EffectRecord)
-        /// The same change, but with another state before or after it.
-        case effectDiffers(StepRecord, was: EffectRecord, is: EffectRecord)
-    }
-
-    /// How `current`, a new plan for the same playbook and inputs, differs.
-    ///
-    /// Figures that change by themselves do not count: sizes, estimates, the revision of a compaction, the next leader,
-    /// and time stamps in file names.
-    package func differences(from current: RunRecord) -> [Difference] {
-        clusterDifferences(from: current.cluster) + effectDifferences(from: current.steps)
-    }
-
-    private func clusterDifferences(from current: ClusterRecord?) -> [Difference] {
-        guard let saved = plan.cluster, let current, saved.id == current.id else {
-            return [.cluster(was: plan.cluster?.id, is: current?.id)]
-        }
-        let before = Dictionary(saved.members.map { ($0.id, $0) }) { first, _ in first }
-        let now = Dictionary(current.members.map { ($0.id, $0) }) { first, _ in first }
-        return current.members.filter { before[$0.id] == nil }.map { .memberJoined($0) }
-            + saved.members.filter { now[$0.id] == nil }.map { .memberGone($0) }
-            + current.members.filter { before[$0.id].map(\.isLearner) == !$0.isLearner }.map { .memberRole($0) }
-    }
-
-    private func effectDifferences(from current: [StepRecord]) -> [Difference] {
-        let before = Self.effects(of: plan.steps)
-        let now = Self.effects(of: current)
-        let byPlace = Dictionary(before.map { ($0.place, $0) }) { first, _ in first }
-        let places = Set(now.map(\.place))
-        let found: [Difference] = now.compactMap { one in
-            guard let old = byPlace[one.place] else { return .effectNew(one.step, one.effect) }
-            if one.effect.change.facts.settled == nil, !one.effect.hasFacts(of: old.effect) {
-                return .effectDiffers(one.step, was: old.effect, is: one.effect)
-            }
-            guard let was = old.effect.value, let now = one.effect.value, was.text != now.text else { return nil }
-            var other = one.effect
-            other.after = (other.after.map { "\($0), " } ?? "") + "not the reviewed value"
-            return .effectDiffers(one.step, was: old.effect, is: other)
-        }
-        return found + before.filter { !places.contains($0.place) }.map { .effectGone($0.step, $0.effect) }
-    }
-
-    private struct PlacedEffect {
-        var step: StepRecord
-        var effect: EffectRecord
-        var place: Place
-    }
-
-    /// The position of an effect in a plan, for comparing two plans.
-    private struct Place: Hashable {
-        var step: Int
-        var iteration: Int?
-        var item: String?
-        var change: Change
-        /// How many equal changes are before it.
-        var earlier: Int
-    }
-
-    private static func effects(of steps: [StepRecord]) -> [PlacedEffect] {
-        var seen: [Place: Int] = [:]
-        return steps.flatMap { step in
-            step.foreseeableEffects.map { effect in
-                var place = Place(
-                    step: step.number, iteration: step.iteration, item: step.item, change: effect.change.settled,
-                    earlier: 0)
-                let earlier = seen[place, default: 0]
-                seen[place] = earlier + 1
-                place.earlier = earlier
-                return PlacedEffect(step: step, effect: effect, place: place)
-            }
-        }
-    }
-}
-
 extension StepRecord {
     /// The effects that a plan can predict. A defragmentation or a restart transfers the leadership only if the member is
     /// the leader at that time.
@@ -242,11 +200,4 @@ extension Change {
 
     /// The change without values that differ between observations.
     package var settled: Change { facts.settled ?? self }
-}
-
-extension EffectRecord {
-    /// Whether it finds and leaves the same state as an effect of a saved plan. Version 1 has only the words for that.
-    fileprivate func hasFacts(of saved: EffectRecord) -> Bool {
-        saved.facts.map { $0.text == facts?.text } ?? (before == saved.before && after == saved.after)
-    }
 }

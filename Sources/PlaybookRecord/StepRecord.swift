@@ -107,6 +107,9 @@ package struct EffectRecord: Sendable {
     package var time: EffectTime?
     /// Only in a plan: lines of the value, each after `+ `, `- ` or two spaces; nil if it is not shown.
     package var diff: [String]?
+    /// Only in a plan, for an effect on a range: its first keys, and how many it has; nil if they are not known.
+    package var keys: [KeyText]?
+    package var keyCount: Int?
 
     package init(_ effect: Effect, kind: EffectKind, outcome: Outcome) {
         value = effect.value
@@ -234,7 +237,7 @@ extension StepRecord: Codable {
 
 extension EffectRecord: Codable {
     private enum Key: String, CodingKey {
-        case id, kind, change, before, after, certainty, reason, outcome, time, diff
+        case id, kind, change, before, after, certainty, reason, outcome, time, diff, keys, keyCount
     }
 
     private enum Word: String, Codable {
@@ -258,6 +261,8 @@ extension EffectRecord: Codable {
         try object.encode(outcome, forKey: .outcome)
         try object.encodeIfPresent(time, forKey: .time)
         try object.encodeIfPresent(diff, forKey: .diff)
+        try object.encodeIfPresent(keys, forKey: .keys)
+        try object.encodeIfPresent(keyCount, forKey: .keyCount)
     }
 
     package init(from decoder: any Decoder) throws {
@@ -273,6 +278,17 @@ extension EffectRecord: Codable {
             outcome: try object.decode(Outcome.self, forKey: .outcome))
         time = try object.decodeIfPresent(EffectTime.self, forKey: .time)
         diff = try object.decodeIfPresent([String].self, forKey: .diff)
+        keys = try object.decodeIfPresent([KeyText].self, forKey: .keys)
+        keyCount = try object.decodeIfPresent(Int.self, forKey: .keyCount)
+    }
+}
+
+extension EffectRecord {
+    /// The lines that reports show below the effect, in the form of ``diff``: its values, or else its first keys.
+    package var details: [String]? {
+        guard let keys = keys?.prefix(ChangedKeys.mostShown), let keyCount else { return diff }
+        return (diff ?? keys.map { "  \($0)" })
+            + (keyCount > keys.count ? ["  ... and \(keyCount - keys.count) more"] : [])
     }
 }
 

@@ -76,7 +76,7 @@ extension Command {
                 _ = try await client.put(PutRequest(key: "drift", value: "by somebody else"))
             }
             (try await run("--report", "json=stale.json")).expect(
-                3, "the saved plan is out of date", "step 1", "was planned as")
+                3, "the saved plan is out of date", "step 1", "key drift was created")
             #expect(try folder.read("stale.json").contains("\"kind\": \"run\",\n  \"verdict\": \"refused\""))
             (try await folder.run(["run", "--dry-run", "reviewed.plan"] + flags)).expect(3, "Plan: REFUSED")
             #expect(try await value(of: "drift") == "by somebody else")

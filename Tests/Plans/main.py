@@ -157,9 +157,6 @@ class Trial:
         self.counts["refused saved plans"] += run["exitCode"] == 3
         if change == "nothing" and "error" in run:
             yield f"nothing has changed, and the run says {run['error']}"
-        # The reviewer has accepted whatever an unknown step does.
-        if any(step["status"] == "undetermined" for step in plan["steps"]):
-            return
         if change == "key" and any(
             event.key == key for event in self.etcd.history(start)
         ):

@@ -18,7 +18,7 @@ struct StoredReportTests {
         #expect(saved.plan.playbook.name == "kept")
         #expect(saved.plan.cluster?.members.map(\.name) == ["m1"])
         #expect(saved.plan.steps.flatMap(\.effects).count >= 8)
-        #expect(saved.differences(from: saved.plan).isEmpty)
+        #expect(saved.savedPlan == 1 && saved.review == nil)
         #expect(TextReport.render(saved.plan).contains("m1"))
     }
 

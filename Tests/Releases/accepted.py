@@ -28,8 +28,8 @@ ACCEPTED = [
     ),
     Accepted(
         r"--out|a saved plan hides",
-        r"\.savedPlan: was 1, is 2",
-        "version 2 of saved plans has the revisions at which the keys were reviewed; version 1 still runs",
+        r"\.savedPlan: was [12], is 3",
+        "version 3 of saved plans is bound to the keys and values that were reviewed; the earlier versions still run",
     ),
     Accepted(
         r"^921aa1c .*(under-a-lease|add-member)",

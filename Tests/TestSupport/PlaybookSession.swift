@@ -78,6 +78,21 @@ package struct PlannedSession: Sendable {
 
     package func run() async -> RunRecord { await Runner.run(plan, setting) }
 
+    /// Saves the plan, and plans the run of that saved plan.
+    ///
+    /// - Parameter meanwhile: what happens after the review.
+    package func saved(_ meanwhile: (inout SavedPlan) async throws -> Void = { _ in }) async throws -> PlannedSession {
+        var (saving, running) = (setting, setting)
+        saving.isSaved = true
+        let reviewed = await Planner.plan(saving)
+        var saved = SavedPlan(expires: .now(), inputs: GivenInputs(), plan: Runner.record(of: reviewed, saving))
+        saved.review = reviewed.review
+        saved = try JSONDecoder().decode(SavedPlan.self, from: JSONEncoder().encode(saved))
+        try await meanwhile(&saved)
+        running.approval = Approval(saved)
+        return PlannedSession(plan: await Planner.plan(running), setting: running)
+    }
+
     /// The record of the plan alone.
     package var record: RunRecord { Runner.record(of: plan, setting) }
 }

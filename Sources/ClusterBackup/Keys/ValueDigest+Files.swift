@@ -1,6 +1,6 @@
 package import BackupPlaces
 import Digests
-import PlaybookLanguage
+package import PlaybookLanguage
 package import PlaybookRecord
 import Synchronization
 import SystemTools
@@ -14,7 +14,7 @@ extension ValueDigest {
         self.init(once: { hasher throws(FileProblem) in try OpenFile(file.path).forEachPiece { hasher.update($0) } })
     }
 
-    init(ofPairs pairs: KeyPairs) {
+    package init(ofPairs pairs: KeyPairs) {
         self.init(once: { hasher in
             for pair in pairs {
                 hasher.update(Array("\(pair.key.count) \(pair.value.count) ".utf8) + pair.key + pair.value)

@@ -29,6 +29,7 @@ extension AuthChange {
     func effect(on rules: AccessRules) -> Effect {
         var effect = described
         effect.contents.facts = facts(on: rules)
+        effect.contents.terms = rules.terms(of: self)
         switch self {
         case .deleteUser, .deleteRole, .disable: effect.dropsAccessRule = true
         default: break

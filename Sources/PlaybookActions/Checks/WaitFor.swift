@@ -2,7 +2,7 @@ import PlaybookEngine
 import PlaybookLanguage
 
 /// `wait-for`: waits until a condition holds.
-struct WaitFor: Action {
+struct WaitFor: LetsOthersAct {
     static let name = "wait-for"
     static let otherNames = ["wait", "wait-until", "sleep"]
     static let summary = "Wait until a condition is true, at most for the step's timeout."

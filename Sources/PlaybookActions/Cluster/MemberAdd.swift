@@ -89,7 +89,8 @@ struct MemberAdd: Action {
         }
         let add = Effect(
             "add", .memberAdd(peerURLs: peerUrls, learner: learner),
-            after: "\(name.map { "\($0), " } ?? "")\(promised)", contents: .init(facts: [name ?? ""]))
+            after: "\(name.map { "\($0), " } ?? "")\(promised)",
+            contents: .init(terms: ["name=\(name ?? "")"], facts: [name ?? ""]))
         return Prediction(
             effects: [add] + start, notes: warningsOnScheme(in: seen.view) + seen.notes,
             edits: ModelEdits([.member(name: name)]), restsOn: [])

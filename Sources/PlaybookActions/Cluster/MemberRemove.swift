@@ -84,7 +84,10 @@ struct MemberRemove: Action {
         }
         let effect = Effect(
             "remove", .memberRemove(target.reference), before: description(of: target),
-            overrides: overrides, contents: .init(facts: ["\(target.isLearner)", "\(target.isHealthy)"]))
+            overrides: overrides,
+            contents: .init(
+                terms: ["learner=\(target.isLearner)", "healthy=\(target.isHealthy)"],
+                facts: ["\(target.isLearner)", "\(target.isHealthy)"]))
         return Prediction(effects: [effect], outputs: outputs, restsOn: [])
     }
 

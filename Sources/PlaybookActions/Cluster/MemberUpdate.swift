@@ -71,7 +71,7 @@ struct MemberUpdate: Action {
             "update", .memberUpdate(target.reference, peerURLs: peerUrls),
             before: Member.words(isLearner: target.isLearner, peerURLs: target.peerURLs),
             after: Member.words(isLearner: target.isLearner, peerURLs: peerUrls),
-            contents: .init(facts: target.peerURLs.sorted()))
+            contents: .init(terms: target.peerURLs.map { "peer-url=\($0)" }, facts: target.peerURLs.sorted()))
         let warning =
             danger(in: seen).map {
                 ["\(StepNote.warning)\($0.message); a playbook with version: 2 refuses this change"]

@@ -145,7 +145,7 @@ struct Delete: Action {
         let revision = found.pair?.modRevision ?? found.listed?.newestRevision ?? found.revision
         let contents =
             found.pair.map { Effect.Contents(replacing: $0, with: nil) }
-            ?? .init(oldRevision: revision, counts: [found.count])
+            ?? .init(oldRevision: revision, keys: found.listed?.keys, counts: [found.count])
         return Prediction(
             effects: [Effect(Self.effectID, keys.deletion, before: before, contents: contents)], outputs: outputs,
             notes: found.listed?.notes ?? (found.isDivided ? [Self.inParts] : []),

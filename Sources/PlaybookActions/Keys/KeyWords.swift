@@ -66,11 +66,13 @@ extension Effect.Contents {
     init(replacing found: KeyValue?, with value: [UInt8]?, lease: Int64 = 0) {
         let numbers: [Int64] = [Int64(found?.value.count ?? 0), found?.lease ?? 0, Int64(value?.count ?? 0), lease]
         self.init(old: found?.value, new: value, oldRevision: found?.modRevision ?? 0, counts: numbers)
+        if value != nil { terms = ["lease=\(StandIn.isID(lease) ? "new" : String(lease, radix: 16))"] }
     }
 
     /// For a change whose facts are numbers.
-    init(old: [UInt8]? = nil, new: [UInt8]? = nil, oldRevision: Int64? = nil, counts: [Int64]) {
-        self.init(old: old, new: new, oldRevision: oldRevision, facts: counts.map { String($0) })
+    init(old: [UInt8]? = nil, new: [UInt8]? = nil, oldRevision: Int64? = nil, keys: ChangedKeys? = nil, counts: [Int64])
+    {
+        self.init(old: old, new: new, oldRevision: oldRevision, keys: keys, facts: counts.map { String($0) })
     }
 }
 

@@ -14,6 +14,7 @@ struct ListedKeys: Sendable, Equatable {
     /// One for each key; empty if there are too many.
     private(set) var effects: [Effect] = []
     private(set) var edits = ModelEdits.unknown
+    private(set) var keys = ChangedKeys()
     /// The digest of the file.
     private(set) var digest: ValueDigest?
     /// How many keys do not exist, and the first of them.
@@ -27,6 +28,7 @@ struct ListedKeys: Sendable, Equatable {
     init(in file: String, _ range: KeyRange, _ cluster: ClusterReader) async throws(StepFailure) {
         let listed = try await Self.names(in: file, range)
         (edits, digest) = (cluster.edits, ValueDigest(ofFile: LocalBackup(path: file)))
+        keys = cluster.changedKeys
         let pairs = KeyPairs(listed.lazy.map { KeyFile.Pair(key: $0, value: []) })
         // A key that was created after the step began to delete is not the one that the file means.
         let begun = cluster.earlierCalls.first { $0.isOpen || $0.isMade }?.intent.seen ?? .max
@@ -59,6 +61,7 @@ struct ListedKeys: Sendable, Equatable {
             return
         }
         names.append(name)
+        keys.add(name, found: pair)
         edits.add(.delete(.key(name)))
         revisions.append(pair.modRevision)
         if count <= Self.mostEffects { effects.append(.deletion(of: pair)) }

@@ -124,13 +124,14 @@ struct Mirror: Action {
                     Self.copying, .keysWritten(KeyText(target.key), end: KeyText(target.rangeEnd)),
                     before: seen.replaced == 0 ? nil : "\(KeyWords.count(seen.replaced)) with another value",
                     after: KeyWords.count(seen.writes),
-                    contents: .init(oldRevision: seen.newestReplaced, counts: [seen.replaced, seen.writes])))
+                    contents: .init(
+                        oldRevision: seen.newestReplaced, keys: seen.written, counts: [seen.replaced, seen.writes])))
         }
         if prune, seen.surplus > 0 {
             prediction.effects.append(
                 Effect(
                     Self.pruning, target.deletion, before: KeyWords.count(seen.surplus),
-                    contents: .init(oldRevision: seen.newestSurplus, counts: [seen.surplus])))
+                    contents: .init(oldRevision: seen.newestSurplus, keys: seen.deleted, counts: [seen.surplus])))
         }
         if let follow {
             prediction.effects.append(
@@ -146,6 +147,7 @@ struct Mirror: Action {
             prediction.outputs.changed = !prediction.effects.isEmpty
         }
         prediction.notes = notes(seen)
+        prediction.source = seen.source
         return prediction
     }
 
@@ -221,9 +223,10 @@ struct Mirror: Action {
 
     /// - Parameters:
     ///   - revision: the revision of the source to compare with; nil for the latest.
+    ///   - targetRevision: the same for the copy.
     ///   - take: gets the differences, some at a time.
     private func difference(
-        at revision: Int64?, _ cluster: ClusterReader,
+        at revision: Int64?, targetRevision: Int64? = nil, _ cluster: ClusterReader,
         _ take: ([MirrorWrite]) async throws(StepFailure) -> Void = { _ throws(StepFailure) in }
     ) async throws(StepFailure) -> MirrorDifference {
         try await cluster.reading(in: from) { other throws(StepFailure) in
@@ -234,10 +237,15 @@ struct Mirror: Action {
             }
             var comparison = MirrorComparison(
                 source: KeySource(RangeReader(source, revision: revision ?? there.header.revision), of: other),
-                target: KeySource(RangeReader(target, revision: here.header.revision), of: cluster), renaming: renaming,
+                target: KeySource(RangeReader(target, revision: targetRevision ?? here.header.revision), of: cluster),
+                renaming: renaming,
                 leavingOut: cluster.lockKey)
             comparison.keepsLeases = keepLeases
-            return try await comparison.run(revision: revision ?? there.header.revision, take)
+            comparison.isInOneCluster = from == nil
+            if revision == nil { comparison.changedKeys = cluster.changedKeys }
+            var difference = try await comparison.run(revision: revision ?? there.header.revision, take)
+            difference.targetRevision = here.header.revision
+            return difference
         }
     }
 
@@ -256,7 +264,10 @@ struct Mirror: Action {
     ) async throws(StepFailure) {
         var (copier, done) = (writer, Int64(0))
         do throws(StepFailure) {
-            _ = try await difference(at: seen.revision, writer.performer.reader) { part throws(StepFailure) in
+            // With a saved plan, a later write of another client must be a conflict, so that it is judged first.
+            let pinned = seen.written.isBound ? seen.targetRevision : nil
+            _ = try await difference(at: seen.revision, targetRevision: pinned, writer.performer.reader) {
+                part throws(StepFailure) in
                 try await copier.write(part.filter(isMeant), as: { _ in [effect] }, at: seen.revision, &done, of: total)
             }
         } catch {

@@ -1,4 +1,5 @@
 import ClusterBackup
+import Digests
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -22,7 +23,12 @@ struct MirrorDifference: Sendable, Equatable {
     var leased: Int64 = 0
     /// The revision of the source.
     var revision: Int64
-    /// The digest of the source, if it is a file.
+    /// The revision at which the copy was read.
+    var targetRevision: Int64 = 0
+    /// The keys that are written, and those that exist only in the copy.
+    var written = ChangedKeys()
+    var deleted = ChangedKeys()
+    /// The digest of the source, if it is a file or a saved plan needs it.
     var source: ValueDigest?
     var edits = ModelEdits.unknown
 
@@ -86,6 +92,10 @@ struct MirrorComparison {
     private let lockKey: [UInt8]?
     /// Whether keys with different leases differ.
     var keepsLeases = false
+    /// Collects the keys that differ.
+    var changedKeys = ChangedKeys()
+    /// Whether the source is in the same cluster as the target.
+    var isInOneCluster = false
     /// Gives a pair of the target in a form that can be compared with a value.
     var comparable: @Sendable (KeyValue, [UInt8]) -> KeyValue = { pair, _ in pair }
 
@@ -102,6 +112,8 @@ struct MirrorComparison {
         revision: Int64, _ take: ([MirrorWrite]) async throws(StepFailure) -> Void
     ) async throws(StepFailure) -> MirrorDifference {
         var difference = MirrorDifference(revision: revision)
+        (difference.written, difference.deleted) = (changedKeys, changedKeys)
+        var digest = PairsDigest()
         var (part, bytes): ([MirrorWrite], Int) = ([], 0)
         while let (key, original, copy) = try await keys.next() {
             guard key != lockKey, lockKey == nil || original?.key != lockKey else { continue }
@@ -111,7 +123,9 @@ struct MirrorComparison {
                 } else {
                     copy.map { difference.addSurplus($0) }
                 }
+            if changedKeys.isBound, let original { digest.add(key, original.value) }
             guard let write else { continue }
+            note(write, from: original, in: &difference)
             part.append(write)
             bytes += write.bytes
             guard bytes >= Self.partBytes else { continue }
@@ -119,8 +133,22 @@ struct MirrorComparison {
             (part, bytes) = ([], 0)
         }
         if !part.isEmpty { try await take(part) }
-        difference.source = keys.first.digest
+        difference.source = keys.first.digest ?? (changedKeys.isBound ? digest.value : nil)
         return difference
+    }
+
+    private func note(_ write: MirrorWrite, from original: KeyValue?, in difference: inout MirrorDifference) {
+        guard let original else { return difference.deleted.add(write.key, found: write.found) }
+        let place = difference.written.entries.count
+        difference.written.add(
+            write.key, value: write.value, found: write.found,
+            origin: isInOneCluster ? (original.key, original.modRevision) : nil)
+        // A Secret stays hidden under another name.
+        if place < min(difference.written.entries.count, ChangedKeys.mostShown),
+            ShownValues.isSecretOfKubernetes(.key(KeyText(original.key)))
+        {
+            difference.written.entries[place].shown = (nil, nil)
+        }
     }
 
     private static let partBytes = 4 << 20
@@ -148,4 +176,15 @@ extension MirrorDifference {
         newestSurplus = max(newestSurplus, found.modRevision)
         return MirrorWrite(key: found.key, found: found)
     }
+}
+
+/// The digest of keys and their values, in the order in which they are added.
+struct PairsDigest {
+    private var state: [UInt8] = []
+
+    mutating func add(_ key: [UInt8], _ value: [UInt8]) {
+        state = SHA256Hasher.hash(state + key + SHA256Hasher.hash(value))
+    }
+
+    var value: ValueDigest { ValueDigest { [state] in state.hexadecimal } }
 }

@@ -52,6 +52,7 @@ struct PairWriter: Sendable {
         /// Keys that the step has written before, and that have changed since.
         var changedSince: Int64 = 0
         var edits = ModelEdits.unknown
+        var keys = ChangedKeys()
         /// What the keys that need no write have in common.
         fileprivate(set) var unwritten = SharedPrefix()
 
@@ -60,10 +61,13 @@ struct PairWriter: Sendable {
     }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
-        var (seen, parts) = (Observation(edits: cluster.edits), 0)
+        var (seen, parts) = (Observation(edits: cluster.edits, keys: cluster.changedKeys), 0)
         let whole = try await eachComparedPart(cluster) { part in
             parts += 1
             seen.add(part)
+            if seen.keys.limit > 0 {
+                for write in part.writes { seen.keys.add(write.pair.key, value: write.pair.value, found: write.found) }
+            }
             for index in part.writes.indices {
                 guard seen.edits.isKept else { break }
                 let write = part.writes[index]
@@ -142,7 +146,9 @@ struct PairWriter: Sendable {
         } else if total > 0 {
             let kept = existing
             try await eachComparedPart(performer.reader) { part throws(StepFailure) in
-                guard kept != .fail || part.writes.foundCount == 0 else {
+                // With a saved plan, a later write of another client is judged before it is overwritten.
+                let isNewer = seen.keys.isBound && part.writes.newestFound > seen.summary.newestReplaced
+                guard kept != .fail || part.writes.foundCount == 0, !isNewer else {
                     throw .changedMeanwhile("a key of \(source)")
                 }
                 try await write(part.writes, as: effect, of: total, &writer, &written)
@@ -220,7 +226,8 @@ struct PairWriter: Sendable {
             before: summary.replaced == 0 ? nil : "\(KeyWords.count(Int64(summary.replaced))) with another value",
             after: KeyWords.count(Int64(summary.count)), value: seen.whole.digest,
             contents: .init(
-                oldRevision: summary.newestReplaced, counts: [Int64(summary.replaced), Int64(summary.count)]))
+                oldRevision: summary.newestReplaced, keys: seen.keys,
+                counts: [Int64(summary.replaced), Int64(summary.count)]))
     }
 
     private func change(_ write: ImportWrite) -> KeyChange {

@@ -42,7 +42,7 @@ struct PutBatch: Action {
             source: "the loop", existing: keepsExisting ? .keep : .overwrite, batch: puts.first?.batch ?? 1
         ) { _, take throws(StepFailure) in
             try await take(pairs)
-            return PairWriter.Whole()
+            return PairWriter.Whole(digest: ValueDigest(ofPairs: pairs))
         }
         let leases = requests.filter { $0.value.lease != 0 }.mapValues(\.lease)
         (writer.lease, writer.comparesLeases) = ({ leases[$0] ?? 0 }, true)

@@ -62,6 +62,8 @@ struct Rename: Action {
         /// The newest revision at which one of the keys was written.
         var newest: Int64 = 0
         var edits = ModelEdits.unknown
+        var written = ChangedKeys()
+        var deleted = ChangedKeys()
     }
 
     var reads: [Subject] { [.keys(old.key, end: old.rangeEnd), .keys(new.key, end: new.rangeEnd)] }
@@ -97,6 +99,7 @@ struct Rename: Action {
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Found {
         // Only the model of a plan needs the values, and a recorded state has none.
         var found = Found(edits: cluster.isRecorded ? .unknown : cluster.edits)
+        (found.written, found.deleted) = (cluster.changedKeys, cluster.changedKeys)
         var pages = RangeReader(old, revision: 0, keysOnly: !found.edits.isKept)
         while let page = try await pages.next(cluster) {
             var names = KeyPairs()
@@ -105,6 +108,8 @@ struct Rename: Action {
                 if old.contains(name), !isBelowItself { found.twice = found.twice ?? pair.key }
                 if name == cluster.lockKey { found.add(taken: name) }
                 names.append(KeyFile.Pair(key: name, value: []))
+                found.written.add(name, found: nil)
+                found.deleted.add(pair.key, found: pair)
                 found.newest = max(found.newest, pair.modRevision)
                 found.edits.add(.put(KeyValue(key: name, value: pair.value, lease: pair.lease), replacing: nil))
                 found.edits.add(.delete(.key(pair.key)))
@@ -133,8 +138,10 @@ struct Rename: Action {
                 Effect("write", .keysWritten(to, end: KeyText(new.rangeEnd)), after: count),
                 Effect("delete", old.deletion, before: count),
             ] : [Effect("write", .key(to), after: "was \(from)"), Effect("delete", .key(from), before: "now \(to)")]
-        // A later step may overwrite a key under its new name, so a saved plan is bound to the old values.
-        effects[1].contents = .init(oldRevision: seen.newest, counts: [seen.count])
+        // The values that are written are those that are deleted, so a saved plan is bound to both by one revision.
+        effects[0].contents.keys = key == nil ? seen.written : nil
+        effects[1].contents = .init(
+            oldRevision: seen.newest, keys: key == nil ? seen.deleted : nil, counts: [seen.count])
         return Prediction(effects: effects, outputs: outputs, edits: seen.edits)
     }
 
@@ -153,6 +160,10 @@ struct Rename: Action {
         var pages = RangeReader(old, revision: 0)
         while let page = try await next(&pages, performer.reader) {
             var rest = page.filter { isMeant($0.key, performer.reader) }[...]
+            // With a saved plan, a later write of another client is judged before it is renamed.
+            if seen.deleted.isBound, rest.contains(where: { $0.modRevision > seen.newest }) {
+                throw .changedMeanwhile(KeyWords.range(old))
+            }
             while !rest.isEmpty {
                 let count = try await writer.writeFirst(of: rest.lazy.map(change), seen: pages.revision) { _ in
                     prediction.effects

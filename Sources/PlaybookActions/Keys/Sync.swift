@@ -153,7 +153,7 @@ struct Sync: Action {
             source: KeySource(try await place.keys(in: from, adding: addPrefix, cluster), below: prefix.bytes),
             target: KeySource(RangeReader(range, revision: revision), of: cluster),
             renaming: MirrorRenaming(from: [], to: []), leavingOut: cluster.lockKey)
-        comparison.comparable = cluster.comparable
+        (comparison.comparable, comparison.changedKeys) = (cluster.comparable, cluster.changedKeys)
         do throws(StepFailure) {
             let difference = try await comparison.run(revision: revision, take)
             guard !comparison.isCut || difference.surplus == 0 else { throw .cut(from) }

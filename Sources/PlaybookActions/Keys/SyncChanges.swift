@@ -16,7 +16,7 @@ struct SyncChanges: Sendable {
     /// The first deleted key that only continues the last name of the prefix, as `/config-old` does for `/config`.
     private var otherName: [UInt8]?
     /// The digests of what is written, and of the keys that are deleted.
-    private var digests = (written: [UInt8](), deleted: [UInt8]())
+    private var digests = (written: PairsDigest(), deleted: [UInt8]())
     private let prefix: [UInt8]
     private let showsValues: Bool
 
@@ -40,7 +40,7 @@ struct SyncChanges: Sendable {
             }
             parts[prefix + name] = part
             if let value = write.value {
-                digests.written = SHA256Hasher.hash(digests.written + write.key + SHA256Hasher.hash(value))
+                digests.written.add(write.key, value)
             } else {
                 digests.deleted = SHA256Hasher.hash(digests.deleted + write.key)
                 if otherName == nil, prefix.contains(Self.slash), prefix.last != Self.slash, let next = rest.first,
@@ -65,16 +65,18 @@ struct SyncChanges: Sendable {
                     Self.writing, .keysWritten(KeyText(range.key), end: KeyText(range.rangeEnd)),
                     before: difference.replaced == 0
                         ? nil : "\(KeyWords.count(difference.replaced)) with another value",
-                    after: KeyWords.count(difference.writes), value: ValueDigest(digests.written),
+                    after: KeyWords.count(difference.writes), value: digests.written.value,
                     contents: .init(
-                        oldRevision: difference.newestReplaced, counts: [difference.replaced, difference.writes])))
+                        oldRevision: difference.newestReplaced, keys: difference.written,
+                        counts: [difference.replaced, difference.writes])))
         }
         if difference.surplus > 0 {
             effects.append(
                 Effect(
                     Self.deleting, range.deletion, before: KeyWords.count(difference.surplus),
                     value: ValueDigest(digests.deleted),
-                    contents: .init(oldRevision: difference.newestSurplus, counts: [difference.surplus])))
+                    contents: .init(
+                        oldRevision: difference.newestSurplus, keys: difference.deleted, counts: [difference.surplus])))
         }
         return effects
     }

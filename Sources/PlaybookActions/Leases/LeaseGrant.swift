@@ -64,7 +64,11 @@ struct LeaseGrant: Action {
             return Prediction(outputs: outputs, notes: ["the lease exists, with \(left) s left"])
         }
         return Prediction(
-            effects: [Effect("grant", .lease(id?.text), after: "\(ttl) to live", contents: .init(counts: [seconds]))],
+            effects: [
+                Effect(
+                    "grant", .lease(id?.text), after: "\(ttl) to live",
+                    contents: .init(terms: ["ttl=\(seconds)"], facts: ["\(seconds)"]))
+            ],
             outputs: outputs,
             notes: id == nil ? ["every run grants a new lease; set id to grant only one"] : [],
             edits: ModelEdits([.grant(lease: id?.id, seconds: seconds)]))

@@ -172,14 +172,17 @@ struct Rebuild: Action {
             "will be lost: every write after revision \(identity.revision)\(now ?? "")",
         ]
         seen.notes += opened.notes.dropFirst()
-        (seen.backup, seen.source) = (opened, ["\(identity.revision)"])
+        (seen.backup, seen.source) = (opened, ["revision=\(identity.revision)"])
         return members
     }
 
     func predict(_ seen: Observation) throws(StepFailure) -> Prediction<Outputs> {
         let phases: [RebuildWork.Phase] = source == nil ? [.stop, .send, .install] : [.send, .stop, .install]
         var effects = phases.flatMap(seen.layout.effects)
-        for index in effects.indices { effects[index].contents.facts = seen.source + [seen.script.identity] }
+        // A shipped script is part of the tool, so a repair of it does not make a saved plan out of date.
+        let isShipped = ["systemd", "kubeadm"].contains(script)
+        let text = isShipped ? script : ValueDigest(of: Array(seen.script.text.utf8)).text
+        for index in effects.indices { effects[index].contents.terms = seen.source + ["script=\(text)"] }
         return Prediction(effects: effects, notes: seen.notes)
     }
 

@@ -47,6 +47,7 @@ struct DeleteV2: Action {
         var marks: Int
         /// The users and roles to delete; nil for none.
         var access: V2Access?
+        var keys = ChangedKeys()
     }
 
     func validate() -> [FieldProblem] {
@@ -72,9 +73,15 @@ struct DeleteV2: Action {
             let contents = try await source.contents()
             let marks = try await MigrationState.marked(cluster).count { scope.shows($0) }
             let access = access ? try await source.access() : nil
-            return Observation(
+            var seen = Observation(
                 contents: contents, pairs: try await MigrationState.pairs(contents.keys, scope, cluster), marks: marks,
                 access: access.flatMap { $0.isLeft ? $0 : nil })
+            seen.keys = cluster.changedKeys
+            for key in contents.keys { seen.keys.add(Array(key.path.utf8), value: key.value, found: nil) }
+            // v2 has no history, so a saved plan is bound to the values that are deleted. They are not new ones.
+            seen.keys.largestValue = 0
+            for index in seen.keys.entries.indices { seen.keys.entries[index].shown = (nil, nil) }
+            return seen
         }
     }
 
@@ -89,13 +96,15 @@ struct DeleteV2: Action {
             prediction.effects.append(
                 Effect(
                     Self.deletion, .v2Data(path: scope.path.value), before: words,
-                    contents: .init(counts: [Int64(keys), Int64(directories)])))
+                    contents: .init(keys: keys > 0 ? seen.keys : nil, counts: [Int64(keys), Int64(directories)])))
         }
         if let access = seen.access {
             prediction.effects.append(
                 Effect(
                     Self.access, .v2Data(path: nil), before: access.words,
-                    contents: .init(counts: [Int64(access.users.count), Int64(access.roles.count)])))
+                    contents: .init(
+                        terms: ["users=\(access.users.count)", "roles=\(access.roles.count)"],
+                        facts: ["\(access.users.count)", "\(access.roles.count)"])))
         }
         if seen.marks > 0 {
             let own = KeyText(Array((MigrationMark.prefix + "/").utf8))
@@ -105,6 +114,7 @@ struct DeleteV2: Action {
                     before: seen.marks == 1 ? "the mark of 1 copy" : "the marks of \(seen.marks) copies",
                     contents: .init(counts: [Int64(seen.marks)])))
         }
+        prediction.source = seen.contents.digest
         prediction.outputs.deleted = Int64(keys)
         if directories == 0 { prediction.outputs.directoriesLeft = 0 }
         return prediction

@@ -79,6 +79,8 @@ struct MigrateV2: Action {
         var pairs: [MigrationPair]
         /// The users and roles of v2; nil if they could not be read.
         var access: V2Access?
+        /// Empty; it knows how many keys to keep.
+        var keys = ChangedKeys()
 
         init(contents: V2Contents, pairs: [MigrationPair], access: V2Access? = nil) {
             self.contents = contents
@@ -95,9 +97,11 @@ struct MigrateV2: Action {
         try await V2Source.reading(scope, cluster) { source throws(StepFailure) in
             let contents = try await source.contents()
             let access = try await source.access()
-            return Observation(
+            var seen = Observation(
                 contents: contents, pairs: try await MigrationState.pairs(keys(contents), scope, cluster),
                 access: access)
+            seen.keys = cluster.changedKeys
+            return seen
         }
     }
 
@@ -108,10 +112,14 @@ struct MigrateV2: Action {
         let removals = prune ? seen.pairs.count { $0.step == .remove } : 0
         if removals > 0, seen.contents.keys.isEmpty { throw .emptySource(removals) }
         var prediction = Prediction<Outputs>(notes: MigrationNotes(self, seen).lines)
+        prediction.source = seen.contents.digest
+        var copied = contents(seen) { $0 == .write || $0 == .conflict && existing == .overwrite }
+        // Whoever approves following approves values that nobody knows yet.
+        if follow != nil { copied.keys = nil }
         if writes > 0 || follow != nil {
             prediction.effects.append(
                 Effect(
-                    Self.copying, copies(seen.contents), after: words(writes), contents: .init(counts: [Int64(writes)]))
+                    Self.copying, copies(seen.contents), after: words(writes), contents: copied)
             )
         }
         if removals > 0 {
@@ -119,7 +127,7 @@ struct MigrateV2: Action {
             prediction.effects.append(
                 Effect(
                     Self.pruning, range.deletion, before: "\(KeyWords.count(Int64(removals))) gone from v2",
-                    contents: .init(counts: [Int64(removals)])))
+                    contents: contents(seen) { $0 == .remove }))
         }
         if !prediction.effects.isEmpty { prediction.effects.append(Self.marks) }
         prediction.outputs.count = Int64(seen.contents.keys.count)
@@ -132,6 +140,15 @@ struct MigrateV2: Action {
                 + (existing == .keep ? Int64(conflicts.count) : 0)
         }
         return prediction
+    }
+
+    private func contents(_ seen: Observation, where isMeant: (MigrationStep) -> Bool) -> Effect.Contents {
+        var (keys, newest) = (seen.keys, Int64(0))
+        for pair in seen.pairs where isMeant(pair.step) {
+            keys.add(Array(pair.path.utf8), value: pair.key?.value, found: pair.found)
+            newest = max(newest, pair.found?.modRevision ?? 0)
+        }
+        return Effect.Contents(oldRevision: newest, keys: keys, counts: [Int64(keys.count)])
     }
 
     func validate() -> [FieldProblem] { prune ? [scope.widened(accepting: .notSet)].compactMap(\.self) : [] }
@@ -204,6 +221,16 @@ struct MigrateV2: Action {
         let start = KeyText(Array((MigrationMark.prefix + "/").utf8))
         return Effect(
             "marks", .keysWritten(start, end: start.prefixEnd), after: "marks of the copies, for the next run")
+    }
+}
+
+extension V2Contents {
+    /// The digest of all keys and values.
+    var digest: ValueDigest {
+        ValueDigest { [keys] in
+            keys.sorted { $0.path < $1.path }.reduce(into: PairsDigest()) { $0.add(Array($1.path.utf8), $1.value) }
+                .value.text
+        }
     }
 }
 

@@ -81,7 +81,7 @@ package struct ClusterReader: Sendable {
     package var version: LanguageVersion { context.scope.version }
 
     /// Whether the saved plan of the run has this effect; nil if there is none, or if it could not predict the step.
-    package func isInSavedPlan(_ effect: Effect) -> Bool? { context.approved?.includes(effect, step: context.step) }
+    package func isInSavedPlan(_ effect: Effect) -> Bool? { context.approval?.includes(effect, step: context.step) }
 
     /// How many revisions the run lock adds before the step; 0 in a run, where they exist already.
     package var lockRevisions: Int64 { context.lockRevisions }

@@ -16,7 +16,7 @@ extension Runner {
         (plan.view, plan.quorum) = (left.view, left.quorum)
         plan.failure = otherCluster(left.view, setting) ?? left.failure ?? left.refusal
         if plan.failure?.kind == .denied, let help = await runner.ownPasswordHelp() { plan.failure?.help = help }
-        let changed = ChangedSources(left, since: setting.history?.header)
+        let changed = await ChangedSources(left, setting)
         if plan.failure == nil { plan.failure = await changed.objection(setting) }
         var setting = setting
         if plan.failure == nil { setting.warnings += changed.differences }

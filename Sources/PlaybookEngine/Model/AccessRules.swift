@@ -1,5 +1,6 @@
 package import EtcdClient
 package import PlaybookLanguage
+import PlaybookRecord
 
 /// The users and roles of a cluster.
 package struct AccessRules: Sendable, Equatable {
@@ -20,13 +21,41 @@ package struct AccessRules: Sendable, Equatable {
 
     /// Whether a user may read and write every key of a range. Several permissions may add up to that.
     package func allows(_ user: String, toChange range: KeyRange) -> Bool {
+        allows(user, to: .read, range) && allows(user, to: .write, range)
+    }
+
+    func allows(_ user: String, to kind: Permission.Kind, _ range: KeyRange) -> Bool {
         let held = users[user] ?? []
-        let permissions = held.flatMap { roles[$0] ?? [] }
         return held.contains("root")
-            || [Permission.Kind.read, .write].allSatisfy { kind in
-                permissions.filter { $0.kind == kind || $0.kind == .readWrite }
-                    .reduce([range]) { rest, permission in rest.flatMap { $0.without(permission.range) } }.isEmpty
-            }
+            || held.flatMap { roles[$0] ?? [] }.filter { $0.kind == kind || $0.kind == .readWrite }
+                .reduce([range]) { rest, permission in rest.flatMap { $0.without(permission.range) } }.isEmpty
+    }
+
+    /// Everything that exists, as the terms of effects.
+    var terms: [String] {
+        users.keys.flatMap { terms(of: .deleteUser($0)) } + roles.keys.flatMap { terms(of: .deleteRole($0)) }
+    }
+
+    /// What a change creates, replaces or removes here, as the terms of its effect.
+    package func terms(of change: AuthChange) -> [String] {
+        switch change {
+        case .addUser(let user, _): return ["user=\(user)"]
+        case .addRole(let role): return ["role=\(role)"]
+        case .grantRole(let role, let user), .revokeRole(let role, let user): return ["user=\(user) role=\(role)"]
+        case .revoke(let permission, let role):
+            let kind = [.read: "read", .write: "write", .readWrite: "readwrite"][permission.kind] ?? "other"
+            return ["role=\(role) \(kind)=\(KeyText(permission.range.key))..\(KeyText(permission.range.rangeEnd))"]
+        case .grant(let permission, let role, let found):
+            return [permission, found].compactMap(\.self).flatMap { terms(of: .revoke($0, role: role)) }
+        case .deleteUser(let user):
+            return ["user=\(user)"] + (users[user] ?? []).flatMap { terms(of: .revokeRole($0, user: user)) }
+        case .deleteRole(let role):
+            return ["role=\(role)"] + (roles[role] ?? []).flatMap { terms(of: .revoke($0, role: role)) }
+                + users.filter { $0.value.contains(role) }.keys.sorted().flatMap {
+                    terms(of: .revokeRole(role, user: $0))
+                }
+        case .setPassword, .enable, .disable: return []
+        }
     }
 
     // etcd keeps the roles of a user and the permissions of a role sorted.

@@ -12,8 +12,9 @@ package struct Plan: Sendable {
     package var refusal: StepFailure?
     /// Why the plan could not be made.
     package var failure: StepFailure?
-    /// For a saved plan: why it would lose a value that was written after the review; nil if it would not.
-    package var unreviewed: StepFailure?
+    package var comparison = PlanComparison()
+    /// What the plan is bound to; nil unless it is saved.
+    package var review: SavedPlan.Review?
     /// How much of the time for waiting for the run lock is used up.
     var waitedForLock = Duration.zero
 
@@ -78,6 +79,7 @@ package struct PlannedStep: Sendable {
     package var action: (any PlannedAction)?
     /// Whether the model has what the step does, for certain.
     var isInModel = false
+    var review = SavedPlan.Review.Step()
     /// Whether the step needs something that only the cluster has, and the plan is made without the cluster.
     var lacksCluster = false
     /// Whether neither unknown values nor earlier steps can affect the step, so that the run may use its plan.

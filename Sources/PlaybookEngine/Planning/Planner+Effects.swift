@@ -1,5 +1,4 @@
 import ClusterObservation
-import Digests
 import PlaybookLanguage
 import PlaybookRecord
 
@@ -23,6 +22,10 @@ extension Planner {
         for effect in ready.effects + possible + further {
             record(effect, naming: ready.edits.memberName, openValue: openValue, in: &planned, place)
         }
+        if setting.isSaved, let content = ready.content, openValue == nil, !writesSource(of: ready) {
+            planned.review.source = content.text
+        }
+        await describeKeys(of: ready.effects, in: &planned)
         if setting.catalog.action(named: step.action)?.findsKeysToDelete == true {
             // Several keys that the playbook does not name are as hard to bring back as a range.
             let deletions = ready.effects.indices.filter { ready.effects[$0].deletesKey }
@@ -37,6 +40,17 @@ extension Planner {
         for name in ["healthy", "members", "disarmed"] where possible.isEmpty { outputs[name] = ready.outputs[name] }
         if model.hasNewIDs || !model.keys.isEmpty { outputs = outputs.filter { !StandIn.isIn($0.value) } }
         planned.record.outputs = RecordedOutput.list(outputs, showingValues: step.showsValues)
+    }
+
+    /// Whether an earlier step writes, or may write, the file from which a step takes its keys.
+    private func writesSource(of ready: any PlannedAction) -> Bool {
+        !ready.sourceFiles.isEmpty
+            && planned.contains { earlier in
+                earlier.record.status == .undetermined
+                    || earlier.record.effects.contains {
+                        $0.change.facts.touches.contains(where: ready.sourceFiles.map(Subject.file).contains)
+                    }
+            }
     }
 
     /// The predicted outputs that the run will have, too.
@@ -92,7 +106,8 @@ extension Planner {
             effect, kind: severity.kind(of: effect), outcome: refusal == nil ? .planned : .refused)
         // The later of the two is the last to be compacted.
         record.reviewedRevision = effect.contents.oldRevision.map { max(StandIn.real($0), view?.revision ?? 0, 1) }
-        record.facts = ValueDigest { [facts = effect.facts] in SHA256Hasher.hash(Array(facts.line.utf8)).hexadecimal }
+        record.facts = ValueDigest { [effect] in effect.digestOfFacts }
+        if setting.isSaved { planned.review.effects.append(binding(of: effect, isOpen: reason != nil)) }
         record.diff = setting.shownValues.diff(of: effect, setting.redact)
         planned.record.effects.append(record)
         if severity.isLenient(about: effect) { planned.needsMoreInVersion2 = true }
@@ -143,12 +158,5 @@ extension Planner {
         }
         self.simulation = simulation
         return refusal
-    }
-}
-
-extension Effect {
-    /// What a saved plan is bound to, beside the change itself and the values.
-    fileprivate var facts: JSONValue {
-        .array([.bool(before == nil), .bool(after == nil)] + contents.facts.map(JSONValue.string))
     }
 }

@@ -165,7 +165,7 @@ extension Effect {
 
 extension Change {
     /// Whether the change requires the role root.
-    fileprivate func requiresRoot(on version: String?) -> Bool {
+    func requiresRoot(on version: String?) -> Bool {
         switch facts.rights {
         case .keys, .everyone: false
         case .root: true

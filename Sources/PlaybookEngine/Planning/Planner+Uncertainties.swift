@@ -55,6 +55,27 @@ extension Planner {
         return writer(of: step).map { "step \"\($0)\" writes a file that it uses" }
     }
 
+    /// Notes what other clients may do during a step.
+    mutating func letOthersAct(during planned: PlannedStep) {
+        let step = planned.step
+        let isMarked = setting.catalog.action(named: step.action) is any LetsOthersAct.Type
+        if waitsForOthers(step) {
+            touched.addUnknown(by: step.title)
+            if isMarked { uncertain.addUnknownMembers(by: step.title) } else { uncertain.addUnknown(by: step.title) }
+        }
+        let takesTime = planned.record.effects.contains { $0.kind == .blocking || $0.kind == .file }
+        if planned.record.status != .skipped, isMarked || takesTime { othersActed = (step.title, touched) }
+    }
+
+    /// Notes whether a step reads simulated keys that others have had the time to change.
+    mutating func noteReads(of action: any Action, in step: PlaybookStep) {
+        if step.question != nil { othersActed = (step.title, touched) }
+        guard let (title, changed) = othersActed,
+            changed.step(touching: action.reads.filter { $0.keyRange != nil }) != nil
+        else { return }
+        othersMayAnswer = "other clients may change the keys during step \"\(title)\""
+    }
+
     /// What expressions see as `cluster`.
     static let clusterState: [Subject] = [.members, .leader, .alarms, .storage]
 
@@ -74,7 +95,7 @@ extension Planner {
         guard !possible.isEmpty, planned.contains(where: \.changesCluster) else { return [] }
         return possible.filter { effect in
             // Earlier releases saved their plans without them.
-            setting.approved.map { $0.includes(effect, step: step.number) == true } ?? true
+            setting.approval.map { $0.includes(effect, step: step.number) == true } ?? true
                 && !verdicts(on: effect).contains { $0.ruling == .refuses }
                 && (hasDoubt || effect.change.facts.kind == .destructive)
         }
@@ -101,7 +122,7 @@ extension Planner {
     func postponeConfirmation(of action: any Action, _ possible: [Effect], in planned: inout PlannedStep) async {
         let isStrict = setting.scope.version.has(.possibleDestruction)
         let irreversible = planned.record.effects.filter { $0.kind == .destructive && !$0.isOfAuth }
-        guard setting.approved == nil, earlierRun == nil, !irreversible.isEmpty,
+        guard setting.approval == nil, earlierRun == nil, !irreversible.isEmpty,
             !isStrict || planned.record.status == .may,
             let alone = try? await predicted(
                 action, planned.step, EarlierAttempt(), on: ClusterModel(isComplete: false)
@@ -205,9 +226,11 @@ extension Planner {
                 guard holds else { throw .undetermined(now) }
                 uncertainties.append(now)
             case .value(.bool(true)): break
+            case .value where mayBeAnswered(when):
+                throw .undetermined("\"\(when.source)\" is false in the plan, but \(othersMayAnswer ?? "")")
             case .value: throw .skipped("\"\(when.source)\" is false")
             case .unknown: uncertainties.append("it runs only if \"\(when.source)\"")
-            case .missing(let reason) where mayChange(when):
+            case .missing(let reason) where mayChange(when) || mayBeAnswered(when):
                 uncertainties.append("\"\(when.source)\" has no value now: \(reason)")
             case .missing(let reason): throw .failed("\"\(when.source)\" has no value: \(reason)")
             case .failed(let finding): throw .failed(finding.message)
@@ -215,7 +238,8 @@ extension Planner {
         }
         guard let require = step.require else { return uncertainties }
         switch require.evaluate(in: scope.current) {
-        case .value(.bool(false)) where model.isComplete ? !mayChange(require) : touched.isEmpty:
+        case .value(.bool(false))
+        where model.isComplete ? !mayChange(require) && !mayBeAnswered(require) : touched.isEmpty:
             throw .failed("requirement not met: \(require.source)")
         case .value(.bool(false)): uncertainties.append("the requirement \"\(require.source)\" is currently false")
         case .unknown: uncertainties.append("it fails unless \"\(require.source)\"")
@@ -224,6 +248,10 @@ extension Planner {
         case .value: break
         }
         return uncertainties
+    }
+
+    private func mayBeAnswered(_ condition: BareExpression) -> Bool {
+        othersMayAnswer != nil && condition.mentionsSteps
     }
 
     /// Whether an earlier step may change the result of a condition.

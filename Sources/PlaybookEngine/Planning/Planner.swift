@@ -29,8 +29,14 @@ package struct Planner: PlaybookWalk {
     private(set) var view: ClusterView?
     // Why no step can change the cluster; nil if there is a leader.
     private var unled: StepFailure?
-    // Why the saved plan must not run although its effects are the same.
-    private var unreviewed: StepFailure?
+    var comparison = PlanComparison()
+    /// How many single keys the plan is bound to so far, if it is saved.
+    var boundKeys = 0
+    /// The latest step during which others may act, and what the run has changed until then.
+    var othersActed: (step: String, touched: TouchedSubjects)?
+    /// Why a false condition may still hold in the run; nil unless a step has read such changes after that.
+    var othersMayAnswer: String?
+    var hasNamedFlagForValues = false
     /// What the user may change; nil until the first step with changes.
     var rights: UserRights?
     /// The steps planned so far, in the order of the run.
@@ -41,7 +47,7 @@ package struct Planner: PlaybookWalk {
 
     package init(_ setting: RunSetting) {
         self.setting = setting
-        model = ClusterModel(isComplete: setting.savedPlanVersion != 1)
+        model = ClusterModel(isComplete: setting.history != nil || setting.approval?.saved?.savedPlan != 1)
         lock = setting.touchedByLock
         earlierRun = setting.history.map { Course($0, setting.playbook) }
         scope = RunScope(
@@ -62,11 +68,14 @@ package struct Planner: PlaybookWalk {
         } catch { plan.failure = error }
         view = plan.view
         if plan.failure == nil {
+            setting.approval?.state?.begin(at: view?.revision ?? 0)
             _ = await walkSteps(setting.playbook.steps, .top)
+            await finishComparison()
+            if setting.isSaved { plan.review = await review() }
         } else {
             for step in setting.playbook.steps { addUnreached(step, .top) }
         }
-        (plan.steps, plan.unreviewed) = (planned, unreviewed)
+        (plan.steps, plan.comparison) = (planned, comparison)
         let refused = planned.first { $0.record.status == .refused && $0.record.error != nil }
         plan.refusal = refused?.record.error.map { StepFailure(.refused, $0.message, advisedAs: StepFailure($0)) }
         plan.quorum = view?.showsMargin == true ? simulation?.lowestMargin : nil
@@ -158,26 +167,26 @@ package struct Planner: PlaybookWalk {
                 if waitsForOthers(step) { waitedFor = step.title }
                 return addUnknown(by: step.title)
             }
-            if step.login != nil {
-                uncertainties.append("it runs as another user, and a plan does not log in as that user")
-            }
             var found =
                 if let early { Found(early.planned) } else { try await predicted(action, step, before, on: model) }
             planned.mayChangeAnything = !found.assumed.isEmpty
             var missingRights: [String] = []
             found.outcome = await expectRights(expectSpace(found.outcome), of: action, step, &missingRights)
+            noteReads(of: action, in: step)
+            if step.login != nil { found.outcome = await judgeLogin(found.outcome, of: action, step, &uncertainties) }
             let reads = found.reads(of: action, in: view)
             uncertainties += found.assumed + doubts(about: found, of: action, step, open)
             let writer = touched.step(touching: reads.filter(\.isFile)) ?? writer(of: step)
             planned.mayFindOtherFile = writer != nil && changesCluster(step)
             if !recordExpectedFailure(found.outcome, in: &planned, uncertainties) {
                 let ready = try settled(found.outcome, uncertainties)
-                await compareWithReview(ready.effects, of: step)
+                await compareWithReview(ready, of: planned, place)
                 if let expected = step.expectedError { uncertainties.append("\(expected.words) is expected") }
                 planned.action = ready
                 // A run can reuse only an observation of the cluster itself.
                 let isFixed =
-                    uncertainties.isEmpty && !step.arguments.readsTheRun && touched.step(touching: reads) == nil
+                    uncertainties.isEmpty && step.login == nil && !step.arguments.readsTheRun
+                    && touched.step(touching: reads) == nil
                 planned.isCertain = isFixed && !place.isRepeated
                 planned.isCertainIteration = isFixed && place.iteration != nil && place.hasFixedItems
                 await record(ready, of: action, in: &planned, uncertainties, place)
@@ -189,10 +198,8 @@ package struct Planner: PlaybookWalk {
             planned.lacksCluster = error.lacksCluster
             if error.lacksCluster, let bound { await addIntent(of: bound, to: &planned) }
         }
-        if waitsForOthers(step) {
-            waitedFor = step.title
-            addUnknown(by: step.title)
-        }
+        if waitsForOthers(step) { waitedFor = step.title }
+        letOthersAct(during: planned)
         // If a retry succeeds, another client has changed something.
         if planned.succeedsOnlyLater { uncertain.addUnknown(by: step.title) }
         finish(planned)
@@ -255,6 +262,9 @@ package struct Planner: PlaybookWalk {
             if let writer = touched.stepWritingFiles, step.arguments.namesAFile {
                 throw .undetermined("\(failure.message); but step \"\(writer)\" writes a file first")
             }
+            if let othersMayAnswer, step.arguments.readsTheRun {
+                throw .undetermined("\(failure.message); but \(othersMayAnswer)")
+            }
             throw .failed(failure.message, help: failure.help)
         case nil: throw .failed("unknown action \"\(step.action)\"")
         }
@@ -275,10 +285,19 @@ package struct Planner: PlaybookWalk {
         (context.clusters, context.lockKey) = (setting.clusters, setting.playbook.lock.key)
         (context.control, context.recorded) = (setting.control, state.map(RecordedCluster.init))
         context.expectsError = step.expectedError != nil
-        (context.approved, context.rewriteNotes) = (setting.approved, setting.rewriteNotes)
+        let isBound = setting.isSaved || setting.approval?.saved?.review != nil
+        context.mostChangedKeys = isBound ? ChangedKeys.mostBound : setting.isShown ? ChangedKeys.mostNamed : 0
+        (context.approval, context.rewriteNotes) = (setting.approval, setting.rewriteNotes)
         (context.usesKeys, context.usesValues) = setting.uses(of: step, isReported: setting.isOnlyPlanned)
         let takesLock = setting.isLocked && view.map { $0.hasAlarm(.noSpace) || $0.hasAlarm(.corrupt) } != true
         context.lockRevisions = takesLock ? 1 : 0
+        return context
+    }
+
+    /// For the planner's own reads of the model. What is doubtful about them does not concern the step.
+    func modelContext(of step: PlaybookStep) throws(StepOutcome) -> StepContext {
+        var context = try context(of: step)
+        context.model = ModelReader(model, touched: touched, uncertain: uncertain) { [] }
         return context
     }
 
@@ -327,7 +346,9 @@ package struct Planner: PlaybookWalk {
     ) throws(StepOutcome) -> any PlannedAction {
         do { return try outcome.get() } catch {
             if error.isOpen { throw .undetermined(error.message, help: error.kind == .denied ? error.help : nil) }
-            let reasons = uncertainties + (waitedFor.map { ["step \"\($0)\" waits for an external event first"] } ?? [])
+            let reasons =
+                uncertainties + (waitedFor.map { ["step \"\($0)\" waits for an external event first"] } ?? [])
+                + (error.kind == .failed ? [othersMayAnswer].compactMap(\.self) : [])
             let mayBeMended =
                 error.kind == .file
                 ? touched.stepWritingFiles != nil : [.failed, .refused, .conflict, .denied].contains(error.kind)
@@ -336,21 +357,12 @@ package struct Planner: PlaybookWalk {
         }
     }
 
-    /// A saved plan is refused before its first change if it would lose a value that the reviewer has not seen.
-    private mutating func compareWithReview(_ effects: [Effect], of step: PlaybookStep) async {
-        guard let approved = setting.approved, earlierRun == nil, unreviewed == nil,
-            let context = try? context(of: step)
-        else { return }
-        do { try await approved.keys.expectUnchanged(effects, hasBegun: false, ClusterReader(context)) } catch {
-            unreviewed = error
-        }
-    }
-
     /// Whether the step will fail as expected, and therefore change nothing.
     private func recordExpectedFailure(
         _ outcome: Result<any PlannedAction, StepFailure>, in planned: inout PlannedStep, _ uncertainties: [String]
     ) -> Bool {
-        guard let expected = planned.step.expectedError, case .failure(let failure) = outcome, expected.fits(failure)
+        guard let expected = planned.step.expectedError, case .failure(let failure) = outcome,
+            expected.fits(failure, changes: changesCluster(planned.step))
         else { return false }
         planned.record.status = uncertainties.isEmpty ? .planned : .may
         planned.record.doubt = uncertainties.first

@@ -1,5 +1,5 @@
 package import PlaybookLanguage
-import PlaybookRecord
+package import PlaybookRecord
 import YAMLSyntax
 
 /// Which values of keys a plan shows.
@@ -22,6 +22,13 @@ package enum ShownValues: Sendable {
     ///
     /// - Parameter redact: removes secrets, before one can be divided between lines.
     func diff(of effect: Effect, _ redact: (String) -> String) -> [String]? {
+        if case .all = self, let keys = effect.contents.keys, keys.entries.contains(where: { $0.shown.new != nil }) {
+            return keys.entries.prefix(ChangedKeys.mostShown).flatMap { entry in
+                let one = Effect(
+                    "", .key(KeyText(entry.key)), contents: .init(old: entry.shown.old, new: entry.shown.new))
+                return ["  \(KeyText(entry.key)):"] + (self.diff(of: one, redact) ?? [])
+            }
+        }
         var (old, new) = (effect.contents.old, effect.contents.new)
         switch self {
         case .none: return nil
@@ -38,7 +45,8 @@ package enum ShownValues: Sendable {
         return diff.isEmpty ? nil : diff
     }
 
-    private static func isSecretOfKubernetes(_ change: Change) -> Bool {
+    /// Whether it concerns a value that not even the flag shows.
+    package static func isSecretOfKubernetes(_ change: Change) -> Bool {
         switch change {
         case .key(let key), .keys(let key, _): "\(key)".contains(/^\/(registry|kubernetes\.io)\/secrets\//)
         default: false

@@ -26,6 +26,14 @@ package struct TouchedSubjects: Sendable {
         unknown = unknown ?? step
     }
 
+    /// Adds a step after which the members and their state are unknown, but not keys, leases, users and roles.
+    mutating func addUnknownMembers(by step: String) {
+        first = first ?? step
+        for subject in [Subject.members, .memberList, .leader, .alarms, .storage, .compaction, .revision] {
+            steps[subject] = steps[subject] ?? step
+        }
+    }
+
     /// Remembers that `step` makes `change`.
     package mutating func add(_ change: Change, by step: String) {
         if case .file = change {} else { first = first ?? step }

@@ -119,12 +119,7 @@ package struct Performer: Sendable {
     private func passGuards(
         _ effects: [Effect]
     ) async throws(StepFailure) -> ([GuardVerdict], QuorumMargin?, leader: String?) {
-        for effect in effects {
-            let kind = context.severity.kind(of: effect)
-            guard let refusal = context.approved?.refusal(of: effect, kind: kind, step: context.step) else { continue }
-            context.log.refuse(effect, step: context.step)
-            throw refusal
-        }
+        try await context.approval?.expect(effects.filter { !$0.isApprovedAhead }, in: context)
         let guarded = effects.map { ($0, $0.change.facts.guards) }.filter { !$0.1.isEmpty }
         guard !guarded.isEmpty else { return ([], nil, nil) }
         let countsVotes = effects.contains(where: \.change.facts.countsVotes)

@@ -280,13 +280,20 @@ package struct Runner: PlaybookWalk {
         if place.isCleanedUp, earlierReadRevision == nil, !context.before.calls.isEmpty {
             context.unlessComplete = .cleanedUp
         }
+        let isDenied = await isChangeDenied(step, context)
+        // A request that etcd denies changes nothing, so no plan has announced it.
+        if isDenied == true { context.approval = nil }
         let attempts = StepAttempts(
             step: step, catalog: setting.catalog, context: context, blockTime: place.time,
             blockRetry: place.retryOfUnknown)
-        guard let keeper, let client = setting.client else { return await attempts.run(from: plan) }
+        let run: @Sendable () async -> StepResult = {
+            let result = await attempts.run(from: plan)
+            return isDenied == false ? result.notDenied : result
+        }
+        guard let keeper, let client = setting.client else { return await run() }
         return await keeper.whileRenewing(client) { () async -> StepResult in
             if let loss = keeper.loss { return StepResult(failure: loss) }
-            var result = await attempts.run(from: plan)
+            var result = await run()
             result.failure = result.failure ?? keeper.loss
             return result
         }
@@ -308,7 +315,7 @@ package struct Runner: PlaybookWalk {
         var context = StepContext(
             client: try await self.client(of: step, client), overview: client, clusterID: plan.view?.id,
             step: step.number, scope: scope.current, log: setting.log, secrets: setting.secrets,
-            operatorPrompt: setting.operatorPrompt, showsValues: step.showsValues, approved: setting.approved)
+            operatorPrompt: setting.operatorPrompt, showsValues: step.showsValues, approval: setting.approval)
         (context.clusters, context.lockKey) = (setting.clusters, setting.playbook.lock.key)
         (context.control, context.need) = (setting.control, setting.need(of: step))
         (context.expectsError, context.rewriteNotes) = (step.expectedError != nil, setting.rewriteNotes)
@@ -320,7 +327,8 @@ package struct Runner: PlaybookWalk {
         let effects = planned?.isCertain == true ? planned?.action?.effects : nil
         context.pinned = effects?.pinnedMembers ?? pinnedBefore(step, place)
         context.path = place.path(of: step)
-        context.followsOwnWrites = place.isAnotherAttempt
+        context.followsFailure = place.isAnotherAttempt || place.isConditional || place.comesAlways
+        context.mostChangedKeys = setting.approval?.saved?.review == nil ? 0 : ChangedKeys.mostBound
         context.severity = setting.severity(at: place)
         (context.title, context.action) = (step.title, step.action)
         context.journal = course.journal

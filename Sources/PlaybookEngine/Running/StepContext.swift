@@ -81,7 +81,7 @@ package struct StepContext: Sendable {
     /// The leases that the step needs.
     var leases: [LeaseKeeper] = []
     /// The changes that a saved plan allows; nil if there is no saved plan.
-    package var approved: ApprovedEffects?
+    package var approval: Approval?
     /// The members that the plan's effects were made for, by the effects' ids; empty if the plan was uncertain.
     package var pinned: [String: MemberReference] = [:]
     /// The outputs that are known before the step runs.
@@ -93,8 +93,10 @@ package struct StepContext: Sendable {
     var before = EarlierAttempt()
     /// The calls of all attempts; nil if there is no retry.
     var calls: StepCalls?
-    /// Whether a group around the step is retried, so that any of its steps may have written the step's keys.
-    var followsOwnWrites = false
+    /// Whether the step may come after a failure that no plan foresees: in a rescue, a cleanup, or another attempt.
+    var followsFailure = false
+    /// How many keys of an effect that stands for many are kept.
+    var mostChangedKeys = 0
     /// Whether the earlier calls are those of this process.
     var isRetry = false
     /// The checks that the interrupted run made since its last change. They are made again before an instruction to the

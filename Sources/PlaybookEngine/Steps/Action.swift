@@ -252,3 +252,7 @@ package enum Settlement: Sendable {
 package enum Assumption: String, Sendable, CaseIterable {
     case done, undone
 }
+
+/// An action during which other clients may change keys, although it does not wait for that. Later steps are still
+/// planned on the simulated keys, but a condition that is false on them is only a doubt.
+package protocol LetsOthersAct: Action {}

@@ -1,8 +1,14 @@
+import EtcdClient
 import PlaybookLanguage
+import PlaybookRecord
 
 extension ExpectedError {
     /// Whether this is the failure that the step expects.
-    func fits(_ failure: StepFailure) -> Bool {
+    ///
+    /// - Parameter changes: whether the step is one that changes the cluster. A read with a rejected login still fits,
+    ///   because playbooks check in that way that an old password no longer works.
+    func fits(_ failure: StepFailure, changes: Bool) -> Bool {
+        if changes, isOnlyLogin(failure) { return false }
         guard let kind = failure.errorClass, kind != .unknown else { return false }
         return (`class` == nil || `class`?.value == kind)
             && (message.map { failure.message.contains($0.value) } ?? true)
@@ -15,7 +21,12 @@ extension ExpectedError {
         var judged = result
         judged.outputs = [:]
         if let failure = result.failure {
-            guard fits(failure) else { return result }
+            guard fits(failure, changes: changes) else {
+                var result = result
+                if isOnlyLogin(failure) { result.failure?.help = Self.untested }
+                return result
+            }
+            if isOnlyLogin(failure) { judged.notes.append(StepNote.warning + Self.untested) }
             judged.failure = nil
             judged.notes.append("failed as expected: \(failure.message)")
         } else {
@@ -25,6 +36,13 @@ extension ExpectedError {
         }
         return judged
     }
+
+    private func isOnlyLogin(_ failure: StepFailure) -> Bool { failure.code == .authFailed && message == nil }
+
+    private static let untested = """
+        the login was rejected, so no permission was tested. Correct the credentials; or, to test the login itself, add \
+        message: "authentication failed" to expect-error
+        """
 
     /// "a failure of class "denied" with "permission" in its message"
     var words: String {

@@ -42,10 +42,11 @@ package struct RunSetting: Sendable {
     package var isFromCommandLine = false
     /// Whether the plan is only shown, so that a user without permission to run it can make it.
     package var isOnlyPlanned = false
+    /// Whether somebody may read the plan, and whether it is saved.
+    package var isShown = false
+    package var isSaved = false
     /// The changes that a saved plan allows; nil if there is no saved plan.
-    package var approved: ApprovedEffects?
-    /// The version of that plan's format; nil if there is none.
-    package var savedPlanVersion: Int?
+    package var approval: Approval?
     /// Whether `resume` got `--confirm NAME`, which also confirms a file of keys that has changed.
     package var acceptsChangedFiles = false
     /// When the run must stop at a safe point; nil for no limit.

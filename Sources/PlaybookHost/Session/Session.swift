@@ -166,8 +166,8 @@ private struct SessionOpening {
                 setting.assumed = Set(skipped.keys).subtracting(setting.leftOut.keys)
                 setting.leftOut.merge(skipped) { first, _ in first }
             }
-            setting.approved = request.saved.map { ApprovedEffects($0.plan) }
-            setting.savedPlanVersion = request.saved?.savedPlan
+            setting.approval = request.saved.map { Approval($0) }
+            setting.isShown = request.isOnlyPlanned || environment.inputIsTerminal
             var session = Session(
                 setting, checked.findings + inputs.findings, checked.sources + inputs.sources, inputs.given, secrets)
             session.notice = notice

@@ -67,7 +67,7 @@ struct ShownStep {
         case .succeeded: ("✓", .good)
         case .failed, .refused: ("✗", .badHead)
         case .unknown, .rescued, .undetermined, .may: ("?", .doubtfulHead)
-        case .skipped, .notReached: ("-", .faint)
+        case .skipped, .notReached: (".", .faint)
         case .planned: (" ", .faint)
         }
     }

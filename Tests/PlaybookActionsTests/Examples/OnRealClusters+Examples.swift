@@ -68,7 +68,7 @@ extension OnRealClusters.Examples {
         #expect(ExampleTrial.all.keys.filter { !captions.contains($0) } == [])
     }
 
-    /// Prepares the cluster, plans the example, runs it, and plans it again.
+    /// Prepares the cluster, plans the example, runs it as a saved plan, and plans it again.
     private static func attempt(_ example: Example, on cluster: EtcdCluster, expecting refusal: String? = nil)
         async throws
     {
@@ -88,10 +88,32 @@ extension OnRealClusters.Examples {
             }
             #expect(planned.plan.blocker == nil, "\(planned.record.problems)")
             #expect(planned.plan.hasChanges == example.changesCluster)
-            let record = try await Self.run(planned, trial, ground)
+            let saved = try await planned.saved { expectBound($0) }
+            #expect(saved.plan.comparison.differences == [])
+            let record = try await Self.run(saved, trial, ground)
             #expect(record.verdict == .done, "\(record.problems)")
             #expect(PredictionCheck(plan: planned.record, run: record).problems == [], "it did what the plan said")
             try await expectSecondPlan(of: example, trial, ground)
+        }
+    }
+
+    /// Every action has an example, so none can change keys with only a count in its saved plan.
+    private static func expectBound(_ saved: SavedPlan) {
+        for (step, review) in zip(saved.plan.steps, saved.review?.steps ?? []) where step.status == .planned {
+            for (effect, binding) in zip(step.effects, review.effects) {
+                switch effect.change {
+                case .key, .keys, .keysWritten, .v2Data(_?): break
+                default: continue
+                }
+                // The plan says that these values are not known; and the marks of a migration are the tool's own.
+                let words = ([effect.after ?? ""] + step.notes).joined()
+                if words.contains(/known after the run|all changes/) || effect.id == "marks" { continue }
+                // A rename writes the value that it deletes.
+                let isOldValue = effect.after == nil || step.action == "rename"
+                let hasRevision = (step.action == "rename" ? step.effects.last : effect)?.reviewedRevision != nil
+                let hasValue = if case .key = effect.change { effect.value != nil && hasRevision } else { false }
+                #expect(!binding.keys.isEmpty || hasValue || isOldValue && hasRevision, "\(step.action): \(effect.id)")
+            }
         }
     }
 

@@ -34,7 +34,7 @@ extension HTMLReport {
         let values: Markup = text.values.map { "<span class=\"values\">\($0)</span>" } ?? ""
         let remark: Markup = text.remark.map { " <em>\($0.0)</em>" } ?? ""
         let warning: Markup = effect.isIrreversible ? " <em>irreversible</em>" : ""
-        let lines = (effect.diff ?? []).map { line -> Markup in
+        let lines = (effect.details ?? []).map { line -> Markup in
             "<span class=\"\(line.hasPrefix("+") ? "good" : line.hasPrefix("-") ? "bad" : "faint")\">\(VisibleText.line(line))</span>\n"
         }
         let diff: Markup = lines.isEmpty ? "" : "<pre>\(Markup.joined(lines))</pre>"

@@ -138,7 +138,7 @@ extension TextReport {
         for effect in effects.shown {
             let text = EffectText(effect: effect, style: style)
             page.prose(text.words, head: text.sign + " ", tone: text.tone, indent: Self.indent)
-            for line in effect.diff ?? [] {
+            for line in effect.details ?? [] {
                 let tone: ReportStyle.Tone = line.hasPrefix("+") ? .good : line.hasPrefix("-") ? .bad : .faint
                 page.line(TextPage.spaces(Self.indent + 4) + style.paint(VisibleText.line(line), tone))
             }

@@ -1,4 +1,3 @@
-import EtcdClient
 import PlaybookLanguage
 import PlaybookRecord
 
@@ -28,13 +27,22 @@ struct ChangedSources {
     /// Whether one of them would overwrite or delete a key that its approved plan did not name.
     private var losesKeys = false
 
-    init(_ plan: Plan, since header: JournalHeader?) {
-        let approved = Dictionary((header?.sources ?? []).map { ($0.path, $0) }) { first, _ in first }
+    init(_ plan: Plan, _ setting: RunSetting) async {
+        let sources = setting.history?.header.sources ?? []
+        let approved = Dictionary(sources.map { ($0.path, $0) }) { first, _ in first }
         for step in plan.steps {
-            guard let before = approved[step.path], let digest = step.action?.source, digest.text != before.digest,
-                !step.record.effects.isEmpty
+            guard let before = approved[step.path], let action = step.action, let digest = action.source,
+                digest.text != before.digest, !action.effects.isEmpty,
+                let context = try? Planner(setting).context(of: step.step)
             else { continue }
-            let losses = step.record.effects.filter { $0.before != nil && !before.includes($0) }
+            let approval = Approval(before)
+            var losses: [Effect] = []
+            for effect in action.effects {
+                if case .approved? = try? await approval.check(effect, source: digest, ClusterReader(context)) {
+                    continue
+                }
+                losses.append(effect)
+            }
             losesKeys = losesKeys || !losses.isEmpty
             differences.append(
                 "the file of step \(step.record.number), \"\(step.record.title)\", has changed since the run began; "
@@ -54,25 +62,12 @@ struct ChangedSources {
         return nil
     }
 
-    private static func words(_ losses: [EffectRecord]) -> String {
+    private static func words(_ losses: [Effect]) -> String {
         guard !losses.isEmpty else {
             return "the step may now write different keys and values, but overwrites only the approved keys"
         }
         let shown = losses.prefix(10).map { "\($0.after == nil ? "delete" : "overwrite") \($0.change.facts.subject())" }
         return "the step would now also " + shown.joined(separator: ", ")
             + (losses.count > shown.count ? ", and change \(losses.count - shown.count) more" : "")
-    }
-}
-
-extension JournalSource {
-    /// Many deletions are listed as one range, which does not show whether they are the same.
-    fileprivate func includes(_ effect: EffectRecord) -> Bool {
-        guard let range = effect.change.keyRange else { return true }
-        guard effect.after != nil else {
-            return (range.isSingleKey || range.rangeEnd == range.key + [0]) && changes.contains(effect.change)
-        }
-        return changes.contains { change in
-            if case .keysWritten = change { change.keyRange?.covers(range) == true } else { change == effect.change }
-        }
     }
 }

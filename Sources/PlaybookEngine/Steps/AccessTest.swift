@@ -1,0 +1,96 @@
+import ClusterObservation
+import EtcdClient
+import PlaybookLanguage
+import PlaybookRecord
+
+/// Steps with `as:`, in a plan. It does not log in as that user, but reads the user's permissions from the model.
+extension Planner {
+    func judgeLogin(
+        _ outcome: Result<any PlannedAction, StepFailure>, of action: any Action, _ step: PlaybookStep,
+        _ uncertainties: inout [String]
+    ) async -> Result<any PlannedAction, StepFailure> {
+        let unknown = "it runs as another user, and the plan cannot tell whether that user has the permission"
+        // Older saved plans have the effects of such a step.
+        guard setting.approval?.saved?.savedPlan ?? .max > 2, case .success(let ready) = outcome,
+            uncertain.step(touching: [.auth]) == nil,
+            let user = step.login.flatMap({ LoginFields.bind($0, in: scope.current).value?.username }),
+            let rules = try? await rules(of: user, ClusterReader(modelContext(of: step)))
+        else {
+            uncertainties.append(unknown)
+            return outcome
+        }
+        guard rules.isOn, rules.users[user]?.contains("root") != true else { return outcome }
+        let (changes, reads) = (ready.effects.map(\.change), action.reads.filter { !$0.isFile })
+        // A step that finds its keys in a file names all keys, and an effect on a range may change only some.
+        let read = reads.filter { $0 != .keys([], end: [0]) }.compactMap(\.keyRange)
+        let written = ready.effects.filter { $0.contents.keys == nil }.compactMap(\.change.keyRange)
+        var denied = changes.first { $0.requiresRoot(on: view?.version) }.map {
+            "\($0.facts.work), which needs the role root"
+        }
+        denied = denied ?? written.first { !rules.allows(user, to: .write, $0) }.map { "writing \(KeyText($0.key))" }
+        let unread = (read + written).first { !rules.allows(user, to: .read, $0) }
+        if !changesCluster(step) { denied = denied ?? unread.map { "reading \(KeyText($0.key))" } }
+        // Only the server knows the words of its error.
+        if let denied, rules.users[user] != nil,
+            step.expectedError.map({ $0.message.map { "permission denied".contains($0.value) } ?? true }) ?? true
+        {
+            let message = "permission denied: no role of user \"\(user)\" allows \(denied)"
+            return .failure(
+                StepFailure(.denied, message, help: "grant the permission, or change as:", restsOn: [.auth]))
+        }
+        let isKnown = !reads.isEmpty && reads.allSatisfy { $0.keyRange != nil } && written.count == changes.count
+        if denied != nil || unread != nil || !isKnown { uncertainties.append(unknown) }
+        return outcome
+    }
+
+    private func rules(of user: String, _ cluster: ClusterReader) async throws(StepFailure) -> AccessRules {
+        var rules = AccessRules(isOn: try await cluster.authIsOn())
+        rules.users[user] = try await cluster.roles(ofUser: user)
+        for role in rules.users[user] ?? [] { rules.roles[role] = try await cluster.permissions(ofRole: role) }
+        return rules
+    }
+}
+
+/// Steps that expect their change to be denied, in a run. An action reads before it writes, and its write compares what
+/// it has read. So its failure alone does not show that the user may not write.
+extension Runner {
+    /// Whether the server denies the change itself to the step's user; nil if the step does not expect that, or if it
+    /// cannot be told.
+    func isChangeDenied(_ step: PlaybookStep, _ context: StepContext) async -> Bool? {
+        guard let expected = step.expectedError, expected.class?.value ?? .denied == .denied, let own = setting.client,
+            let action = setting.catalog.bind(step.action, step.arguments, in: context.scope)?.value,
+            type(of: action).changesCluster
+        else { return nil }
+        var observing = context
+        observing.client = own
+        let changes = (try? await action.planned(in: observing))?.effects.map(\.change) ?? []
+        let ranges = changes.isEmpty ? action.reads.compactMap(\.keyRange) : changes.compactMap(\.keyRange)
+        // etcd checks the permissions of both branches. Without a comparison, it never applies the second.
+        for start in stride(from: 0, to: ranges.count, by: 64) {
+            let probe = Txn(then: [], else: ranges[start...].prefix(64).map { .delete(DeleteRequest($0)) })
+            do throws(EtcdError) { _ = try await context.client.txn(probe) } catch {
+                return error.code == .permissionDenied ? true : nil
+            }
+        }
+        guard changes.contains(where: { $0.requiresRoot(on: plan.view?.version) }) else {
+            return ranges.isEmpty ? nil : false
+        }
+        // Only the role root may list the users.
+        do throws(EtcdError) { _ = try await context.client.userList() } catch {
+            return error.code == .permissionDenied ? true : nil
+        }
+        return false
+    }
+}
+
+extension StepResult {
+    /// The result of a step whose user may make the change, so that a denial can only be about a read.
+    var notDenied: StepResult {
+        guard failure?.code == .permissionDenied else { return self }
+        var result = self
+        result.failure = StepFailure(
+            .failed, "the user may make this change: etcd has denied only a read, so the step changed nothing",
+            help: "revoke the write permission from the user's roles")
+        return result
+    }
+}
