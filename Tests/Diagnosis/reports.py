@@ -109,6 +109,9 @@ def cure(report, advice, transcript):
     for finding in advice:
         text = finding["now"]
         transcript.append(f"{finding['cause']} ({finding['way']}): {text}")
+        if "it may have the only copy" in text:
+            transcript.append("The operator must choose between two clusters, so the trial types nothing.")
+            continue
         if re.search(r"move \S+ aside", text) and "move" not in done:
             done.add("move")
             transcript.append(f"The trial stops {member}, and moves its data aside.")

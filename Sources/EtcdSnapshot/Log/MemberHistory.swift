@@ -10,6 +10,20 @@ package enum MemberHistory {
         return try keysDiverge(both[0], both[1])
     }
 
+    /// The same for a stopped member and a cluster that serves.
+    ///
+    /// - Parameters:
+    ///   - revision: the cluster's revision, from a linearizable read.
+    ///   - created: some of its keys, with the revisions at which they were created.
+    package static func diverges(_ path: String, fromRevision revision: Int64, created: [[UInt8]: Int64])
+        throws(SnapshotError) -> Bool
+    {
+        let member = try Applied(path)
+        var unseen = created.filter { $0.value <= member.revision }
+        try member.database.forEachKey { if unseen[$0.key] == $0.createRevision { unseen[$0.key] = nil } }
+        return member.revision > revision || !unseen.isEmpty
+    }
+
     /// A member's database without the requests that are only in its log. All that it has was committed.
     private struct Applied {
         let place: DatabasePlace

@@ -120,7 +120,7 @@ extension LocalMember {
         let later = """
             when a member joins an existing cluster, never start it with --initial-cluster-state new, or with old data
             """
-        guard log.cluster == view.id else {
+        guard log.cluster == view.id, !hasOtherHistory else {
             // Neither the larger member list nor the quorum says which of the two has the data that clients need.
             let hasNothing = stored?.revision ?? .max <= 1 && byURL != nil
             return finding(
@@ -128,8 +128,10 @@ extension LocalMember {
                 "It has the cluster ID \(String(log.cluster, radix: 16)), with "
                     + "\(Self.content(stored?.keys, stored?.revision)). The endpoints have \(String(view.id, radix: 16)), "
                     + "with \(HumanValue.count(view.members.count, "member")), and "
-                    + "\(Self.content(keysOfCluster.map { Int($0) }, view.revision)).",
-                now: hasNothing ? moveAside(view, then: join(view, byURL)) : choice, later: later)
+                    + "\(Self.content(keysOfCluster.map { Int($0) }, view.revision))."
+                    + (hasOtherHistory
+                        ? " The IDs are equal, but the histories differ, as after a start with empty disks." : ""),
+                now: hasNothing ? moveAside(view, then: join(view, byURL)) : choice(view), later: later)
         }
         guard let own = view.member(log.member) else {
             let id = String(log.member, radix: 16)
@@ -219,18 +221,29 @@ extension LocalMember {
     func moveAside(_ view: ClusterView?, then next: String) -> String {
         // Members that were emptied together form a quorum with the old cluster ID.
         if let view, view.hasQuorum, let stored, stored.revision > max(view.revision, 1) {
-            return "\(name) has revision \(stored.revision), which the cluster has not reached, so \(choice)"
+            return "\(name) has revision \(stored.revision), which the cluster has not reached, so \(choice(view))"
         }
         return withQuorum(view, "stop etcd, and move \(settings.dataFolder) aside. Then \(next)")
     }
 
-    private var choice: String {
-        """
-        keep \(settings.dataFolder) as it is: it may have the only copy of your data. Check the endpoints, and compare the \
-        keys of both sides with etcd-playbook diff \(CommandWords.quoted(settings.dataFolder)). If \(name) has the right \
-        data, stop etcd on all hosts, and use the action rebuild with from-member=\(CommandWords.quoted(name)). If the \
-        endpoints have the right data, stop \(name), rename its data directory, and diagnose again
-        """
+    private func choice(_ view: ClusterView) -> String {
+        let others = view.voters.filter { $0.name != name && Set($0.peerURLs).isDisjoint(with: settings.peerURLs) }
+        let members =
+            settings.peerURLs.map { "\(name)=\($0)" }
+            + others.flatMap { one in one.peerURLs.map { "\(one.shortName)=\($0)" } }
+        let arguments = CommandWords.line(["from-member=\(name)", "initial-cluster=\(members.joined(separator: ","))"])
+        // Endpoints that do not list this member may be those of an unrelated cluster, which must not be replaced.
+        let rebuild =
+            listed(in: view) == nil
+            ? ""
+            : ". If \(name) has the right data, stop etcd on all hosts, and rebuild the cluster from its disk:\n"
+                + "etcd-playbook do rebuild \(arguments) -- ssh {host} sudo"
+        return """
+            keep \(settings.dataFolder) as it is\(process == nil ? ", and do not start etcd" : ""): it may have the only copy \
+            of your data. Check the endpoints, and compare the keys of both sides with etcd-playbook diff \
+            \(CommandWords.quoted(settings.dataFolder)). If the endpoints have the right data, stop \(name), rename its data \
+            directory, and diagnose again\(rebuild)
+            """
     }
 
     private static func content(_ keys: Int?, _ revision: Int64?) -> String {

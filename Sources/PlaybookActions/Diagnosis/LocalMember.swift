@@ -29,6 +29,8 @@ package struct LocalMember: Sendable {
     var stored: (keys: Int, revision: Int64)?
     /// How many keys the cluster at the endpoints has; nil if they were not counted.
     var keysOfCluster: Int64?
+    /// Whether its data has the ID of that cluster, but is known not to be a state of it.
+    var hasOtherHistory = false
     /// Another process that has locked the database.
     var locker: HostProcess?
     var log: LogOwner?
@@ -85,14 +87,27 @@ package struct LocalMember: Sendable {
         return member
     }
 
-    /// If its data is of another cluster than the client's, reads how much each of the two has.
+    /// Compares its data with the client's cluster, if the member is stopped or has another cluster ID.
     ///
-    /// The finding names what could not be read: the user may lack the permission, and a running member may be writing.
+    /// The report names what could not be read: the user may lack the permission, and a running member may be writing.
     package mutating func compare(with view: ClusterView, _ client: EtcdClient) async {
-        guard let log, log.cluster != view.id else { return }
+        guard let log, log.cluster != view.id || stored != nil else { return }
         var request = GetRequest(.prefix(""))
-        request.countOnly = true
-        if let found = try? await client.get(request), found.header.clusterID == view.id { keysOfCluster = found.count }
+        (request.keysOnly, request.limit) = (true, 200)
+        let answer = view.hasQuorum ? try? await client.get(request) : nil
+        let found = answer?.header.clusterID == view.id ? answer : nil
+        keysOfCluster = found?.count
+        if log.cluster == view.id, view.hasQuorum {
+            let diverges = await BlockingThread.run { [settings] in
+                found.flatMap { found in
+                    let created = Dictionary(found.keyValues.map { ($0.key, $0.createRevision) }) { first, _ in first }
+                    return try? MemberHistory.diverges(
+                        settings.dataFolder, fromRevision: found.header.revision, created: created)
+                }
+            }
+            hasOtherHistory = diverges == true
+            if diverges == nil { unchecked.append("whether \(name) has the cluster's data: not all keys can be read") }
+        }
         guard stored == nil else { return }
         let summary = await BlockingThread.run { [settings] in try? EtcdDatabase(path: settings.dataFolder).summarize()
         }

@@ -141,6 +141,13 @@ struct Rebuild: Action {
         seen.serves = view?.hasQuorum == true && !cluster.isRehearsal
         guard earlier == nil else { return seen }
         seen.layout = try RebuildLayout(self, view, listed, cluster)
+        if !fromMember.isEmpty,
+            gone.contains(fromMember) || !seen.layout.hosts.contains(where: { $0.name == fromMember })
+        {
+            throw .noRebuild(
+                "from-member is \(fromMember), which is not among the hosts of this rebuild",
+                help: "check the name, list it in initial-cluster, and remove it from gone")
+        }
         if seen.serves { seen.notes.append("saves the current state to before-rebuild-STAMP.db first") }
         seen.notes +=
             seen.layout.notes(fromDisks: source == nil, of: fromMember) + cluster.notesOnProgram(of: command.words)
@@ -148,6 +155,13 @@ struct Rebuild: Action {
     }
 
     private func expectDead(_ view: ClusterView, isResumed: Bool) throws(StepFailure) {
+        if view.hasQuorum, !fromMember.isEmpty {
+            throw .noRebuild(
+                "the cluster has a quorum and serves requests",
+                help:
+                    "to replace its data with the disk of \(fromMember), stop etcd on all hosts first, and set initial-cluster"
+            )
+        }
         if view.hasQuorum, !goBack { throw .stillServes }
         if !view.hasQuorum, view.voters.count(where: \.isReachable) >= view.quorum, !evenIfRepairable, !isResumed {
             throw .onlyCutOff(view.voters.filter(\.isReachable).map(\.name).sorted())
@@ -172,7 +186,7 @@ struct Rebuild: Action {
             "will be lost: every write after revision \(identity.revision)\(now ?? "")",
         ]
         seen.notes += opened.notes.dropFirst()
-        (seen.backup, seen.source) = (opened, ["revision=\(identity.revision)"])
+        (seen.backup, seen.source) = (opened, ["a backup at revision \(identity.revision)"])
         return members
     }
 
@@ -181,8 +195,9 @@ struct Rebuild: Action {
         var effects = phases.flatMap(seen.layout.effects)
         // A shipped script is part of the tool, so a repair of it does not make a saved plan out of date.
         let isShipped = ["systemd", "kubeadm"].contains(script)
-        let text = isShipped ? script : ValueDigest(of: Array(seen.script.text.utf8)).text
-        for index in effects.indices { effects[index].contents.terms = seen.source + ["script=\(text)"] }
+        let text = isShipped ? script : "with SHA-256 " + ValueDigest(of: Array(seen.script.text.utf8)).text
+        // One effect is enough, and a refusal then names the difference only once.
+        if !effects.isEmpty { effects[0].contents.terms = seen.source + ["the script \(text)"] }
         return Prediction(effects: effects, notes: seen.notes)
     }
 

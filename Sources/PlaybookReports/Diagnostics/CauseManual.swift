@@ -66,7 +66,7 @@ extension Cause {
         case .unknownFlag: "etcd rejects a flag of this host's member, or its etcd version has removed a flag."
         case .missingFile: "A certificate or a key of this host's member does not exist."
         case .portTaken: "Another program listens on a port of this host's member."
-        case .ownCluster: "The data directory has the ID of another cluster."
+        case .ownCluster: "The data directory has the ID or the history of another cluster."
         case .removed: "The member list has neither the ID in the data directory nor the peer URL."
         case .oldData: "The member list has the peer URL, with a different ID than the data directory."
         case .addressChanged:

@@ -58,13 +58,29 @@ extension RebuildTests {
                 var (old, new) = (["old": "old"], [String: String]())
                 try await hosts.put("old")
                 try await write(&old, &random, through: members[0], hosts)
+                // A defragmentation makes the member write its database.
+                try await hosts.client { try await $0.defragment($0.endpoints[0]) }
                 try await hosts.destroy(keeping: 1)
                 for member in members.dropFirst() { try await member.start() }
                 _ = try await hosts.pairs(on: members[1])
                 let isUsed = !seed.isMultiple(of: 4)
-                while isUsed, new.isEmpty || random.once(in: 2) {
+                if isUsed {
+                    try await hosts.client(members[1]) { try await $0.put("new", "new") }
+                    new["new"] = "new"
+                }
+                while isUsed, random.once(in: 2) {
                     try await write(&new, &random, through: members[1], hosts)
                 }
+                try hosts.folder.write(
+                    """
+                    ETCD_NAME=m1
+                    ETCD_DATA_DIR=\(members[0].dataDirectory)
+                    ETCD_INITIAL_ADVERTISE_PEER_URLS=\(members[0].peerURL)
+                    ETCD_LISTEN_PEER_URLS=\(members[0].peerURL)
+                    ETCD_LISTEN_CLIENT_URLS=\(members[0].clientURL)
+                    """, to: "m1.env")
+                (try await hosts.tool(["diagnose", "--etcd-config", "m1.env"])).expect(
+                    1, "do not start etcd", "from-member=m1")
                 try await hosts.destroy(keeping: 3)
 
                 let keepsOld = !isUsed || !seed.isMultiple(of: 3)
