@@ -271,7 +271,7 @@ package struct PlaybookJob: Sendable {
             record: record,
             next: NextStep(
                 after: record, state.resumption(of: id), typed: state.resumption(of: id, typedFor: output.environment),
-                setting.history?.end))
+                setting.history?.end, hasSavedPlan: setting.origin.saved != nil))
     }
 
     /// Keeps a copy of the playbook for `resume`. A playbook that a command has written is kept already.

@@ -12,14 +12,21 @@ package struct NextStep: Sendable {
     ///   - typed: the same as a person must type it; nil if that is no different.
     ///   - before: how the run had ended before this process resumed it; nil if it had not.
     /// - Returns: nil if the run has come to its end, also if its playbook continued after failures.
-    package init?(after record: RunRecord, _ command: String, typed: String? = nil, _ before: JournalEnd?) {
+    package init?(
+        after record: RunRecord, _ command: String, typed: String? = nil, _ before: JournalEnd?,
+        hasSavedPlan: Bool = false
+    ) {
         guard record.verdict.mayBeResumed, record.verdict != .failed || record.error != nil else { return nil }
         let confirmation =
             record.error?.next == .confirm ? " --confirm \(CommandWords.quoted(record.playbook.name))" : ""
         // Programs run this command, so only the line for people confirms anything.
         resume = record.needsNewRun ? nil : command
         guard !record.needsNewRun else {
-            lines = ["This run cannot be resumed. To start a new run, run the playbook again."]
+            lines = [
+                hasSavedPlan
+                    ? "To continue, save a new plan, review it, and run it."
+                    : "This run cannot be resumed. To start a new run, run the playbook again."
+            ]
             return
         }
         lines = ["To resume: \(typed ?? command)\(confirmation)"]

@@ -26,12 +26,12 @@ import invent
 from etcd import Etcd, encoded
 from invent import LEASE, fallible, step
 
-PASSWORD = "password-of-the-test"
+PASSWORDS = {name: f"{name}-of-the-test" for name in ("PASSWORD", "OLD", "NEW")}
 # Every action that changes keys or users.
 ACTIONS = set(
     """put delete txn rename import sync mirror restore-keys lease-revoke migrate-v2 delete-v2 user-add user-delete
     user-passwd user-grant-role user-revoke-role role-add role-delete role-grant-permission role-revoke-permission
-    auth-bootstrap auth-enable auth-disable""".split()
+    auth-bootstrap auth-enable auth-disable rotate-password""".split()
 )
 
 
@@ -46,7 +46,10 @@ class Playbook(invent.Playbook):
                 step("user-add", user="root", password={"env": "PASSWORD"}),
                 step("role-add", role="root"),
                 step("user-grant-role", user="root", role="root"),
+                step("user-add", user="one", password={"env": "PASSWORD"}),
+                step("user-add", user="two", password={"env": "OLD"}),
                 step("auth-enable", root_password={"env": "PASSWORD"}),
+                step("rotate-password", users=["one", "two"], current={"env": "PASSWORD"}, password={"env": "NEW"}),
                 step("auth-disable"),
             ]
         self.steps = self.marked(self.steps)
@@ -117,7 +120,7 @@ class Trial:
         self.written, self.is_compacted = set(), False
 
     def tool(self, *arguments):
-        environment = {"ETCDCTL_ENDPOINTS": self.etcd.endpoint, "HOME": str(self.folder), "PASSWORD": PASSWORD}
+        environment = {"ETCDCTL_ENDPOINTS": self.etcd.endpoint, "HOME": str(self.folder), **PASSWORDS}
         done = subprocess.run(
             [self.command, *arguments, "--format", "json"],
             cwd=self.folder, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True,
@@ -219,7 +222,8 @@ class Trial:
             any(keys.get(key) == new for keys in wanted.after.get(name, []))
             for name, key, new in reviewed.writes() - wanted.writes()
         )
-        if refusal and is_same_result and wanted.course() <= reviewed.course() and not any(unreviewed(wanted, reviewed)):
+        is_reviewed = wanted.course() <= reviewed.course() and not any(unreviewed(wanted, reviewed))
+        if refusal and is_same_result and is_reviewed:
             # After a compaction, nobody can know that a key was given the value that it had.
             if not (self.is_compacted and any(key in self.written for _, key, _, _ in wanted.changes)):
                 yield f"NEEDLESS: {refusal}"
@@ -236,7 +240,8 @@ def unreviewed(run, reviewed, is_known=True):
             yield f"{name} changes {key} from {old} to {new}"
         seen.add((key, new))
     yield from (f"{fact} is lost" for fact in run.lost - reviewed.lost)
-    yield from (f"{fact} is new" for fact in run.gained - reviewed.gained if is_known and fact != ("user", "ann", "read"))
+    # A reviewed step may grant a role again that an earlier one has revoked.
+    yield from (f"{fact} is new" for fact in run.gained - reviewed.gained - {("user", "ann", "read")} if is_known)
 
 
 def serves_v2(etcd):

@@ -36,7 +36,7 @@ import Testing
                       ! m2 unavailable for 1s to 7s: 4.1MiB → 24KiB
                       ! m1 unavailable for 1s to 7s: 4.1MiB → 24KiB
                       guard others-have-quorum warns: 1 of 2 voters answer
-                -  3. Disarm  alarm-disarm  skipped
+                .  3. Disarm  alarm-disarm  skipped
                       because: "false" is false
 
                 Quorum holds while m2 is defragmented: 2 of 3 voters available, failure tolerance 0.
@@ -111,7 +111,7 @@ import Testing
                 ?  1. Write  put  OUTCOME UNKNOWN, 12ms
                       + key /a: 5 bytes
                         -- OUTCOME UNKNOWN: it may have been applied
-                -  2. After  status  not reached
+                .  2. After  status  not reached
 
                 error: connection lost
                 help: look before you repeat it

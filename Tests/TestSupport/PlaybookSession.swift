@@ -87,7 +87,6 @@ package struct PlannedSession: Sendable {
         let reviewed = await Planner.plan(saving)
         var saved = SavedPlan(expires: .now(), inputs: GivenInputs(), plan: Runner.record(of: reviewed, saving))
         saved.review = reviewed.review
-        saved = try JSONDecoder().decode(SavedPlan.self, from: JSONEncoder().encode(saved))
         try await meanwhile(&saved)
         running.approval = Approval(saved)
         return PlannedSession(plan: await Planner.plan(running), setting: running)

@@ -127,7 +127,7 @@ extension Approval.Ruling {
         case .approved: nil
         case .unlisted(let difference): "\(step) \(difference)"
         case .unseen(let event, let isCopied):
-            "\(event) after the plan was made, and \(step) would \(isCopied ? "copy" : "lose") what nobody has reviewed"
+            "\(event) after the plan was made, and \(step) would \(isCopied ? "copy" : "overwrite or delete") it"
         }
     }
 }

@@ -93,7 +93,8 @@ struct ApprovedStep: Sendable {
                 isExact = approved.keys.isEmpty ? isSameSource : part.map { approved.keys.contains($0.digest) } == true
                 guard isExact || part.map({ approved.keys.contains($0.digestOfKey) }) == true else {
                     if effect.after != nil {
-                        difference = "would write \(effect.subject(part)), but not as it was reviewed"
+                        difference =
+                            "would write \(effect.subject(part)), but that key or its source has changed since the review"
                     }
                     continue
                 }

@@ -39,18 +39,19 @@ package struct AccessRules: Sendable, Equatable {
     /// What a change creates, replaces or removes here, as the terms of its effect.
     package func terms(of change: AuthChange) -> [String] {
         switch change {
-        case .addUser(let user, _): return ["user=\(user)"]
-        case .addRole(let role): return ["role=\(role)"]
-        case .grantRole(let role, let user), .revokeRole(let role, let user): return ["user=\(user) role=\(role)"]
+        case .addUser(let user, _): return ["user \(user)"]
+        case .addRole(let role): return ["role \(role)"]
+        case .grantRole(let role, let user), .revokeRole(let role, let user): return ["role \(role) of user \(user)"]
         case .revoke(let permission, let role):
             let kind = [.read: "read", .write: "write", .readWrite: "readwrite"][permission.kind] ?? "other"
-            return ["role=\(role) \(kind)=\(KeyText(permission.range.key))..\(KeyText(permission.range.rangeEnd))"]
+            let end = permission.range.isSingleKey ? "" : " up to \(KeyText(permission.range.rangeEnd))"
+            return ["\(kind) permission of role \(role) on \(KeyText(permission.range.key))\(end)"]
         case .grant(let permission, let role, let found):
             return [permission, found].compactMap(\.self).flatMap { terms(of: .revoke($0, role: role)) }
         case .deleteUser(let user):
-            return ["user=\(user)"] + (users[user] ?? []).flatMap { terms(of: .revokeRole($0, user: user)) }
+            return ["user \(user)"] + (users[user] ?? []).flatMap { terms(of: .revokeRole($0, user: user)) }
         case .deleteRole(let role):
-            return ["role=\(role)"] + (roles[role] ?? []).flatMap { terms(of: .revoke($0, role: role)) }
+            return ["role \(role)"] + (roles[role] ?? []).flatMap { terms(of: .revoke($0, role: role)) }
                 + users.filter { $0.value.contains(role) }.keys.sorted().flatMap {
                     terms(of: .revokeRole(role, user: $0))
                 }

@@ -33,8 +33,9 @@ package enum ShownValues: Sendable {
         switch self {
         case .none: return nil
         case .written(let texts): (old, new) = (nil, new.flatMap { texts.contains($0) ? $0 : nil })
-        case .all: if Self.isSecretOfKubernetes(effect.change) { return nil }
+        case .all: break
         }
+        if Self.isSecretOfKubernetes(effect.change) { return nil }
         func lines(_ value: [UInt8]?) -> [String] {
             guard let value, value.count <= Self.largest, let text = String(validating: value, as: UTF8.self) else {
                 return []

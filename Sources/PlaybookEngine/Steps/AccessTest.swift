@@ -13,7 +13,8 @@ extension Planner {
         // Older saved plans have the effects of such a step.
         guard setting.approval?.saved?.savedPlan ?? .max > 2, case .success(let ready) = outcome,
             uncertain.step(touching: [.auth]) == nil,
-            let user = step.login.flatMap({ LoginFields.bind($0, in: scope.current).value?.username }),
+            let login = step.login.flatMap({ LoginFields.bind($0, in: scope.current).value }),
+            case let user = login.username,
             let rules = try? await rules(of: user, ClusterReader(modelContext(of: step)))
         else {
             uncertainties.append(unknown)
@@ -34,6 +35,9 @@ extension Planner {
         if let denied, rules.users[user] != nil,
             step.expectedError.map({ $0.message.map { "permission denied".contains($0.value) } ?? true }) ?? true
         {
+            if !setting.isOnlyPlanned, let missing = await setting.secrets.missing(of: [login.password]) {
+                return .failure(missing)
+            }
             let message = "permission denied: no role of user \"\(user)\" allows \(denied)"
             return .failure(
                 StepFailure(.denied, message, help: "grant the permission, or change as:", restsOn: [.auth]))

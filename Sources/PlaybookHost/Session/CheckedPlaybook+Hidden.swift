@@ -6,7 +6,9 @@ extension CheckedPlaybook {
     /// is handed around as plans are, so it must not carry such files.
     var hasHiddenText: Bool {
         guard let playbook else { return true }
-        let showsValues = scope.version.has(.writtenValues)
+        let showsValues =
+            scope.version.has(.writtenValues)
+            && !sources.contains { $0.text.contains(/\/(registry|kubernetes\.io)\/secrets\//) }
         // A condition can compare a value with a rendered password.
         if !showsValues, sources.contains(where: { $0.text.contains(".value") }) { return true }
 

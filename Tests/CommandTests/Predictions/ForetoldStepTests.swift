@@ -94,7 +94,7 @@ struct ForetoldStepTests {
                     always:
                       - {id: wait, action: wait-for, with: {until: cluster.healthy}, timeout: 1m}
                   - {id: write, action: put, with: {key: new, value: x}}
-                """, open: ["write"]),
+                """, open: []),
         Case(
             what: "a file that an earlier step writes anew",
             steps: """

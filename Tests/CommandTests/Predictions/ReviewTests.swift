@@ -95,7 +95,7 @@ struct ReviewTests {
             try scene.steps("action: role-delete, with: {role: old}")
             try await scene.save()
             try await scene.client.roleGrantPermission("old", Permission(.read, .prefix("/new/")))
-            (try await scene.run()).expect(3, "role=old read=/new/")
+            (try await scene.run()).expect(3, "read permission of role old on /new/")
 
             try scene.steps("action: put, with: {key: k, value: ours, only-if: absent}")
             try await scene.save()
@@ -114,7 +114,7 @@ struct ReviewTests {
                 "action: user-delete, with: {user: 'u${{ min(1, steps.a.outputs.revision) }}'}")
             (try await scene.tool("plan p.yaml --out p.plan")).expect(0, "step 2, \"user-delete\", are not known")
             try await scene.client.userAddWithoutPassword("u1")
-            (try await scene.run()).expect(4, "user=u1 was added")
+            (try await scene.run()).expect(4, "user u1 was added")
             try await scene.save()
             (try await scene.run()).expect(0)
             #expect(try await scene.client.userList().users.isEmpty)

@@ -15,16 +15,18 @@ extension Command {
             arguments: [
                 (1, "", "action: put, with: {key: a, value: \(hidden)}"),
                 (1, "", "action: txn, with: {then: [{put: {key: b, value: \(hidden)}}]}"),
+                (2, "", "action: put, with: {key: /registry/secrets/a/b, value: \(hidden)}"),
                 (1, "", "include: part.yaml"),
                 (2, input, "action: put, with: {key: c, value: '${{ inputs.x }}'}"),
                 (2, "", "action: put, with: {key: d, value: '\(hidden)${{ 1 + 1 }}'}"),
                 (2, "notify: {url: '\(hook)'}\n", "action: status"),
                 (2, input + "notify: {url: 'http://127.0.0.1:1/${{ inputs.x }}'}\n", "action: status"),
-                (2, "", "action: notify, when: 1 > 2, with: {url: '\(hook)'}"),
+                (2, "", "action: notify, when: len(cluster.members) > 9, with: {url: '\(hook)'}"),
             ])
         func leftOut(version: Int, head: String, step: String) async throws {
             let (folder, flags) = (try PlaybookFolder(), ["--endpoints", try TestCluster.current.endpoints[0]])
-            try folder.write("version: 1\nsteps:\n- {action: put, with: {key: e, value: \(Self.hidden)}}\n", to: "part.yaml")
+            try folder.write(
+                "version: 1\nsteps:\n- {action: put, with: {key: e, value: \(Self.hidden)}}\n", to: "part.yaml")
             try folder.playbook("job", version: version, inputs: head, "  - {\(step)}")
             let planned = try await folder.run(["plan", "job.yaml", "--out", "job.plan"] + flags)
             planned.expect(0, "The run also needs job.yaml")

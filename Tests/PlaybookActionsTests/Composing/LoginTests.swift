@@ -35,7 +35,8 @@ extension OnRealClusters {
                       with: {key: /third, value: y}
                     """
                 let planned = try await session.plan(steps)
-                #expect(planned.plan.steps.map(\.record.status) == [.may, .planned, .may, .planned])
+                #expect(planned.plan.steps.map(\.record.status) == [.planned, .planned, .planned, .planned])
+                #expect(planned.plan.steps.map(\.record.effects.count) == [1, 0, 0, 1])
                 let record = await planned.run()
                 #expect(record.verdict == .done, "\(record.problems)")
                 let missing = try await session.run(
