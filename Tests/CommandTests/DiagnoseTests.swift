@@ -103,7 +103,7 @@ struct DiagnoseTests {
     func podLog() async throws {
         let root = try TemporaryFolder(prefix: "node")
         let pod =
-            "spec: {containers: [{name: etcd, command: [etcd, --name=m3, --data-dir=/var/lib/etcd, --listen-peer-urls=unix://p:1, --listen-client-urls=unix://c:1]}]}"
+            "spec: {containers: [{name: etcd, command: [etcd, --name=m3, --data-dir=\(root.file("data")), --listen-peer-urls=unix://p:1, --listen-client-urls=unix://c:1]}]}"
         let line = "2026-12-24T02:15:00.1Z stderr F flag provided but not defined: -quota-backend-byte\n"
         for (path, text) in [
             ("etc/kubernetes/manifests/etcd.yaml", pod), ("var/log/pods/kube-system_etcd-m3_7a/etcd/4.log", line),

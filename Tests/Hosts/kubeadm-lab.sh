@@ -109,7 +109,7 @@ kind: ClusterConfiguration
 kubernetesVersion: v$version
 imageRepository: lab.test
 controlPlaneEndpoint: 10.0.0.1:6443
-etcd: {local: {imageTag: $(etcd_version), dataDir: /srv/etcd, extraArgs: [{name: election-timeout, value: "3000"}]}}
+etcd: {local: {imageTag: $(etcd_version), dataDir: /data/etcd, extraArgs: [{name: election-timeout, value: "3000"}]}}
 ---
 apiVersion: kubelet.config.k8s.io/v1beta1
 kind: KubeletConfiguration

@@ -41,7 +41,7 @@ def add_other_api_server():
 
 def add_other_etcd():
     """A real etcd in the node's network. Inside its container, its data directory has the path of the member's."""
-    command = ["etcd", "--name=other", "--data-dir=/srv/etcd", "--listen-peer-urls=http://127.0.0.1:3380",
+    command = ["etcd", "--name=other", "--data-dir=/data/etcd", "--listen-peer-urls=http://127.0.0.1:3380",
                "--listen-client-urls=http://127.0.0.1:3379", "--advertise-client-urls=http://127.0.0.1:3379"]
     daemon_set("etcd", [{"name": "etcd", "image": "lab.test/etcd:lab", "command": command}], hostNetwork=True)
 
@@ -87,7 +87,7 @@ def interrupt():
 
 def restore():
     start = time.monotonic()
-    expect(on("m1", command()), "proven on node-m1, node-m2, node-m3", "node-m3:/srv/etcd/member.before-")
+    expect(on("m1", command()), "proven on node-m1, node-m2, node-m3", "node-m3:/data/etcd/member.before-")
     serves_only(["saved"], start)
 
 
@@ -117,7 +117,7 @@ def resume():
 
 def by_hand():
     def step(words):
-        return block(PAGE, words).replace("/var/lib/etcd", "/srv/etcd").rstrip()
+        return block(PAGE, words).replace("/var/lib/etcd", "/data/etcd").rstrip()
 
     on("m1", f"for host in m2 m3; do tar -cP {BACKUP} | ssh $host sudo tar -xP; done")
     first = step("snapshot restore") + " --name node-$HOSTNAME "

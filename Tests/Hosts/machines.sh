@@ -144,7 +144,7 @@ start_hosts() {
     for host in "${hosts[@]}"; do
         await on "$host" systemctl is-active multi-user.target
         on "$host" useradd -m -s /bin/bash -p '*' admin
-        on "$host" install -D -m 644 /opt/lab.pub /home/admin/.ssh/authorized_keys
+        on "$host" sh -c 'install -D -m 644 /opt/lab.pub ~admin/.ssh/authorized_keys'
         configure "$host"
     done
 }

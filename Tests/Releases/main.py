@@ -102,6 +102,10 @@ def run(arguments: argparse.Namespace, scratch: Path) -> bool:
     if catalogue.unused_patterns and not arguments.last:
         raise Problem(f"these patterns of scenes.py apply to no job: {sorted(catalogue.unused_patterns)}")
     jobs = [job for job in catalogue.distinct_jobs() if re.search(arguments.only, job.name)]
+    if arguments.last and not arguments.only:
+        # Its saved plan runs the same steps, and the run of all releases has both.
+        titles = {job.title for job in jobs}
+        jobs = [job for job in jobs if f"{job.title} as a plan" not in titles]
     if arguments.list:
         print(*(job.name for job in jobs), sep="\n")
         print(*(f"LEFT OUT: {name}\n    {reason}" for name, reason in catalogue.left_out.items()), sep="\n")
