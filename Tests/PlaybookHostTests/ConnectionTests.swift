@@ -18,6 +18,16 @@ import YAMLSyntax
         try ConnectionSettings.etcdctl(HostEnvironment(variables: variables), redactor)
     }
 
+    @Test(
+        "A context's forward also serves the same pods when `resume` names them, but no other pods",
+        arguments: ["prod/shop/etcd": true, "shop/etcd": true, "prod/shop/other": false, "mail/etcd": false])
+    func inherited(pods: String, isKept: Bool) {
+        var (context, flags) = (ConnectionSettings(), ConnectionSettings())
+        (context.statefulSet, context.forward) = (StatefulSetName("shop/etcd"), ["oc", "{local}"])
+        flags.statefulSet = StatefulSetName(pods)
+        #expect(flags.over(context).forward == (isKept ? context.forward : nil))
+    }
+
     @Test("The variables of etcdctl are read as etcdctl reads them")
     func variables() throws {
         let settings = try etcdctl([

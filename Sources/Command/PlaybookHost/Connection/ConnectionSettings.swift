@@ -89,7 +89,10 @@ package struct ConnectionSettings: Sendable {
                 weaker.endpoints, weaker.discovery, weaker.statefulSet
             )
         }
-        if statefulSet == nil { merged.forward = forward ?? weaker.forward }
+        // A command that was written for other endpoints or other pods would lead to those.
+        var pods = statefulSet
+        if weaker.statefulSet?.context == "" { pods?.context = "" }
+        if pods == nil || pods == weaker.statefulSet { merged.forward = forward ?? weaker.forward }
         merged.trustedCAFile = trustedCAFile ?? weaker.trustedCAFile
         merged.certificate = certificate ?? weaker.certificate
         merged.serverName = serverName ?? weaker.serverName
