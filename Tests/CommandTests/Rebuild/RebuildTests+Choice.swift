@@ -24,6 +24,22 @@ extension RebuildTests {
         }
     }
 
+    @Test("If the log of a running etcd cannot be read, its peer URL decides; without one, the operator is warned")
+    func unreadableLog() async throws {
+        try await RebuildHosts.with(.one) { hosts in
+            try await hosts.save("b.db")
+            let script = try hosts.folder.read("own.sh")
+            let damaged = hosts.cluster.members[0].dataDirectory + "/member/wal/0.wal"
+            try "damaged".write(toFile: damaged, atomically: false, encoding: .utf8)
+            try hosts.folder.write(
+                script + "\nlocate() { data=$(cat data-m1) peers=http://127.0.0.1:1; }", to: "own.sh")
+            (try await hosts.rebuild("from=b.db", "go-back=true")).expect(3, "leads to another etcd")
+            #expect(try !hosts.calls.contains("stop m1"))
+            try hosts.folder.write(script, to: "own.sh")
+            (try await hosts.rebuild("from=b.db", "go-back=true")).expect(0, "neither its log nor its settings show")
+        }
+    }
+
     @Test("The newest backup in a bucket is a source")
     func bucket() async throws {
         let store = try BucketServer()

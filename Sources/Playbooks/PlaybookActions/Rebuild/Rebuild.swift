@@ -210,9 +210,7 @@ struct Rebuild: Action {
         let age = HumanValue.age(max(0, Timestamp.now().milliseconds - taken.milliseconds) / 1000)
         let now = view?.members.compactMap { $0.status?.revision }.max().map { "; the cluster is at revision \($0)" }
         let isForeign =
-            !members.isEmpty
-            && view?.members.allSatisfy { own in !members.contains { $0.id == own.id || $0.peerURLs == own.peerURLs } }
-                == true
+            view.map { members.areForeign(to: $0.members.map(\.id), at: $0.members.flatMap(\.peerURLs)) } ?? false
         let isDated = opened.choice?.moment != nil || BackupIdentity.hasTime(in: opened.choice?.path ?? from)
         let when = isDated ? "taken \(taken) (\(age))" : "taken no later than \(taken), which is the date of the file"
         seen.notes += [

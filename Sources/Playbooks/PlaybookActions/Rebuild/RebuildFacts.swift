@@ -58,7 +58,7 @@ extension RebuildInspection {
             let live = seen.view?.members.first {
                 host.isHost(of: DatabaseMember(id: $0.id, name: $0.name, peerURLs: $0.peerURLs))
             }
-            if let owner { try expectMeant(host, check, owner, live, disk) }
+            try expectMeant(host, check, owner, live, disk)
             try expectOpens(on: host, check, live)
             var row = RebuildSource()
             (row.name, row.directory, row.source) = (host.name, check.directory, source?.name == host.name)
@@ -88,13 +88,8 @@ extension RebuildInspection {
 
     private func row(of backup: DatabaseSummary, beside disks: [RebuildSource]) -> RebuildSource {
         let used = disks.filter { $0.keys ?? 0 > 0 }
-        let own = backup.members.map { String($0.id, radix: 16) }
-        let urls = seen.layout.hosts.flatMap(\.peerURLs)
-        // A rebuild gives the members new IDs.
-        let isOurs =
-            used.contains { own.contains($0.memberId ?? "") }
-            || backup.members.flatMap(\.peerURLs).contains(where: urls.contains)
-        if !used.isEmpty, !own.isEmpty, !isOurs {
+        let ids = used.compactMap { $0.memberId.flatMap { UInt64($0, radix: 16) } }
+        if !used.isEmpty, backup.members.areForeign(to: ids, at: seen.layout.hosts.flatMap(\.peerURLs)) {
             let members = backup.members.map { "\($0.name) at \($0.peerURLs.first ?? "")" }.sorted()
             warn(
                 "the backup is from another cluster, with \(HumanValue.list(members)); all data of this cluster will be replaced"
@@ -126,25 +121,32 @@ extension RebuildInspection {
 
     /// A host can run several clusters, and a command can lead to another host.
     private func expectMeant(
-        _ host: RebuildHost, _ check: RebuildHost.Reply, _ owner: LogOwner, _ live: MemberView?, _ disk: FetchedDisk?
+        _ host: RebuildHost, _ check: RebuildHost.Reply, _ owner: LogOwner?, _ live: MemberView?, _ disk: FetchedDisk?
     ) throws(StepFailure) {
-        let record = disk?.summary.members.first { $0.id == owner.member }
+        guard owner != nil || check.isRunning else { return }
+        let record = disk?.summary.members.first { $0.id == owner?.member }
         let urls = check.peerURLs + (check.isRunning ? record?.peerURLs ?? [] : [])
-        if let live, live.isReachable {
+        if let owner, let live, live.isReachable {
             if owner.member == live.id, owner.cluster == seen.view?.id { return }
         } else {
-            if owner.member == live?.id ?? seen.layout.voters?.first(where: { $0.peerURLs == host.peerURLs })?.id {
-                return
+            let meant = live?.id ?? seen.layout.voters?.first { $0.peerURLs == host.peerURLs }?.id
+            if let owner, owner.member == meant { return }
+            if urls.contains(where: host.peerURLs.contains) { return }
+            if urls.isEmpty {
+                guard check.isRunning else { return }
+                return warn(
+                    "neither its log nor its settings show that the etcd in \(check.directory) is \(host.name); "
+                        + "it will be stopped, so check that the command leads to the right host")
             }
-            if urls.isEmpty || urls.contains(where: host.peerURLs.contains) { return }
             // A host can have several names.
             let ports = [urls, host.peerURLs].map { Set($0.compactMap { $0.split(separator: ":").last }) }
             let isNamed = [record?.name, host.settings?.name].contains(host.name)
             if !ports[0].isDisjoint(with: ports[1]), isNamed || !check.isRunning { return }
         }
+        let member = owner.map { "member \(String($0.member, radix: 16)) of cluster \(String($0.cluster, radix: 16))" }
         throw .noRebuild(
-            "the command for \(host.name) leads to another etcd: \(check.directory) belongs to member "
-                + "\(String(owner.member, radix: 16)) of cluster \(String(owner.cluster, radix: 16))"
+            "the command for \(host.name) leads to another etcd: \(check.directory) belongs to "
+                + (member ?? "another member")
                 + (urls.first.map { ", at \($0)" } ?? ""),
             help:
                 "check the host in the command. If that host runs several clusters, add ETCD_UNIT=NAME after sudo, or correct the script"
@@ -162,5 +164,12 @@ extension RebuildInspection {
         throw .noRebuild(
             "the backup is from etcd 3.\(needed), which etcd 3.\(own) on \(host.name) cannot open",
             help: "upgrade etcd on the hosts first, or use a backup of etcd 3.\(own) or earlier")
+    }
+}
+
+extension [DatabaseMember] {
+    /// Whether the members of a backup are those of another cluster. The URLs count too, because a rebuild changes the IDs.
+    func areForeign(to ids: [UInt64], at peerURLs: [String]) -> Bool {
+        !isEmpty && !contains { ids.contains($0.id) || $0.peerURLs.contains(where: peerURLs.contains) }
     }
 }
