@@ -95,6 +95,29 @@ extension OnRealClusters {
             }
         }
 
+        @Test("A run that may wait for the lock goes on after a request without a response")
+        func lostRequest() async throws {
+            try await withEtcdCluster(.one) { cluster in
+                let proxy = try FaultProxy(to: cluster.endpoints[0])
+                defer { proxy.stop() }
+                var configuration = EtcdConfiguration(endpoints: [proxy.url])
+                configuration.requestTimeout = .seconds(3)
+                try await withEtcdClient(configuration) { client in
+                    _ = try await client.put(PutRequest(key: "connected", value: ""))
+                    proxy.faults.toClient = ProxyFlow(mode: .hold)
+                    let holder = LockHolder(run: "r", playbook: "p", person: JournalPerson())
+                    let lock = RunLock(client, LockSettings(), holder, RunLog())
+                    let taking = Task { try await lock.take(within: PlaybookDuration(.seconds(60))) }
+                    try await withEtcdClient(cluster.clientConfiguration) { other in
+                        try await eventually("a second attempt") { try await other.leases().leases.count >= 2 }
+                    }
+                    proxy.heal()
+                    #expect(try await taking.value)
+                    #expect(await lock.release() == [])
+                }
+            }
+        }
+
         @Test("A run whose journal cannot be begun changes nothing, and gives back the lock that it got meanwhile")
         func journalNotBegun() async throws {
             try await withEtcdClient(try TestCluster.current.clientConfiguration) { client in

@@ -85,7 +85,7 @@ package final class RunLock: Sendable {
         let end = limit.map { ContinuousClock.now + $0.duration - used }
         var hasWaited = false
         var told: String?
-        while let other = try await tryTaking() {
+        while let other = try await tryTaking(until: end, &hasWaited) {
             if case .key(_, let held) = other, isLeftBehind(held) {
                 do throws(EtcdError) { try await key.free(held) } catch { throw key.failure(error) }
                 continue
@@ -126,9 +126,25 @@ package final class RunLock: Sendable {
             do { try await Task.sleep(for: Self.pause, clock: .continuous) } catch {
                 throw StepFailure(.cancelled, "stopped while waiting for the run lock")
             }
-            guard case .key = other, let held = try await key.look() else { return }
+            // After an error, the caller's next attempt shows whether the cluster is really unreachable.
+            guard case .key = other, let held = try? await key.look() else { return }
             other = .key(key.name, held)
         }
+    }
+
+    /// The holder may be moving the leadership or restarting a member, and etcd drops requests then. So a run that may
+    /// wait makes up to three attempts. Each has a lease of its own, which expires if it is not used.
+    private func tryTaking(
+        until end: ContinuousClock.Instant?, _ hasWaited: inout Bool
+    ) async throws(StepFailure) -> Holding? {
+        for _ in 1..<3 {
+            do throws(StepFailure) { return try await tryTaking() } catch {
+                guard let end, .now < end, [.unreachable, .timedOut].contains(error.kind) else { throw error }
+                hasWaited = true
+                try? await Task.sleep(for: Self.pause, clock: .continuous)
+            }
+        }
+        return try await tryTaking()
     }
 
     /// - Returns: the current holder; nil if this run has acquired the lock.
