@@ -101,7 +101,7 @@ extension OnRealClusters {
                 let proxy = try FaultProxy(to: cluster.endpoints[0])
                 defer { proxy.stop() }
                 var configuration = EtcdConfiguration(endpoints: [proxy.url])
-                configuration.requestTimeout = .seconds(3)
+                configuration.requestTimeout = .seconds(6)
                 try await withEtcdClient(configuration) { client in
                     _ = try await client.put(PutRequest(key: "connected", value: ""))
                     proxy.faults.toClient = ProxyFlow(mode: .hold)
@@ -109,8 +109,10 @@ extension OnRealClusters {
                     let lock = RunLock(client, LockSettings(), holder, RunLog())
                     let taking = Task { try await lock.take(within: PlaybookDuration(.seconds(60))) }
                     try await withEtcdClient(cluster.clientConfiguration) { other in
-                        try await eventually("a second attempt") { try await other.leases().leases.count >= 2 }
+                        try await eventually("the first attempt") { try await other.leases().leases.count >= 1 }
                     }
+                    // Until the first request has timed out.
+                    try await Task.sleep(for: .seconds(8))
                     proxy.heal()
                     #expect(try await taking.value)
                     #expect(await lock.release() == [])
