@@ -298,6 +298,9 @@ def rebuild_wrong_path():
     refused("from=backup.db go-back=true script=wrong.sh", "no etcd process uses /var/lib/etcd on its host")
     crash(*MEMBERS)
     each(f"rm -r {DATA}/member")
+    # A member that an earlier trial has replaced would wait for its cluster instead.
+    members = ",".join(f"m{n}=https://10.0.0.{n}:2380" for n in (1, 2, 3))
+    each(f"printf '%s\\n' ETCD_INITIAL_CLUSTER_STATE=new ETCD_INITIAL_CLUSTER={members} >>/etc/default/etcd")
     expect(rebuild("from=backup.db script=wrong.sh", 1), "is not running with the new data in m1:/var/lib/etcd")
     each("! systemctl is-active etcd && rm -r /var/lib/etcd/member")
     write("op", "right.sh", block("recovery.md", "stop_etcd()").replace("/data/etcd", DATA))
