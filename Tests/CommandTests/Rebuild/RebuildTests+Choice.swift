@@ -40,6 +40,17 @@ extension RebuildTests {
         }
     }
 
+    @Test("A restore by hand names the members that it leaves out")
+    func leftOut() async throws {
+        try await RebuildHosts.with(.one) { hosts in
+            let url = try hosts.cluster.freePeerURL()
+            try await hosts.client { try await $0.memberAdd(peerURLs: [url], isLearner: true) }
+            try await hosts.save("b.db")
+            (try await hosts.tool(["snapshot", "restore", "b.db", "--all-members", "--data-dir", "new"])).expect(
+                0, "the new cluster leaves out \(url)")
+        }
+    }
+
     @Test("The newest backup in a bucket is a source")
     func bucket() async throws {
         let store = try BucketServer()

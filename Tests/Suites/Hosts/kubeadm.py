@@ -16,6 +16,7 @@ from rebuilds import confirmed
 
 from hosts import HERE, LAB, MEMBERS, block, each, eventually, expect, install_package, on, write
 
+INITIAL_CLUSTER = ",".join(f"node-m{n}=https://10.0.0.{n}:2380" for n in (1, 2, 3))
 PAGE = "kubernetes-restore.md"
 BACKUP = re.search(r"from=(\S+)", block(PAGE, "script=kubeadm from="))[1]
 KUBECTL = "kubectl --request-timeout 10s"
@@ -122,7 +123,8 @@ def by_hand():
         return block(PAGE, words).replace("/var/lib/etcd", "/data/etcd").rstrip()
 
     on("m1", f"for host in m2 m3; do tar -cP {BACKUP} | ssh $host sudo tar -xP; done")
-    first = step("snapshot restore") + " --name node-$HOSTNAME "
+    first = step("snapshot restore")
+    first += f" --name node-$HOSTNAME --bump-revision auto --initial-cluster {INITIAL_CLUSTER} "
     each(first + "--initial-cluster-token " + re.search(r"restored-\d+", on("m1", first, None))[0])
     start = time.monotonic()
     for words in "mkdir -p /etc/kubernetes/stopped", "mv -T", "mv /etc/kubernetes/stopped/", "/readyz":
@@ -161,8 +163,7 @@ def lost_quorum():
     create("afterwards")
     for host in "m2", "m3":
         on(host, "ip link set eth0 up")
-    members = ",".join(f"node-m{n}=https://10.0.0.{n}:2380" for n in (1, 2, 3))
-    on("m1", command().replace("from=", f"initial-cluster={members} from="))
+    on("m1", command().replace("from=", f"initial-cluster={INITIAL_CLUSTER} from="))
     for host in MEMBERS:
         eventually(host, f"{KUBECTL} get secret saved")
 

@@ -300,6 +300,15 @@ enum RestoreNotes {
         let old = summary.members.filter { !$0.isLearner && !$0.name.isEmpty }.map(\.name)
         if request.initialCluster == nil, Set(old) == Set(cluster.members.map(\.name)) {
             notes.append("The members keep the addresses that are recorded in the snapshot: \(members)")
+            let leftOut = summary.members.filter { $0.isLearner || $0.name.isEmpty }.flatMap(\.peerURLs).sorted()
+            if !leftOut.isEmpty {
+                notes.append(
+                    """
+                    WARNING: the new cluster leaves out \(leftOut.joined(separator: ", ")), which the snapshot lists as \
+                    a learner or as not started. Some releases of etcd 3.5 also list a promoted member like that. To \
+                    include it, delete this directory, and restore with all members in --initial-cluster.
+                    """)
+            }
         } else if request.initialCluster == nil, old.count > 1 {
             notes.append(
                 "This is a cluster of one member, and the snapshot has \(old.count): \(old.sorted().joined(separator: ", ")). "
