@@ -22,7 +22,7 @@ package struct HostProcess: Sendable, Hashable, CustomStringConvertible {
     }
 
     /// The process that has locked a file. One that waits for the lock has it open, too.
-    package static func locking(_ path: String) -> HostProcess? {
+    package static func locking(_ path: String) -> (process: HostProcess, onlyReads: Bool)? {
         var facts = stat()
         guard stat(path, &facts) == 0 else { return nil }
         // "1: FLOCK  ADVISORY  WRITE 4711 fe:00:1234 0 EOF"; a waiting process has "->" after the number.
@@ -34,7 +34,7 @@ package struct HostProcess: Sendable, Hashable, CustomStringConvertible {
             }
             let process = HostProcess(id)
             // Another file system can have the same inode.
-            if process.openFiles.isEmpty || process.hasOpen(path) { return process }
+            if process.openFiles.isEmpty || process.hasOpen(path) { return (process, words[3] == "READ") }
         }
         return nil
     }

@@ -143,7 +143,6 @@ package struct LocalMember: Sendable {
         isStopped = process?.isStopped == true
         foreignListener = settings.listeners.first { (try? EtcdEndpoint($0).host).map(isForeignAddress) == true }
         takenPorts = listeners.filter { $0.by != process }
-        locker = HostProcess.locking(settings.database).flatMap { $0 == process ? nil : $0 }
         if let path = settings.files.first(where: { $0.flag == "peer-cert-file" })?.path,
             let end = readFile(path, limit: 1 << 20).flatMap(Certificate.init(pem:))?.expires, end < .now()
         {
@@ -153,6 +152,9 @@ package struct LocalMember: Sendable {
     }
 
     private mutating func readFolder() {
+        let lock = HostProcess.locking(settings.database).flatMap { $0.process == process ? nil : $0 }
+        // A reader, such as a colleague's diagnose, keeps etcd from starting for now. It must not hide corrupt data.
+        defer { locker = damage != nil && lock?.onlyReads == true ? nil : lock?.process }
         hasFolder = isFolder(settings.dataFolder)
         written = FileFacts(settings.database).map { Timestamp(milliseconds: Int64($0.modified) * 1000) }
         room = AtomicFile.room(for: settings.dataFolder + "/member")
@@ -171,7 +173,7 @@ package struct LocalMember: Sendable {
                     the systemd unit with --etcd-config, or a copy of the file with the absolute path
                     """)
             }
-            guard process == nil, locker == nil, let log, !log.isEmpty else { return }
+            guard process == nil, lock?.onlyReads != false, let log, !log.isEmpty else { return }
             damage = log.damage
             guard isRegularFile(settings.database) else { return damage = "\(settings.database) is missing" }
             let database = try EtcdDatabase(path: settings.dataFolder)

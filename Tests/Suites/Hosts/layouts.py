@@ -7,6 +7,7 @@ The member has its data in RIGHT. A second etcd runs in WRONG, where a misreadin
 trials of main.py have it.
 """
 
+import fcntl
 import json
 import os
 import re
@@ -122,6 +123,9 @@ with tempfile.TemporaryDirectory() as folder, ThreadPoolExecutor(6) as pool:
         kill(member)
         (base / "m1.etcd/member/snap/db").write_bytes(b"x" * 32768)
         list(pool.map(when_corrupt, roots))
+        with open(base / "m1.etcd/member/snap/db") as other_reader:
+            fcntl.flock(other_reader, fcntl.LOCK_SH)
+            when_corrupt(roots[0])
     finally:
         kill(member)
         kill(other)
