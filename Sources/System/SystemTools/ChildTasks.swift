@@ -61,12 +61,21 @@ package func concurrently<Element: Sendable, Result: Sendable>(
 package func concurrently<Element: Sendable, Value: Sendable, Failure>(
     _ elements: [Element], atMost limit: Int, _ transform: @escaping @Sendable (Element) async throws(Failure) -> Value
 ) async throws(Failure) -> [Value] {
-    var values: [Value] = []
-    for start in stride(from: 0, to: elements.count, by: limit) {
-        let results = await concurrently(Array(elements[start...].prefix(limit))) { element -> Result<Value, Failure> in
-            do throws(Failure) { return .success(try await transform(element)) } catch { return .failure(error) }
+    let results = await withTaskGroup(of: (Int, Result<Value, Failure>).self) { group in
+        var results: [(Int, Result<Value, Failure>)] = []
+        for (index, element) in elements.enumerated() {
+            if index >= limit, let result = await group.next() {
+                results.append(result)
+                if case .failure = result.1 { break }
+            }
+            group.addTask {
+                do throws(Failure) { return (index, .success(try await transform(element))) } catch {
+                    return (index, .failure(error))
+                }
+            }
         }
-        for result in results { values.append(try result.get()) }
+        for await result in group { results.append(result) }
+        return results.sorted { $0.0 < $1.0 }
     }
-    return values
+    return try results.map { result throws(Failure) in try result.1.get() }
 }
