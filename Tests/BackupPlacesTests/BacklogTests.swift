@@ -46,7 +46,7 @@ struct BacklogTests {
             file async throws(BackupProblem) in
             for piece in pieces { try await file.write(piece) }
         }
-        let isStored = server.objects["a.db"]?.bytes == (isGood ? Array(pieces.joined()) : nil)
+        let isStored = server.objects["a.db"]?.bytes == (isGood ? pieces.flatMap { $0 } : nil)
         #expect(isStored && (written != nil) == isGood && places.wasFull != isGood && server.openUploads == 0)
     }
 }

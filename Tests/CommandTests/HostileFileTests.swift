@@ -45,7 +45,9 @@ extension Command {
         @Test("F15: Aliases and nesting that multiply are refused, quickly and in little memory", arguments: bombs)
         fileprivate func multiplied(file: HostileFile) async throws { try await expect(file) }
 
-        @Test("F17: More of one thing than anybody wants is refused, quickly and in little memory", arguments: floods)
+        @Test(
+            "F17: More of one thing than anybody wants is refused, quickly and in little memory",
+            arguments: Repetitions.first(3, of: floods))
         fileprivate func flooded(file: HostileFile) async throws { try await expect(file) }
 
         @Test("F18: What is no Unicode text is refused, with the byte", arguments: encodings)

@@ -144,7 +144,9 @@ struct RandomLogTests {
         #expect(!String(decoding: try JSONEncoder().encode(record), as: UTF8.self).contains("hunter2"))
     }
 
-    @Test("Mangled lines never end the program, and each one is counted", arguments: 0..<8)
+    @Test(
+        "Mangled lines never end the program, and each one is counted",
+        arguments: Repetitions.first(2, of: UInt64(0)..<8))
     func mangled(seed: UInt64) throws {
         var dice = SeededGenerator(seed: seed)
         let fields = [

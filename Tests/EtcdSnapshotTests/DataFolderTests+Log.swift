@@ -71,7 +71,7 @@ extension DataFoldersOnClusters {
         let (whole, keys) = try log.read()
         #expect(whole.damage == nil && whole.notes == [] && whole.requests >= 60)
         let lastWrites = log.entries[log.entries.count - 2]
-        for seed in 0..<600 as Range<UInt64> {
+        for seed in Repetitions.first(120, of: UInt64(0)..<600) {
             var random = SeededGenerator(seed: seed)
             let anywhere = random.number(0...log.bytes.count - 1)
             let record = log.records[random.number(0...log.records.count - 1)].place

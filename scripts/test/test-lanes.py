@@ -40,10 +40,13 @@ SAMPLED = "|".join([
     r"CommandTests\.Command/(RandomPlans/|Lockouts/random|Accidents/(random|incidents))",
     r"CommandTests\.ShippedPlaybookRunTests/recoverQuorum\(",
     r"CommandTests\.RebuildTests/(everyLine|random|choice)",
-    r"EtcdLogsTests\.RecordedLogTests/disguised",
+    r"CommandTests\.Command/HostileFiles/flooded",
+    r"ClusterBackupTests\.(WaitingFilesTests/kills|SimulatedHistoryTests/some)",
+    r"EtcdSnapshotTests\.DataFoldersOnClusters/damageAnywhere",
+    r"EtcdLogsTests\.(RecordedLogTests/disguised|RandomLogTests/mangled)",
     r"EtcdClientTests\.GarbageAnswerTests/calls",
     r"EtcdConcurrencyTests\.OnClusters/Outages/random",
-    r"PlaybookActionsTests\.OnRealClusters/(CutOffMembers/|CutOffAuth/|Advice/briefly)",
+    r"PlaybookActionsTests\.OnRealClusters/(CutOff/everyLine|CutOffMembers/|CutOffAuth/|Advice/briefly)",
     r"PlaybookEngineTests\.ResumptionTests/everyLine",
 ])
 # The tests of the libraries. Many of them renew short leases, so they get a process in which no other test computes.
@@ -184,8 +187,10 @@ def describe_issue(test, event):
 
 
 def listed(heading, lines, most=12):
-    rest = [f"and {len(lines) - most} more lines"] if len(lines) > most else []
-    return "\n    ".join([heading] + lines[:most] + rest)
+    # The cause of a failure is often at the end, as in a traceback.
+    if len(lines) > most + 4:
+        lines = [*lines[:most], f"({len(lines) - most - 3} more lines)", *lines[-3:]]
+    return "\n    ".join([heading, *lines])
 
 
 def path_to(test):

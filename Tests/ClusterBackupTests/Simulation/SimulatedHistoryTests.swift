@@ -13,7 +13,7 @@ import Testing
 @Suite("Simulated histories", .startsProcesses)
 struct SimulatedHistoryTests {
     @Test("A restore has the state that it names, and what a follower promises can be restored")
-    func some() async throws { try await Self.judge(0..<40) }
+    func some() async throws { try await Self.judge(0..<UInt64(Repetitions.first(15, of: 0..<40).count)) }
 
     @Test("The same for thousands", arguments: 0..<4)
     func atLength(part: UInt64) async throws { try await Self.judge((40 + part * 500)..<(540 + part * 500)) }

@@ -14,12 +14,13 @@ struct WaitingFilesTests {
     func kills() async throws {
         let empty = try await SimulatedHistoryTests.emptyDatabase()
         var (kills, merged) = (0, 0)
-        for seed in UInt64(0)..<30 {
+        let seeds = Repetitions.first(6, of: UInt64(0)..<30)
+        for seed in seeds {
             let world = KilledWorld(seed: seed, empty)
             try await world.live()
             (kills, merged) = (kills + world.kills, merged + world.merged)
         }
-        #expect(kills >= 100 && merged >= 100, "\(kills) kills, \(merged) merged files")
+        #expect(min(kills, merged) >= 100 * seeds.count / 30, "\(kills) kills, \(merged) merged files")
     }
 
     @Test("The changes of an outage are one file, and the follower says that it is behind")
