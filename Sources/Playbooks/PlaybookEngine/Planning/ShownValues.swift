@@ -42,7 +42,9 @@ package enum ShownValues: Sendable {
     /// Whether it concerns a value that not even the flag shows.
     package static func isSecretOfKubernetes(_ change: Change) -> Bool {
         switch change {
-        case .key(let key), .keys(let key, _): "\(key)".contains(/^\/(registry|kubernetes\.io)\/secrets\//)
+        case .key(let key), .keys(let key, _):
+            // A regex would be compiled again for each key.
+            ["/registry/secrets/", "/kubernetes.io/secrets/"].contains { "\(key)".utf8.starts(with: $0.utf8) }
         default: false
         }
     }
