@@ -46,7 +46,7 @@ SAMPLED = "|".join([
     r"EtcdLogsTests\.(RecordedLogTests/disguised|RandomLogTests/mangled)",
     r"EtcdClientTests\.GarbageAnswerTests/calls",
     r"EtcdConcurrencyTests\.OnClusters/Outages/random",
-    r"PlaybookActionsTests\.OnRealClusters/(CutOff/everyLine|CutOffMembers/|CutOffAuth/|Advice/briefly)",
+    r"PlaybookActionsTests\.OnRealClusters/(CutOffMembers/|CutOffAuth/|Advice/briefly)",
     r"PlaybookEngineTests\.ResumptionTests/everyLine",
 ])
 # The tests of the libraries. Many of them renew short leases, so they get a process in which no other test computes.

@@ -157,7 +157,6 @@ extension OnRealClusters {
                 #expect(kept.map(Place.init) == record.steps.map(Place.init))
                 let intents = try whole.records.map(\.isIntent)
                 for (index, isIntent) in intents.enumerated() where isIntent || death == .afterTheCall {
-                    guard Repetitions.includes(line: index + 1) else { continue }
                     let prefix = "cut\(index)"
                     let steps = Self.steps(prefix, folder)
                     let leases = try await session.client.leases().leases.count
