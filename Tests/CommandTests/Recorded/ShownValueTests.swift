@@ -24,6 +24,8 @@ extension Command {
                 _ = try await client.put("shown/limit", "old-limit")
                 _ = try await client.put("shown/text", "first\nold-line\nlast")
                 _ = try await client.put("/registry/secrets/shop/db", "of-kubernetes")
+                // A key with a tab is printed in hexadecimal.
+                _ = try await client.put("/registry/secrets/shop/a\tb", "of-kubernetes")
             }
             try folder.write("first\nnew-line a-known-secret\n```\nlast", to: "text")
             try folder.playbook(
@@ -32,6 +34,7 @@ extension Command {
                   - {action: put, with: {key: shown/limit, value: new-limit}}
                   - {action: put, with: {key: shown/text, value: {file: text}}}
                   - {action: delete, with: {key: /registry/secrets/shop/db}}
+                  - {action: delete, with: {key: "/registry/secrets/shop/a\\tb"}}
                   - {action: user-add, with: {user: shown, password: {env: P}}}
                 """)
             let plain = try await run("plan p.yaml")

@@ -43,8 +43,7 @@ package enum ShownValues: Sendable {
     package static func isSecretOfKubernetes(_ change: Change) -> Bool {
         switch change {
         case .key(let key), .keys(let key, _):
-            // A regex would be compiled again for each key.
-            ["/registry/secrets/", "/kubernetes.io/secrets/"].contains { "\(key)".utf8.starts(with: $0.utf8) }
+            ["/registry/secrets/", "/kubernetes.io/secrets/"].contains { key.bytes.starts(with: $0.utf8) }
         default: false
         }
     }
