@@ -306,7 +306,8 @@ enum RestoreNotes {
                     """
                     WARNING: the new cluster leaves out \(leftOut.joined(separator: ", ")), which the snapshot lists as \
                     a learner or as not started. Some releases of etcd 3.5 also list a promoted member like that. To \
-                    include it, restore again into another --data-dir, with all members in --initial-cluster.
+                    include it, restore again into another --data-dir, with all members in --initial-cluster, and \
+                    with --bump-revision auto.
                     """)
             }
         } else if request.initialCluster == nil, old.count > 1 {
