@@ -119,6 +119,30 @@ extension DataFoldersOnClusters {
         #expect(zeroed.damage?.contains("corrupt at byte \(middle),") == true)
     }
 
+    @Test("A log that etcd has truncated at a corrupt length is damaged, until it has caught up")
+    func truncatedByEtcd() async throws {
+        let data = try await withEtcdCluster(ClusterOptions(members: 1, etcd: .system, unsafeNoFsync: true)) {
+            cluster in
+            let current = try await withEtcdClient(cluster.clientConfiguration) { client in
+                for number in 1...60 { _ = try await client.put("k/\(number)", "v") }
+                return try await SnapshotFile(of: client)
+            }
+            await cluster.members[0].terminate()
+            return try assemble(current, cluster.members[0])
+        }
+        let log = try RealLog(data)
+        let (middle, copy) = (log.entries[20], URL(filePath: log.file + ".broken"))
+        var corrupt = log.bytes
+        corrupt.replaceSubrange(middle..<middle + 8, with: repeatElement(0xA5, count: 8))
+        try Data(corrupt).write(to: copy)
+        #expect(try log.read { $0.removeSubrange(middle...) }.0.damage?.contains("corrupt at byte \(middle),") == true)
+        #expect(try log.read().0.damage == nil)
+
+        // etcd also keeps a copy when it removes a write that was really torn.
+        try Data(log.bytes[..<(middle + 12)]).write(to: copy)
+        #expect(try log.read { $0.removeSubrange(middle...) }.0.damage == nil)
+    }
+
     @Test("A file that ends before the next one begins is damaged")
     func earlierFile() async throws {
         let log = try await realLog()

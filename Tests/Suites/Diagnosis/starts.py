@@ -48,6 +48,14 @@ def overwrite(member: Member, pattern: str, place: int, count: int) -> None:
         file.write(b"\xa5" * count)
 
 
+def damage_length(_: Cluster, member: Member) -> None:
+    """Damages the length of a record in the write-ahead log. etcd truncates the log there when it starts."""
+    log, place = next(member.folder.glob("member/wal/*.wal")).read_bytes(), 0
+    while place < 2000:
+        place += 8 + (int.from_bytes(log[place:place + 7], "little") + 7) // 8 * 8
+    overwrite(member, "member/wal/*.wal", place, 8)
+
+
 def lock(cluster: Cluster, member: Member) -> None:
     """Another process has its database."""
     fcntl.flock(cluster.exits.enter_context((member.folder / "member/snap/db").open()), fcntl.LOCK_EX)
@@ -88,6 +96,7 @@ STARTS: dict[str, tuple[Callable[[Cluster, Member], object], str, str]] = {
     "database missing": (lambda _, member: (member.folder / "member/snap/db").unlink(), "damaged", "damaged"),
     "database damaged": (lambda _, member: overwrite(member, "member/snap/db", 0, 8192), "damaged", "damaged"),
     "log damaged": (lambda _, member: overwrite(member, "member/wal/*.wal", 2000, 8), "damaged", "damaged"),
+    "length in the log damaged": (damage_length, "damaged", "damaged"),
     "database locked": (lock, "database-locked", "database-locked"),
     "not added": (then(remove, erase, flag("initial-cluster-state", "existing")), "not-added", "not-added"),
     "data lost, with state new": (erase, "data-lost", "data-lost"),

@@ -1,5 +1,6 @@
 import Digests
 import ProtobufFields
+import SystemTools
 
 /// The write-ahead log of a member. Requests are in it before etcd writes their result to the database.
 struct RaftLog {
@@ -110,12 +111,22 @@ struct RaftLog {
         // etcd completes a file before it begins the next one, whose checksum tells whether records are missing.
         guard isLast else { return try file.isUnused(at: place) ? .complete : damaged }
         let rest = try file.rest(from: place)
-        guard rest != .nothing else { return .complete }
+        guard rest != .nothing else { return try wasTruncated(file, at: place) ? damaged : .complete }
         // A member that still runs may have written all that in the meantime.
         if let frame = try file.frame(at: place), frame.bytes.withUnsafeBytes({ verify($0) != nil }) {
             return .complete
         }
         return rest == .tornWrite ? .torn : damaged
+    }
+
+    /// Whether etcd has cut off entries that the database has already applied.
+    ///
+    /// At its start, etcd takes a corrupt length for a torn write. It keeps a copy of the file, and truncates the file
+    /// there. The copy stays forever, so it proves nothing once the log has caught up.
+    private func wasTruncated(_ file: RaftLogFile, at place: Int) throws(SnapshotError) -> Bool {
+        let copy = file.path + ".broken"
+        guard start != .max, max(previous.index, snapshot) < start, isRegularFile(copy) else { return false }
+        return try RaftLogFile(copy).rest(from: place) == .laterRecords
     }
 
     // MARK: Records
