@@ -210,16 +210,16 @@ def runs_of(lane, tests, program, everything):
     def run(name, tests, *arguments):
         return Run(lane, name, tests, program + ["--skip", all_but(tests, everything), *arguments])
 
-    if lane == "long":
-        return [run("all", tests)]
-    if lane == "servers":
-        libraries = {test for test in tests if re.match(LIBRARIES, test)}
-        return [run(name, some) for name, some in [("command", tests - libraries), ("libraries", libraries)] if some]
     # Tests in one process share a few threads, so one that computes would make the deadlines of others pass.
-    targets = collections.defaultdict(set)
+    # The long lane repeats some unit tests, so it needs both kinds of processes.
+    targets, with_servers = collections.defaultdict(set), collections.defaultdict(set)
     for test in tests:
-        targets[test.split(".")[0]].add(test)
-    return [run(name, targets[name], "--no-parallel") for name in sorted(targets, key=lambda name: -len(targets[name]))]
+        if re.match(LANES["unit"], test):
+            targets[test.split(".")[0]].add(test)
+        else:
+            with_servers["libraries" if re.match(LIBRARIES, test) else "command"].add(test)
+    return [run(name, some) for name, some in sorted(with_servers.items())] + [
+        run(name, targets[name], "--no-parallel") for name in sorted(targets, key=lambda name: -len(targets[name]))]
 
 
 def run_lane(lane, tests, program, everything):
