@@ -77,6 +77,18 @@ def writer(pause=8):
     assert process.returncode == 0 and float(re.search(r"longest pause (\S+)", result)[1]) < pause, result
 
 
+@contextlib.contextmanager
+def authentication():
+    """Enables authentication meanwhile. The user old-op is the common name of the operator's certificate."""
+    on("op", "for user in root old-op; do etcdctl user add $user:secret-of-$user\n"
+       "etcdctl user grant-role $user root; done\n"
+       "etcdctl auth enable")
+    try:
+        yield
+    finally:
+        on("op", "etcdctl auth disable; etcdctl user delete root; etcdctl user delete old-op", None)
+
+
 def follower():
     status = on("op", "etcdctl endpoint status").splitlines()
     return next(host for host, line in zip(MEMBERS, status, strict=True) if line.split(", ")[4] == "false")

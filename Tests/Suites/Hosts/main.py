@@ -4,6 +4,7 @@
 Commands come from the docs, as they are written. systemd and etcdctl are the judges.
 """
 
+import contextlib
 import re
 import sys
 import time
@@ -11,7 +12,20 @@ import traceback
 
 import rebuilds
 
-from hosts import MEMBERS, block, each, eventually, expect, follower, install_package, on, serves, write, writer
+from hosts import (
+    MEMBERS,
+    authentication,
+    block,
+    each,
+    eventually,
+    expect,
+    follower,
+    install_package,
+    on,
+    serves,
+    write,
+    writer,
+)
 
 TRIALS = []
 STARTS = "systemctl show -P InvocationID etcd"
@@ -84,18 +98,56 @@ def timers():
     run_service("rehearse-backup")
 
 
+@contextlib.contextmanager
+def behind_bastion():
+    """Meanwhile, op reaches the members only through m4. No forward may be left afterwards."""
+    on("op", "for n in 1 2 3; do ip route add unreachable 10.0.0.$n; done")
+    try:
+        yield
+        eventually("op", "! pgrep -f '^ssh -N'", 5)
+    finally:
+        on("op", "for n in 1 2 3; do ip route del unreachable 10.0.0.$n; done")
+
+
 @trial
 def bastion():
     """Reaches the members only through ssh, with their certificates verified."""
     command = block("connecting.md", "--forward").replace("bastion", "m4").rstrip()
-    on("op", "for n in 1 2 3; do ip route add unreachable 10.0.0.$n; done")
-    try:
+    with behind_bastion():
         expect(on("op", command), "3 of 3 members healthy", "https://10.0.0.2:2379")
         on("op", command.replace("health", "do defragment --yes"))
         expect(on("op", command + " --server-name other.test", None), "certificate", "other.test")
-        eventually("op", "! pgrep -f '^ssh -N'", 5)
-    finally:
-        on("op", "for n in 1 2 3; do ip route del unreachable 10.0.0.$n; done")
+
+
+@trial
+def bastion_resume():
+    """A context has the forward and a password. The tool is killed after it has restarted one member."""
+    write("op", "far/etcd-playbook/contexts.yaml", """
+        contexts:
+          far:
+            endpoints: [https://10.0.0.1:2379, https://10.0.0.2:2379, https://10.0.0.3:2379]
+            forward: [ssh, -N, -L, "{local}:{host}:{port}", m4]
+            trusted-ca-file: /etc/etcd/ca.pem
+            cert-file: /etc/etcd/client.pem
+            key-file: /etc/etcd/client.key
+            username: root
+            password: {env: PASSWORD}""")
+    login = "unset ${!ETCDCTL_*}; export XDG_CONFIG_HOME=~/far PASSWORD=secret-of-root\n"
+    before = each(STARTS)
+    with authentication(), behind_bastion():
+        expect(on("op", login + "PASSWORD=wrong etcd-playbook health --context far", 77), "password")
+        on("op", login + """
+            etcd-playbook do restart --context far -- \\
+                sh -c 'ssh -J m4 {host} sudo systemctl restart etcd; sleep 6' &>restart.log &
+            until pgrep -x -f 'sleep 6'; do kill -0 $! || { cat restart.log; false; }; sleep 0.1; done
+            kill -9 $!""")
+        eventually("op", "! pgrep -f '^ssh -N|^sleep 6'", 15)
+        first = each(STARTS)
+        assert sum(old != new for old, new in zip(before, first, strict=True)) == 1
+        on("op", login + "etcd-playbook resume")
+    last = each(STARTS)
+    all_differ(before, last)
+    assert sum(old == new for old, new in zip(first, last, strict=True)) == 1
 
 
 @trial

@@ -15,8 +15,11 @@ from hosts import MEMBERS, block, each, eventually, expect, install_package, on,
 
 PAGE, PODS, SERVICE = "helm.md", "--statefulset shop/etcd", "10.96.0.50"
 DOMAIN = "etcd-headless.shop.svc.cluster.local"
+LABELS = {"app": "etcd"}
 PLAYBOOKS = "/usr/share/etcd-playbook/playbooks"
 FORWARD = "'^kubectl .*port-forward'"
+IDENTITIES = "kubectl -n shop get pods -o 'jsonpath={.items[*].metadata.uid}'"
+LOGIN = " ".join(f"ETCD_{name}_PASSWORD=the-secret-of-{name}" for name in ("ROOT", "ORDERS", "REPORTS"))
 READY = "[ $(kubectl -n shop get statefulset etcd -o jsonpath={.status.readyReplicas}) = 3 ]"
 
 
@@ -37,33 +40,42 @@ def volume(name, host):
 def set_up():
     install_package(["m1"])
     on("m1", "kubectl create namespace shop; kubectl taint node --all node-role.kubernetes.io/control-plane-")
-    labels, own = {"app": "etcd"}, f"http://$(ETCD_NAME).{DOMAIN}"
-    service = {"selector": labels, "ports": [{"port": 2379}]}
+    service = {"selector": LABELS, "ports": [{"port": 2379}]}
     apply("Service", "etcd", spec=service | {"clusterIP": SERVICE})
     apply("Service", "etcd-headless", spec=service | {"clusterIP": "None", "publishNotReadyAddresses": True})
     for host in MEMBERS:
         volume(host, host)
+    stateful_set("http")
+    eventually("m1", READY, 400)
+    apply("ConfigMap", "etcd", data={"ETCD_INITIAL_CLUSTER_STATE": "existing"})
+
+
+def stateful_set(scheme):
+    """With https, the clients need certificates, too. The Secret "tls" has the files."""
+    own = f"$(ETCD_NAME).{DOMAIN}"
     settings = {
-        "DATA_DIR": "/volume/data", "ELECTION_TIMEOUT": "3000", "LISTEN_CLIENT_URLS": "http://0.0.0.0:2379",
-        "LISTEN_PEER_URLS": "http://0.0.0.0:2380", "INITIAL_ADVERTISE_PEER_URLS": f"{own}:2380",
-        "ADVERTISE_CLIENT_URLS": f"{own}:2379,http://etcd.shop.svc.cluster.local:2379",
+        "DATA_DIR": "/volume/data", "ELECTION_TIMEOUT": "3000", "LISTEN_CLIENT_URLS": f"{scheme}://0.0.0.0:2379",
+        "LISTEN_PEER_URLS": "http://0.0.0.0:2380", "INITIAL_ADVERTISE_PEER_URLS": f"http://{own}:2380",
+        "ADVERTISE_CLIENT_URLS": f"{scheme}://{own}:2379,{scheme}://etcd.shop.svc.cluster.local:2379",
         "INITIAL_CLUSTER": ",".join(f"etcd-{n}=http://etcd-{n}.{DOMAIN}:2380" for n in range(3))}
+    if scheme == "https":
+        settings |= {"CERT_FILE": "/tls/pods.pem", "KEY_FILE": "/tls/pods.key", "TRUSTED_CA_FILE": "/tls/ca.pem",
+                     "CLIENT_CERT_AUTH": "true"}
     container = {
         "name": "etcd", "image": "lab.test/etcd:lab", "command": ["etcd"],
         "env": [{"name": "ETCD_NAME", "valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}}]
         + [{"name": f"ETCD_{name}", "value": value} for name, value in settings.items()],
         "envFrom": [{"configMapRef": {"name": "etcd", "optional": True}}],
         "readinessProbe": {"tcpSocket": {"port": 2379}, "initialDelaySeconds": 30, "periodSeconds": 2},
-        "volumeMounts": [{"name": "data", "mountPath": "/volume"}]}
+        "volumeMounts": [{"name": "data", "mountPath": "/volume"}, {"name": "tls", "mountPath": "/tls"}]}
     claim = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
     apply("StatefulSet", "etcd", "apps/v1", spec={
         "replicas": 3, "serviceName": "etcd-headless", "podManagementPolicy": "Parallel",
-        "selector": {"matchLabels": labels}, "volumeClaimTemplates": [{"metadata": {"name": "data"}, "spec": claim}],
-        "template": {"metadata": {"labels": labels}, "spec": {
+        "selector": {"matchLabels": LABELS}, "volumeClaimTemplates": [{"metadata": {"name": "data"}, "spec": claim}],
+        "template": {"metadata": {"labels": LABELS}, "spec": {
             "enableServiceLinks": False, "securityContext": {"runAsUser": 1001, "fsGroup": 1001},
+            "volumes": [{"name": "tls", "secret": {"secretName": "tls", "optional": True}}],
             "containers": [container]}}})
-    eventually("m1", READY, 400)
-    apply("ConfigMap", "etcd", data={"ETCD_INITIAL_CLUSTER_STATE": "existing"})
 
 
 def keys():
@@ -133,11 +145,10 @@ def mistakes():
 
 
 def restart():
-    identities = "kubectl -n shop get pods -o 'jsonpath={.items[*].metadata.uid}'"
-    before = set(on("m1", identities).split())
+    before = set(on("m1", IDENTITIES).split())
     with client():
         job(block(PAGE, "do restart"))
-    assert before.isdisjoint(on("m1", f"{READY}; {identities}").split())
+    assert before.isdisjoint(on("m1", f"{READY}; {IDENTITIES}").split())
 
 
 def replace():
@@ -162,18 +173,64 @@ def restore():
 
 
 def passwords():
-    """It comes last, because the client of the other trials has no password."""
-    login = " ".join(f"ETCD_{name}_PASSWORD=the-secret-of-{name}" for name in ("ROOT", "ORDERS", "REPORTS"))
-    job(f"{login} etcd-playbook run {PLAYBOOKS}/auth-bootstrap.yaml {PODS} --confirm auth-bootstrap")
+    """The client of the earlier trials has no password."""
+    job(f"{LOGIN} etcd-playbook run {PLAYBOOKS}/auth-bootstrap.yaml {PODS} --confirm auth-bootstrap")
     write("m1", ".config/etcd-playbook/contexts.yaml", """
         contexts:
           shop: {statefulset: shop/etcd, username: root, password: {env: ETCD_ROOT_PASSWORD}}""")
-    assert re.search("Health: OK", job(f"{login} etcd-playbook health --context shop"))
+    assert re.search("Health: OK", job(f"{LOGIN} etcd-playbook health --context shop"))
+
+
+def tls():
+    """It comes last, because the pods keep their mTLS. Their certificate has no address of loopback."""
+    on("m1", f"""
+        issue() {{ openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=$1 -keyout $1.key -out $1.pem "${{@:2}}"; }}
+        signed='-CA ca.pem -CAkey ca.key -addext basicConstraints=CA:FALSE'
+        issue ca; issue other-ca; issue client $signed
+        issue pods $signed -addext 'subjectAltName=DNS:*.{DOMAIN}'
+        kubectl -n shop create secret generic tls --from-file ca.pem,pods.pem,pods.key""")
+    stateful_set("https")
+    on("m1", "kubectl -n shop delete pod etcd-0 etcd-1 etcd-2")
+    eventually("m1", f"{READY} && kubectl -n shop rollout status statefulset etcd", 400)
+    write("m1", ".config/etcd-playbook/contexts.yaml", """
+        contexts:
+          shop:
+            statefulset: shop/etcd
+            trusted-ca-file: /root/ca.pem
+            cert-file: /root/client.pem
+            key-file: /root/client.key
+            username: root
+            password: {env: ETCD_ROOT_PASSWORD}""")
+    tool = f"{LOGIN} etcd-playbook"
+    expect(job(f"{tool} health --context shop"), "3 of 3 members healthy", "certificates are valid")
+    for mistake in "--cacert other-ca.pem", "--server-name other.test":
+        output = on("m1", f"! {tool} health --context shop {mistake}")
+        expect(output, "certificate")
+    resume_restart(tool)
+
+
+def resume_restart(tool):
+    """The tool is killed after it has deleted a pod, and kubectl gets another current context before the resume."""
+    before = set(on("m1", IDENTITIES).split())
+    on("m1", f"""
+        systemd-run --collect -u pods -E HOME sh -c \
+            "kubectl -n shop get pods -w --no-headers -o custom-columns=:metadata.uid >/run/pods"
+        {tool} do restart --context shop --yes &>restart.log &
+        while {READY}; do kill -0 $! || {{ cat restart.log; false; }}; done
+        kill -9 $!""")
+    eventually("m1", f"! pgrep -f {FORWARD}", 5)
+    on("m1", f"""
+        cp .kube/config elsewhere; export KUBECONFIG=elsewhere
+        kubectl config set-cluster elsewhere --server https://127.0.0.1:1
+        kubectl config set-context elsewhere --cluster elsewhere; kubectl config use-context elsewhere
+        {tool} resume""")
+    after = set(on("m1", f"{READY}; systemctl stop pods; {IDENTITIES}").split())
+    assert before.isdisjoint(after) and set(on("m1", "cat /run/pods").split()) == before | after
 
 
 if __name__ == "__main__":
     set_up()
-    for trial in jobs, overhead, mistakes, restart, replace, restore, passwords:
+    for trial in jobs, overhead, mistakes, restart, replace, restore, passwords, tls:
         if trial.__name__.startswith(tuple(sys.argv[1:] or [""])):
             start = time.monotonic()
             trial()

@@ -10,7 +10,7 @@ import subprocess
 import tempfile
 import time
 
-from hosts import HERE, MEMBERS, block, each, eventually, expect, on, serves, write
+from hosts import HERE, MEMBERS, authentication, block, each, eventually, expect, on, serves, write
 
 TRIALS = []
 DATA = "/var/lib/etcd/default"
@@ -45,18 +45,15 @@ def refused(arguments, *phrases):
 
 
 def trial(function):
-    """Runs a trial with authentication. The user old-op is the common name of the operator's certificate."""
+    """Runs a trial with authentication."""
     @functools.wraps(function)
     def with_authentication():
-        on("op", "rm -rf acknowledged backup.db before-rebuild-*; touch acknowledged\n"
-           "for user in root old-op; do etcdctl user add $user:secret-of-$user\n"
-           "etcdctl user grant-role $user root; done\n"
-           "etcdctl auth enable")
+        on("op", "rm -rf acknowledged backup.db before-rebuild-*; touch acknowledged")
         try:
-            function()
-            serves()
+            with authentication():
+                function()
+                serves()
         finally:
-            on("op", "etcdctl auth disable; etcdctl user delete root; etcdctl user delete old-op", None)
             on("op", "etcdctl del --prefix /acknowledged/", None)
             each(f"rm -rf {DATA}/member.before-*")
 
