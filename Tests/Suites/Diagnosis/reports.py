@@ -110,8 +110,13 @@ def cure(report, advice, transcript):
         text = finding["now"]
         transcript.append(f"{finding['cause']} ({finding['way']}): {text}")
         if "it may have the only copy" in text:
-            transcript.append("The operator must choose between two clusters, so the trial types nothing.")
-            continue
+            assert "rename its data directory, and diagnose again" in text, text
+            transcript.append(f"The endpoints have the right data, so the trial stops {member} and renames its data.")
+            stop(member)
+            on(member, f"mv -T {DATA} {DATA}.aside")
+            again = json.loads(on(member, "etcd-playbook diagnose --format json 2>/dev/null", 1))["findings"]
+            problems = [{**problem, "way": "host"} for problem in again if problem["severity"] == "problem"]
+            return codes | cure(report, problems, transcript)
         if re.search(r"move \S+ aside", text) and "move" not in done:
             done.add("move")
             transcript.append(f"The trial stops {member}, and moves its data aside.")
