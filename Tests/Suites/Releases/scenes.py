@@ -50,7 +50,7 @@ steps: [{action: snapshot, with: {to: "${{ inputs.folder }}/${{ run.id }}.db"}}]
 """
 INTERRUPTED_RUN = """
 etcd-playbook run waiting.yaml &
-await grep -r '^{"step"' "$XDG_STATE_HOME"
+await is_watching
 interrupt
 etcdctl put /continue yes
 """

@@ -168,7 +168,7 @@ JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
             "{action: put, with: {key: /began, value: v}}",
             "{action: watch, with: {key: /never}, timeout: 10m}",
             head="lock: {ttl: 10m}",
-            before=f'{RUN} &\nawait grep -r \'^{{"step"\' "$XDG_STATE_HOME"\ninterrupt KILL',
+            before=f"{RUN} &\nawait is_watching\ninterrupt KILL",
         ),
     ),
     (
