@@ -203,9 +203,8 @@ def tls():
             password: {env: ETCD_ROOT_PASSWORD}""")
     tool = f"{LOGIN} etcd-playbook"
     expect(job(f"{tool} health --context shop"), "3 of 3 members healthy", "certificates are valid")
-    for mistake in "--cacert other-ca.pem", "--server-name other.test":
-        output = on("m1", f"! {tool} health --context shop {mistake}")
-        expect(output, "certificate")
+    expect(on("m1", f"{tool} health --context shop --cacert other-ca.pem", 69), "is not signed by a CA")
+    expect(on("m1", f"{tool} health --context shop --server-name other.test", 69), 'is not for "other.test"')
     resume_restart(tool)
 
 
