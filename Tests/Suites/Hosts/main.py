@@ -116,7 +116,7 @@ def bastion():
     with behind_bastion():
         expect(on("op", command), "3 of 3 members healthy", "https://10.0.0.2:2379")
         on("op", command.replace("health", "do defragment --yes"))
-        expect(on("op", command + " --server-name other.test", None), "certificate", "other.test")
+        expect(on("op", command + " --server-name other.test", 69), 'is not for "other.test"')
 
 
 @trial
