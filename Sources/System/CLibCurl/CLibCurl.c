@@ -122,6 +122,7 @@ CURLcode curl_shim_set_opensocket(CURL *handle, curl_opensocket_callback callbac
 // libcurl that does not know one refuses it, and nothing else happens.
 enum {
     PROTOCOLS = CURLOPTTYPE_LONG + 181,
+    MAXLIFETIME_CONN = CURLOPTTYPE_LONG + 314,
     PROTOCOLS_STR = CURLOPTTYPE_STRINGPOINT + 318,
     CA_CACHE_TIMEOUT = CURLOPTTYPE_LONG + 321,
     QUICK_EXIT = CURLOPTTYPE_LONG + 322,
@@ -135,6 +136,10 @@ void curl_shim_only_http(CURL *handle) {
 
 void curl_shim_keep_authorities(CURL *handle, long seconds) {
     library.curl_easy_setopt(handle, (CURLoption)CA_CACHE_TIMEOUT, seconds);
+}
+
+void curl_shim_limit_lifetime(CURL *handle, long seconds) {
+    library.curl_easy_setopt(handle, (CURLoption)MAXLIFETIME_CONN, seconds);
 }
 
 void curl_shim_never_wait_for_resolver(CURL *handle) {

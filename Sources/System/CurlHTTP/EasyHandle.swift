@@ -148,6 +148,9 @@ extension EasyHandle {
             set(CURLOPT_LOW_SPEED_TIME, seconds)
         }
         set(CURLOPT_FRESH_CONNECT, request.needsNewConnection ? 1 : 0)
+        if let oldest = request.oldestConnection {
+            unsafe curl_shim_limit_lifetime(pointer, max(1, Int(oldest.duration(to: loop.now).components.seconds)))
+        }
         if let deadline = request.deadline {
             set(CURLOPT_TIMEOUT_MS, max(1, loop.now.duration(to: deadline).wholeMilliseconds))
         }

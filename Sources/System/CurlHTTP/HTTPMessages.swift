@@ -19,6 +19,8 @@ package struct HTTPRequest: Sendable {
     /// Whether it goes over a connection of its own making. libcurl sends a request without a body again if a kept
     /// connection turns out to be dead, so a change without a body needs this to be sent once only.
     package var needsNewConnection = false
+    /// Kept connections from before this time are closed instead of used, give or take a second.
+    package var oldestConnection: ContinuousClock.Instant?
 
     package init(
         _ method: HTTPMethod, _ origin: HTTPOrigin, _ path: String, fields: [HTTPField] = [],

@@ -164,10 +164,13 @@ package protocol ClientTransport: RPCTransport, PageReader {
     func note(endpointCount: Int)
     /// Sends the cheapest call that a member answers by itself. Interceptors do not see it.
     func ping(_ call: RPCCall) async throws(RPCError)
+    /// Makes later calls use new connections, because those that are kept may lead to a silent member.
+    func forgetConnections(to endpoint: EtcdEndpoint)
 }
 
 extension ClientTransport {
     package func note(endpointCount: Int) {}
+    package func forgetConnections(to endpoint: EtcdEndpoint) {}
     package func ping(_ call: RPCCall) async throws(RPCError) {}
 }
 

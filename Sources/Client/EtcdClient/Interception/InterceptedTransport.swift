@@ -62,6 +62,7 @@ final class InterceptedTransport: ClientTransport {
 
     func close() { inner.close() }
     func note(endpointCount: Int) { inner.note(endpointCount: endpointCount) }
+    func forgetConnections(to endpoint: EtcdEndpoint) { inner.forgetConnections(to: endpoint) }
     func ping(_ call: RPCCall) async throws(RPCError) { try await inner.ping(call) }
 
     private func begin(

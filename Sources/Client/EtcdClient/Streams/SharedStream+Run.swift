@@ -168,6 +168,9 @@ extension SharedStream {
             group.addTask { try await self.read(from: exchange, client) }
             group.addTask { await self.compareHistory(client) }
             if key.pin == nil, !key.requireLeader { group.addTask { await self.leaveWithoutLeader(rpc, client.core) } }
+            if key.pin == nil, !call.takesLaterCommands(client.core.transport) {
+                group.addTask { await self.leaveIfSilent(rpc.endpoint, client) }
+            }
             group.addTask {
                 await self.cut.wait()
                 throw RPCError(.unavailable, streamWasCut, outcome: .unknown)

@@ -31,6 +31,8 @@ package protocol SharedStreamMachine: Sendable {
     /// The subscriber with the first pending command, and its keys. Some servers end a stream normally, without an
     /// error, if the user does not have the permission for a command.
     var suspect: (subscriber: Int, range: KeyRange)? { get }
+    /// The request that would continue the only subscriber, if that is a watch which waits for the server.
+    var onlyWatch: WatchRequest? { get }
     /// What is known of the cluster. If ``ClusterHistory/missing`` is set, the caller reads the current revision.
     var history: ClusterHistory { get set }
     /// A key that the subscribers may read.
@@ -73,6 +75,7 @@ extension SharedStreamMachine {
     package static var outlivesServerErrors: Bool { false }
     package var waitsForReader: Bool { false }
     package var suspect: (subscriber: Int, range: KeyRange)? { nil }
+    package var onlyWatch: WatchRequest? { nil }
     package mutating func hold(_ subscriber: Int) {}
     package mutating func release(_ subscriber: Int) {}
     package mutating func askForSmallerResponses() -> Bool { false }

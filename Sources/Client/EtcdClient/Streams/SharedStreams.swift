@@ -44,6 +44,9 @@ final class SharedStreams<Machine: SharedStreamMachine>: Sendable {
     /// The number of shared streams.
     var count: Int { streams.withLock { $0.count } }
 
+    /// The number of streams with a single subscriber.
+    var aloneCount: Int { alone.withLock { $0.count } }
+
     /// Calls `body` with every stream.
     func forEach(_ body: (SharedStream<Machine>) -> Void) {
         streams.withLock { Array($0.values) }.forEach(body)

@@ -61,6 +61,13 @@ package struct WatchStreamMachine: SharedStreamMachine {
 
     package var readableKey: [UInt8] { watches.values.first?.request.range.key ?? [0] }
 
+    package var onlyWatch: WatchRequest? {
+        guard watches.count == 1, var watch = watches.first?.value, case .open = watch.place, !watch.state.isAmidAnswer
+        else { return nil }
+        watch.request.startRevision = watch.state.next
+        return watch.request
+    }
+
     package var suspect: (subscriber: Int, range: KeyRange)? {
         for number in created[answered...] {
             if let watch = watches[number] { return (number, watch.request.range) }

@@ -7,6 +7,7 @@ extension HTTPClientConfiguration {
     package init(_ settings: ClientSettings) {
         self.init(tls: settings.tls, connectTimeout: settings.connectTimeout)
         // A probe of HTTP/1.1 has its own connection, so it cannot tell whether a new one would be better.
+        // `SharedStream.leaveIfSilent` finds that out.
         if settings.sparesOnlyServer { return }
         liveness = settings.keepAliveTime.map {
             HTTPLiveness(quiet: $0, patience: settings.keepAliveTimeout, path: "/version")

@@ -43,6 +43,8 @@ CURLcode curl_shim_set_opensocket(CURL *handle, curl_opensocket_callback callbac
 void curl_shim_only_http(CURL *handle);
 /// How long the authorities of a file are kept, in seconds.
 void curl_shim_keep_authorities(CURL *handle, long seconds);
+/// Kept connections that are older than this are not used. libcurl from 7.80 on.
+void curl_shim_limit_lifetime(CURL *handle, long seconds);
 /// A transfer that ends during the lookup of its host name does not wait for that lookup. libcurl before 8.20.
 void curl_shim_never_wait_for_resolver(CURL *handle);
 /// The same for everything that a multi handle carries, when it is freed. libcurl from 8.20 on: its lookups belong to

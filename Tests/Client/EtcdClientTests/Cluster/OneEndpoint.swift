@@ -7,11 +7,15 @@ extension ChangingClusters {
     /// When a connection must be kept. `SickMembersOnClusters` has the cases in which it must be replaced.
     @Suite("One endpoint with default settings", .startsProcesses)
     struct OneEndpoint {
-        @Test("A single member that stalls for longer than the probes wait loses no call")
-        func stalled() async throws {
+        @Test("A single member that stalls for longer than the probes wait loses no call", arguments: [false, true])
+        func stalled(usesGateway: Bool) async throws {
             try await withEtcdCluster(.one) { cluster in
-                _ = try await withEtcdClient(EtcdConfiguration(endpoints: cluster.endpoints)) { client in
-                    try await client.watch(prefix: "k/") { watch in
+                var configuration = EtcdConfiguration(endpoints: cluster.endpoints)
+                if usesGateway { configuration.wireFormat = .jsonGateway }
+                _ = try await withEtcdClient(configuration) { client in
+                    // The gateway sends no write to a server that has never answered a call.
+                    if usesGateway { _ = try await client.get("k/") }
+                    return try await client.watch(prefix: "k/") { watch in
                         try cluster.members[0].pause()
                         async let early = client.put("k/1", "x")
                         async let status = client.status(of: client.endpoints[0])
@@ -26,10 +30,13 @@ extension ChangingClusters {
             }
         }
 
-        @Test("A quiet watch outlasts a compaction and a time in which no member has a leader")
-        func leaderless() async throws {
+        @Test(
+            "A quiet watch outlasts a compaction and a time in which no member has a leader", arguments: [false, true])
+        func leaderless(usesGateway: Bool) async throws {
             try await withEtcdCluster(.threeElecting) { cluster in
-                _ = try await withEtcdClient(EtcdConfiguration(url: cluster.endpoints[0])) { client in
+                var configuration = EtcdConfiguration(url: cluster.endpoints[0])
+                if usesGateway { configuration.wireFormat = .jsonGateway }
+                _ = try await withEtcdClient(configuration) { client in
                     try await client.watch("quiet") { watch in
                         for _ in 1...4 { try await OnClusters.untilDone { try await client.put("other", "x") } }
                         try await client.compact(CompactRequest(revision: 4))

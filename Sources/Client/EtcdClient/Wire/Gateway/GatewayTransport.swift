@@ -15,6 +15,8 @@ package final class GatewayTransport: RPCTransport {
     let prefixes = GatewayPrefixes()
     private let userAgent: String
     private let answering: AnsweringServers
+    /// When a connection to each server was last found silent.
+    private let doubts = Mutex<[EtcdEndpoint: ContinuousClock.Instant]>([:])
 
     package init(_ settings: ClientSettings = ClientSettings(EtcdConfiguration())) {
         var http = HTTPClientConfiguration(settings)
@@ -43,6 +45,8 @@ package final class GatewayTransport: RPCTransport {
     package func ping(_ call: RPCCall) async throws(RPCError) {
         _ = try await Call<Bool, MemberListResponse>.memberList.send(self, false, call)
     }
+
+    package func forgetConnections(to endpoint: EtcdEndpoint) { doubts.withLock { $0[endpoint] = .now } }
 
     /// The response to a unary call.
     func collect<Request: Message, Response: RPCResponse>(
@@ -73,12 +77,14 @@ package final class GatewayTransport: RPCTransport {
             question.deadline = asked.deadline
             return try await client.send(question, body: Array("{}".utf8))
         }
+        let start = ContinuousClock.now
         do throws(HTTPError) {
             let response = try await client.send(request, body: body)
             answering.note(call.endpoint)
             return response
         } catch {
             answering.note(call.endpoint, error)
+            if error.showsAnswer == false, start + .seconds(1) < .now { forgetConnections(to: call.endpoint) }
             throw RPCError(error)
         }
     }
@@ -89,9 +95,11 @@ package final class GatewayTransport: RPCTransport {
         connection: HTTPConnectionUse
     ) throws(RPCError) -> HTTPRequest {
         guard let path = GatewayPath.path(of: method.name, below: prefix) else { throw .notOffered(method.name) }
-        return HTTPRequest(
+        var request = HTTPRequest(
             .post, HTTPOrigin(call.endpoint), path, fields: GatewayHeaders.fields(call, userAgent: userAgent),
             connection: connection, deadline: call.deadline)
+        request.oldestConnection = doubts.withLock { $0[call.endpoint] }
+        return request
     }
 
     /// The prefix for the server's version; nil if the version cannot be read.
