@@ -29,6 +29,7 @@ check() {
     local existing=$data free logs=("${wal:-$data/member/wal}"/*.wal)
     until [ -d "$existing" ]; do existing=$(dirname "$existing"); done
     [ -w "$existing" ] || fail "$existing is not writable; run the command as root, and check the mount"
+    [[ $aside == "$data" || -w $aside ]] || fail "$aside is not writable; give it to the user of etcd, as fsGroup does"
     [[ ! -e $data/member || -x $data/member ]] || fail "$data/member is not readable; run the command as its owner"
     free=$(df -B1 --output=avail "$existing" | tail -n 1)
     if [ -d "$staged" ]; then free=$((free + $(du -sB1 "$staged" | cut -f 1))); fi

@@ -68,6 +68,9 @@ package struct PodSettings: Sendable {
     /// Nil unless the settings give an absolute path.
     package var dataDirectory: String? { self["data-dir"].found.flatMap { $0.hasPrefix("/") ? $0 : nil } }
 
+    /// The separate directory of the log, or else the data directory; nil if it is unknown.
+    package var logDirectory: String? { written("wal-dir") == nil ? dataDirectory : self["wal-dir"].found }
+
     package var storage: Storage {
         if mounts.allSatisfy({ $0.storage == .ephemeral }) { return .ephemeral }
         guard let dataDirectory else { return .unknown }

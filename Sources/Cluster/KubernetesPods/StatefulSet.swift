@@ -37,6 +37,7 @@ package struct StatefulSet: Sendable {
         (replicas, isInRebuild) = (spec.replicas == 0 ? before ?? 0 : spec.replicas, before != nil)
     }
 
+    package var isScaledDown: Bool { spec.replicas == 0 }
     package var deletesClaimsWhenScaled: Bool { spec.persistentVolumeClaimRetentionPolicy?["whenScaled"] == "Delete" }
 
     /// The arguments of kubectl that scale it to 0 or back. The same request notes the number of replicas.

@@ -3,13 +3,18 @@ import PlaybookRecord
 
 /// Temporary pods that mount the volumes of the members, and run no etcd.
 extension StatefulSet {
-    /// The label by which they are found. They have no label of the chart, so no Service sends clients to them.
-    package var volumePodLabel: String { "etcd-playbook/rebuild-of=\(name.name)" }
+    /// The labels of the pods of one run, or of all runs. They have no label of the chart, so no Service sends clients to
+    /// them.
+    package func volumePodLabels(run stamp: String?) -> String {
+        "etcd-playbook/rebuild-of=\(name.name)" + (stamp.map { ",etcd-playbook/run=\($0)" } ?? "")
+    }
 
     /// The arguments of kubectl that create such a pod, with the user and the mounts of etcd.
     ///
     /// - Parameter node: where the volume is attached; nil if no pod uses it.
-    package func volumePod(_ pod: String, claim: String, volume: String, node: String?, image: String?) -> [String] {
+    package func volumePod(_ pod: String, run: String, claim: String, volume: String, node: String?, image: String?)
+        -> [String]
+    {
         let template = (try? JSONDecoder().decode(Tree.self, from: Data(manifest)))?["spec"]?["template"]?["spec"]
         let etcd = template?["containers"]?.items.first { $0["name"] == .text(containerName) }
         let mounts = etcd?["volumeMounts"]?.items.filter { $0["name"] == .text(volume) } ?? []
@@ -27,7 +32,8 @@ extension StatefulSet {
             "resources": {"requests": {"cpu": "10m", "memory": "32Mi"}, "limits": {"cpu": "1", "memory": "256Mi"}}}]}}
             """
         return [
-            "run", pod, "--image=\(image)", "--restart=Never", "--labels=\(volumePodLabel)", "--overrides=\(overrides)",
+            "run", pod, "--image=\(image)", "--restart=Never", "--labels=\(volumePodLabels(run: run))",
+            "--overrides=\(overrides)",
         ]
     }
 

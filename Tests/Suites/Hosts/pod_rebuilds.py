@@ -75,12 +75,15 @@ class Rebuilds:
             self.judge()
 
     def at_root_of_volume(self):
-        """The second layout: the data directory is the mount point, which has no data yet."""
+        """The second layout: the data directory is the mount point, which has no data yet. The pods start in order."""
         command = self.roll_back()
         on("m1", f"""{KUBECTL} annotate statefulset etcd etcd-playbook/replicas=3
             {KUBECTL} scale statefulset etcd --replicas 0
             {KUBECTL} wait --for delete pod -l app=etcd --timeout 5m
-            {KUBECTL} set env statefulset/etcd ETCD_DATA_DIR=/volume""")
+            {KUBECTL} set env statefulset/etcd ETCD_DATA_DIR=/volume
+            {KUBECTL} get statefulset etcd -o json | jq '.spec.podManagementPolicy = "OrderedReady"
+                | .spec.template.spec.containers[0].readinessProbe.initialDelaySeconds = 1' >ordered.json
+            {KUBECTL} replace --force -f ordered.json""")
         each("rm -rf /data/*/data")
         self.run(f"{command} {IMAGE}")
         eventually("m1", READY, 400)

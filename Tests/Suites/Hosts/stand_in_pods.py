@@ -18,6 +18,7 @@ import subprocess
 import sys
 import tempfile
 import threading
+import time
 import urllib.request
 from pathlib import Path
 
@@ -34,7 +35,7 @@ IFS= read -r -d '' reply <&3
 eval "$reply"
 """
 running, temporary, written, calls, requests = {}, {}, set(), [], queue.Queue()
-denied, hooks = set(), {}
+denied, hooks, labelled = set(), {}, {}
 
 
 def manifest():
@@ -81,14 +82,18 @@ def answer(words):
             return f"printf node-of-{pod}" if pod in running else ""
         case ["auth", "can-i", verb, *_]:
             return f"exit {int(verb in denied)}"
-        case ["run", name, *_, overrides]:
+        case ["run", name, *_, labels, overrides]:
             spec, pod = json.loads(overrides.split("=", 1)[1])["spec"], name.removesuffix("-rebuild")
             assert name not in temporary and spec["nodeName"] == (f"node-of-{pod}" if pod in running else None)
             assert spec["volumes"][0]["persistentVolumeClaim"]["claimName"] == f"data-{pod}"
             assert spec["securityContext"] == stateful_set["spec"]["template"]["spec"]["securityContext"]
             temporary[name] = spec["containers"][0]["image"]
-        case ["delete", "pod", "-l", _]:
-            temporary.clear()
+            labelled[name] = set(labels.split("=", 1)[1].split(","))
+        case ["delete", "pod", "-l", labels]:
+            for name in [name for name in temporary if labelled[name] >= set(labels.split(","))]:
+                del temporary[name]
+        case ["delete", "pod", *_, "--wait=false"]:
+            assert not running
         case ["logs", *_]:
             return "exit 1" if "logs" in denied else "echo ROOT_PASSWORD=hunter2; echo the Service has no address"
         case ["delete", "pod", pod]:
@@ -165,7 +170,7 @@ def tool(line, code=0, *phrases):
         kill(process)
     output = (base / "output").read_text()
     assert process.returncode == code and all(one in " ".join(output.split()) for one in phrases), (line, output)
-    assert code < 0 or not temporary, output
+    assert code < 0 or "another rebuild" in output or not temporary, output
 
 
 def rebuild(arguments, *expected):
@@ -272,6 +277,44 @@ def controller():
     rebuild("", 5, "was scaled up again")
     assert not any(line.endswith("install") for line in calls)
     tool("resume")
+
+
+def second_run():
+    """It leaves the pods of the first run alone."""
+    lose_quorum()
+    hooks["-- send"] = kill
+    rebuild("", -9)
+    journals = set(base.glob(".local/state/etcd-playbook/runs/*"))
+    time.sleep(1)
+    rebuild("", 3, "pods of another rebuild", "delete pod -l")
+    assert len(temporary) == 3
+    for journal in set(base.glob(".local/state/etcd-playbook/runs/*")) - journals:
+        journal.unlink()
+    tool("resume", 0, "proven on")
+
+
+def served_since():
+    """The tool is killed before the volumes get their note, and the operator starts the old cluster again."""
+    tool("snapshot save served.db")
+    hooks['"replicas":0'] = kill
+    rebuild("from=served.db go-back=true", -9)
+    stateful_set.update(manifest())
+    scale(3)
+    write()
+    tool("resume", 4, "has served since")
+
+
+def emptied_afterwards():
+    """A volume loses the new data. The other members keep serving."""
+    lose_quorum()
+    hooks['"replicas":3'] = lambda _: kill(running[PODS[2]])
+    rebuild("member-timeout=15s", 5, "the pod etcd-0 runs", "the pod etcd-2 is not ready")
+    (base / PODS[2] / "data/member").rename(base / "lost")
+    tool("resume", 5, "etcd-2")
+    assert not any(line.startswith("patch") for line in calls), calls
+    (base / "lost").rename(base / PODS[2] / "data/member")
+    del running[PODS[2]]
+    scale(3)
 
 
 def kills():

@@ -10,7 +10,10 @@ package enum V2Keys {
             let file = try OpenFile(path).read(from: 0, count: Int(FileFacts(path)?.bytes ?? 0))
             let snapshot = parts(parts(file)[2])
             index = snapshot[2]?.withUnsafeBytes { $0.integers[2] } ?? 0
-            paths = Set(snapshot[1]?.withUnsafeBytes { Node(json: $0) }?.root?.keys ?? [])
+            guard let store = snapshot[1]?.withUnsafeBytes({ Node(json: $0) }) else {
+                throw FileProblem(path, "is not a complete raft snapshot")
+            }
+            paths = Set(store.root?.keys ?? [])
         }
         let log = try RaftLog(folder: member + "/wal", after: index) { $0.parts[2] != nil }
         for entry in log?.entries ?? [] where entry.isRequest {

@@ -149,6 +149,7 @@ struct Rebuild: Action {
         try cluster.expectAllowed(command.words)
         let earlier = RebuildLayout(resuming: cluster.earlierCalls)
         var seen = Observation(layout: earlier ?? RebuildLayout(), script: try HostScript(script, stamp: cluster.stamp))
+        if !cluster.isRehearsal { seen.layout.gone = gone }
         if command.isEmpty, !cluster.isRehearsal { try await addPods(to: &seen, cluster) }
         if earlier?.proof != nil { return seen }
         // The old cluster may also have been started again since an interruption.
@@ -190,7 +191,7 @@ struct Rebuild: Action {
         (seen.pods, seen.notes) = (pods, pods.notes)
         (seen.script.text, seen.script.variablesOfPods) = (HostScript.pod, pods.variables)
         // A resumed run may refuse to go on.
-        if !cluster.earlierCalls.isEmpty { await pods.close(cluster) }
+        if cluster.isResumed { await pods.close(cluster) }
     }
 
     /// Reads the hosts, and calls `body` while they can be reached.
@@ -248,10 +249,10 @@ struct Rebuild: Action {
     ) async throws(StepFailure) -> [DatabaseMember] {
         let opened = try await backup.open(from, at: Moment(at: at, revision: revision), cluster)
         if let choice = opened.choice, let doubt = choice.doubts.first(where: \.isEmptied) {
+            let arguments = ["from": choice.path, "revision": choice.moment.map { "\($0.revision)" }]
             throw .noRebuild(
-                doubt.text,
-                help: "to use \(choice.record.words) anyway, set from: \(choice.path)"
-                    + (choice.moment.map { " and set revision: \($0.revision)" } ?? ""))
+                doubt.text, help: "choose a backup that has the keys", command: nil,
+                offer: .init(arguments.compactMapValues(\.self), to: "use \(choice.record.words) anyway, without them"))
         }
         // The restore reports a damaged backup.
         seen.backupContents = try? await opened.read(damage: .checkedByWork) { database throws(SnapshotError) in
@@ -316,8 +317,8 @@ extension StepFailure {
     }
 
     /// The same, if an override can lift it.
-    static func noRebuild(_ message: String, help: String, command: [String], offer: Remedy.Override) -> StepFailure {
-        let whole = "\(help). To \(offer.price), set \(offer.argument): true"
+    static func noRebuild(_ message: String, help: String, command: [String]?, offer: Remedy.Override) -> StepFailure {
+        let whole = "\(help). To \(offer.price), set \(offer.yaml)"
         return noRebuild(message, help: whole).explained(by: Remedy(help: help, command: command, override: offer))
     }
 

@@ -95,7 +95,11 @@ extension RebuildInspection {
     func warnAboutV2(on disks: [FetchedDisk]) async {
         var names: [String] = []
         for disk in disks where names.isEmpty && disk.summary.storageVersion == nil {
-            names = await BlockingThread.run { (try? V2Keys.names(in: disk.folder.path)) ?? [] }
+            let found = await BlockingThread.run { try? V2Keys.names(in: disk.folder.path) }
+            if found == nil {
+                warn("the v2 keys of \(disk.name) cannot be read; if there are any, they are not copied")
+            }
+            names = found ?? []
         }
         if disks.isEmpty, let endpoint = seen.view?.members.first(where: \.isReachable)?.endpoint,
             case .shown(let shown) = await reader.live.legacyKeys(at: endpoint)

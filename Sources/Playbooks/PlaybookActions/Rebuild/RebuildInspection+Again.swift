@@ -1,5 +1,6 @@
 import ClusterObservation
 import EtcdSnapshot
+import KubernetesPods
 import PlaybookEngine
 import PlaybookRecord
 import SystemTools
@@ -28,10 +29,12 @@ extension RebuildInspection {
         if checks.count(where: { $0.isSwitched(by: seen.script) }) > seen.layout.kept.count / 2 { return }
         // A start alone, as after a reboot, is no reason to refuse.
         let started = zip(seen.layout.hosts, checks).filter { $1.revisionBeforeRestart != nil }
-        let view = started.isEmpty && seen.layout.proof == nil ? nil : try? await reader.viewIfReachable(peers: false)
+        // The volumes get their note only once all pods have ended, so they may lack it although the pods were stopped.
+        let wasStopped = seen.layout.proof != nil || started.isEmpty && seen.pods?.set.isScaledDown == false
+        let view = started.isEmpty && !wasStopped ? nil : try? await reader.viewIfReachable(peers: false)
         let old = view.flatMap { String($0.id, radix: 16) == seen.layout.proof?.cluster ? nil : $0 }
         // Hosts without data can form a cluster that has nothing to lose.
-        var hasServed = seen.layout.proof != nil && old?.hasQuorum == true && old?.revision != 1
+        var hasServed = wasStopped && old?.hasQuorum == true && old?.revision != 1
         if !hasServed, let before = started.compactMap({ $1.revisionBeforeRestart }).max() {
             let revisions = try await fetch(started).all.map(\.summary.revision) + [old?.revision ?? 0]
             hasServed = revisions.contains { $0 > max(before, 1) }

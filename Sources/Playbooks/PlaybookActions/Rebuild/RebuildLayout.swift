@@ -24,6 +24,8 @@ struct RebuildLayout: Sendable {
     var hasStopped = false
     /// Set once every host has a copy of the new data. From then on, the run only goes forward.
     var proof: RebuildWork.Proof?
+    /// Whether an interrupted run has switched every host.
+    var hasSwitched = false
 
     var kept: [RebuildHost] { hosts.filter(\.isKept) }
 
@@ -41,6 +43,7 @@ struct RebuildLayout: Sendable {
                 folders: $0.folders ?? [])
         }
         (hasStopped, proof) = (true, works.joined().last { $0.phase == .install }?.proof)
+        hasSwitched = zip(calls, works).contains { $0.isMade && $1.first?.phase == .install }
     }
 
     /// - Parameter listed: the members in the backup; nil if there is no backup.

@@ -18,16 +18,16 @@ struct RebuildPods: Sendable {
         (self.set, self.step) = (set, step)
         var members: [String] = []
         for (pod, settings) in await concurrently(set.pods, { ($0, await set.settings(of: $0)) }) {
-            let wal = settings["wal-dir"].found
-            guard let data = settings.dataDirectory, case .claim(let claim, let name, let path) = settings.storage,
-                [data, wal ?? data].allSatisfy({ ($0 + "/").hasPrefix(path + "/") })
+            guard let data = settings.dataDirectory, let log = settings.logDirectory,
+                case .claim(let claim, let name, let path) = settings.storage,
+                [data, log].allSatisfy({ ($0 + "/").hasPrefix(path + "/") })
             else {
                 throw .noRebuild(
                     "the StatefulSet does not show that \(pod) keeps its data on one persistent volume",
                     help: "enable persistence in the chart, and set ETCD_DATA_DIR to a path on that volume")
             }
             volumes.append((pod, claim, name))
-            variables[Self.name(pod)] = zip(["pod_data", "pod_wal", "volume"], [data, wal ?? "", path])
+            variables[Self.name(pod)] = zip(["pod_data", "pod_wal", "volume"], [data, log == data ? "" : log, path])
                 .map { "\($0)=\(RebuildHost.quoted($1))" }.joined(separator: " ")
             let listed =
                 settings["initial-cluster"].found?.split(separator: ",")
@@ -97,9 +97,17 @@ struct RebuildPods: Sendable {
     }
 
     private func open(_ reader: ClusterReader) async throws(StepFailure) {
+        // The lock of a cluster without a quorum is a file, which does not stop a run on another host.
+        if try await ask({ try await set.states(of: set.pods.map(Self.name)) }).contains(where: \.exists) {
+            throw StepFailure(
+                .refused, "the temporary pods of another rebuild exist, and that run may be using them",
+                help: "wait for that run, or resume it if it was interrupted. To give it up, delete its pods: "
+                    + set.kubectl.line("delete", "pod", "-l", set.volumePodLabels(run: nil)))
+        }
         for (pod, claim, name) in volumes {
             let node = try await ask { try await set.node(of: pod) }
-            let words = set.volumePod(Self.name(pod), claim: claim, volume: name, node: node, image: step.image)
+            let words = set.volumePod(
+                Self.name(pod), run: reader.stamp, claim: claim, volume: name, node: node, image: step.image)
             _ = try await ask { try await set.kubectl.run(words) }
         }
         try await wait(.timedOut, reader) { () async throws(StepFailure) -> String? in
@@ -112,16 +120,18 @@ struct RebuildPods: Sendable {
         }
     }
 
-    /// Deletes the temporary pods, also after Ctrl-C, and also those of a run that was killed.
+    /// Deletes the temporary pods of this run, also after Ctrl-C, and also those from before an interruption.
     func close(_ reader: ClusterReader) async {
-        let deletion = Task {
-            try await set.kubectl.run(["delete", "pod", "-l", set.volumePodLabel], within: .seconds(120))
-        }
+        let words = ["delete", "pod", "-l", set.volumePodLabels(run: reader.stamp)]
+        let deletion = Task { try await set.kubectl.run(words, within: .seconds(120)) }
         if case .failure(let error) = await deletion.result { reader.warn("temporary pods may remain: \(error)") }
     }
 
     func scaleDown(_ reader: ClusterReader) async throws(StepFailure) {
         _ = try await ask(or: .unknown) { try await set.kubectl.run(set.scaling(down: true)) }
+        // With the policy OrderedReady, Kubernetes would wait forever if two pods are not ready.
+        let deletion = ["delete", "pod"] + set.pods + ["--ignore-not-found", "--wait=false"]
+        _ = try await ask(or: .unknown) { try await set.kubectl.run(deletion) }
         try await expectDown(reader)
     }
 

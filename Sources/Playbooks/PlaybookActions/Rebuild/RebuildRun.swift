@@ -25,18 +25,21 @@ struct RebuildRun: Sendable {
     func run() async throws(StepFailure) -> RebuildWork.Proof {
         do { return try await switchAll() } catch {
             guard !Task.isCancelled else { throw error }
-            let states = await concurrently(seen.layout.hosts) { host in
-                let check = await host.run("check", seen.script, within: .seconds(10), performer.reader)
-                guard check.problem == nil else { return "the state of \(host.name) is unknown" }
-                let data = check.isSwitched(by: seen.script) ? "the new" : check.size > 0 ? "its old" : "no"
-                return "\(host.name) \(check.isRunning ? "runs" : "is not running,") with \(data) data"
-            }
+            // Once the pods run again, no temporary pod reads their volumes.
+            let started =
+                (try? await seen.pods?.set.presentReplicas()) ?? 0 > 0 ? try? await seen.pods?.set.states() : nil
+            let states =
+                if let started {
+                    started.map { "the pod \($0.name) \($0.trouble ?? "runs")" }
+                } else {
+                    await concurrently(seen.layout.hosts) { await state(of: $0) }
+                }
             performer.note("now: \(states.joined(separator: "; "))")
             performer.note(
                 "to go back, stop etcd where it has the new data, replace the directory member there with "
                     + "member.before-\(seen.script.stamp), and start etcd on all hosts. With a separate wal-dir, "
                     + "first replace its .wal files with those in before-\(seen.script.stamp), if that exists")
-            if let set = seen.pods?.set {
+            if let set = seen.pods?.set, started == nil {
                 performer.note(
                     "to start the pods without finishing the rebuild: "
                         + CommandWords.line(set.kubectl.words + set.scaling(down: false)))
@@ -45,19 +48,26 @@ struct RebuildRun: Sendable {
         }
     }
 
+    private func state(of host: RebuildHost) async -> String {
+        let check = await host.run("check", seen.script, within: .seconds(10), performer.reader)
+        guard check.problem == nil else { return "the state of \(host.name) is unknown" }
+        let data = check.isSwitched(by: seen.script) ? "the new" : check.size > 0 ? "its old" : "no"
+        return "\(host.name) \(check.isRunning ? "runs" : "is not running,") with \(data) data"
+    }
+
     private func switchAll() async throws(StepFailure) -> RebuildWork.Proof {
         let start = ContinuousClock.now
         var (layout, script) = (seen.layout, seen.script)
         let proof = if let proof = layout.proof { proof } else { try await prepare() }
         (layout.proof, script.cluster) = (proof, proof.cluster)
         // Pods that an interrupted run has started with the new data keep running.
-        let isStarted =
-            seen.pods?.set.isInRebuild == false && seen.layout.proof != nil
-            && seen.facts?.checks.allSatisfy { $0.isSwitched(by: script) } == true
+        let hasNewData = seen.layout.proof != nil && seen.facts?.checks.allSatisfy { $0.isSwitched(by: script) } == true
+        let isStarted = seen.pods?.set.isInRebuild == false && (hasNewData || layout.hasSwitched)
         let pods = isStarted ? nil : seen.pods
         if pods != nil, seen.layout.proof != nil { try await perform(.stop, layout, script) }
         try await pods?.expectDown(performer.reader)
-        let replies = try await perform(.install, layout, script)
+        // A volume that has lost the new data since then has no copy to install. The proof names its member.
+        let replies = isStarted && !hasNewData ? [] : try await perform(.install, layout, script)
         try await pods?.expectDown(performer.reader)
         try await pods?.scaleUp(performer.reader)
         let kept = zip(layout.kept, replies).flatMap { host, reply in

@@ -87,6 +87,8 @@ extension ClusterReader {
         if case .value(.string(let stamp)) = context.scope.lookUp(["run", "stamp"]) { stamp } else { "" }
     }
 
+    package var isResumed: Bool { context.run.isResumed }
+
     /// The addresses at which the run looks for the cluster.
     package var endpoints: [(host: String, port: Int)] { context.client.endpoints.map { ($0.host, $0.port) } }
 

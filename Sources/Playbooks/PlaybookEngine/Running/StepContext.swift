@@ -132,8 +132,10 @@ package final class RunServices: Sendable {
     let control: (any MemberControl)?
     let rewriteNotes: RewriteNotes?
     let lockKey: String?
+    let isResumed: Bool
 
     init(_ setting: RunSetting) {
+        isResumed = setting.history != nil
         (secrets, operatorPrompt, clusters) = (setting.secrets, setting.operatorPrompt, setting.clusters)
         (control, rewriteNotes, lockKey) = (setting.control, setting.rewriteNotes, setting.playbook.lock.key)
     }

@@ -10,7 +10,8 @@ extension RebuildTests {
 
     @Test(
         "A StatefulSet is rebuilt without a command, also after a kill in each phase", .serialized,
-        arguments: Repetitions.first(1, of: ["refusals lost_quorum", "restore controller", "kills"]))
+        arguments: Repetitions.first(
+            1, of: ["refusals lost_quorum served_since", "restore controller second_run", "kills emptied_afterwards"]))
     func statefulSet(trials: String) async throws {
         (try await suite("stand_in_pods.py", trials)).expect(0, "passed")
     }
