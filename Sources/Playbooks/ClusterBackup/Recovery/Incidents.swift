@@ -43,7 +43,8 @@ struct Incidents {
         addRows()
     }
 
-    /// Each loss that is not routine is in one burst. The other rows join or divide these.
+    /// Each loss that is not routine is in one burst. The other rows join these, or divide them by directory and at their
+    /// longest pause, because closeness cannot tell a cleanup from an accident beside it.
     private mutating func addRows() {
         let losses = requests.filter { !$0.isRoutine }
         let wholes = runs(of: losses.filter(\.isDeletion)) + runs(of: losses.filter { !$0.isDeletion })
@@ -178,10 +179,8 @@ struct Incidents {
         let pauses = [0] + zip(run, run.dropFirst()).map { $1.start - $0.revisions.upperBound }
         let limit = max(20, 8 * pauses.sorted()[(run.count - 1) / 2])
         let long = Set(run.indices.filter { pauses[$0] > limit } + [0, run.count])
-        var cuts = long.filter { place in
-            place % run.count == 0 || long.contains(place - 1) || long.contains(place + 1)
-                || long.count == 3 && run[place - 1].series != run[place].series
-        }
+        var cuts = long.filter { $0 % run.count == 0 || long.contains($0 - 1) || long.contains($0 + 1) }
+        // Without this cut, `--yes` would also undo the intended deletions just before one deletion of a whole prefix.
         let large = run.indices.filter { run[$0].series.changesSeveral }
         if large.count == 1, run[large[0]].events.count >= run.count - 1 { cuts.formUnion([large[0], large[0] + 1]) }
         return zip(cuts.sorted(), cuts.sorted().dropFirst()).map { Array(run[$0..<$1]) }
