@@ -45,7 +45,8 @@ extension Places {
 
     /// Deletes files of one place, in any order. Returns those that are known to be gone.
     package func deleteWherePossible(_ files: [BackupAddress]) async -> Set<BackupAddress> {
-        if files.first.map(of) is any BatchPlace { return (try? await delete(all: files)) == nil ? [] : Set(files) }
+        if files.first.map(of) is any BatchPlace, (try? await delete(all: files)) != nil { return Set(files) }
+        // A batch that has failed does not say which files it has deleted.
         let gone: [BackupAddress?] = await concurrently(files, atMost: 8) {
             (try? await self.delete($0)) == nil ? nil : $0
         }
