@@ -229,11 +229,8 @@ package struct PlaybookJob: Sendable {
             setting.origin.person = .current
             setting.assumption = assumption
             let isConfirmed = name == setting.identity.name
-            if let saved = origin.saved {
-                setting.approval = Approval(saved, for: setting)
-            } else if !origin.mayDestroy, !isConfirmed {
-                setting.approval = Approval(unconfirmed: setting.identity.name)
-            }
+            if let saved = origin.saved { setting.approval = Approval(saved, for: setting) }
+            if !origin.mayDestroy, !isConfirmed { setting.forbidIrreversibleChanges() }
             setting.isConfirmed = origin.isConfirmed || isConfirmed
             setting.acceptsChangedFiles = isConfirmed
             if output.environment.inputIsTerminal { setting.operatorPrompt = TerminalPrompt(output.console) }
@@ -306,9 +303,7 @@ package struct PlaybookJob: Sendable {
         _ setting: RunSetting, _ plan: Plan, _ confirmations: Confirmations, at terminal: Console?
     ) -> RunSetting {
         var setting = setting
-        if setting.approval == nil, confirmations.name == nil, !plan.mayDestroy {
-            setting.approval = Approval(unconfirmed: setting.identity.name)
-        }
+        if confirmations.name == nil, !plan.mayDestroy { setting.forbidIrreversibleChanges() }
         setting.isConfirmed = confirmations.name == setting.identity.name
         setting.operatorPrompt = terminal.map { TerminalPrompt($0) }
         return setting

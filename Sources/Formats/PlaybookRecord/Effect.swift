@@ -83,16 +83,23 @@ package struct ChangedKeys: Sendable, Equatable {
         package var oldRevision: Int64
         /// The key of this cluster from which the value is copied; nil if it comes from elsewhere.
         package var origin: (key: [UInt8], revision: Int64)?
-        /// Whether the value is copied from a key that expires.
-        package var expires = false
-        /// The lease of that key; 0 unless it is a lease of this cluster.
-        package var lease: Int64 = 0
+        /// When the key expires from which the value is copied; nil if it does not.
+        package var expiry: Expiry?
         /// The values themselves, only for the keys that a report shows.
         package var shown: (old: [UInt8]?, new: [UInt8]?)
 
         package init(key: [UInt8], value: String?, oldRevision: Int64) {
             (self.key, self.value, self.oldRevision) = (key, value, oldRevision)
         }
+    }
+
+    package enum Expiry: Sendable, Codable {
+        /// With a lease of its own cluster. The ID is decimal text, because other readers of JSON round large numbers.
+        case lease(id: String)
+        /// A key of the v2 API has a time instead.
+        case time(at: Timestamp)
+
+        package init?(lease: Int64) { if lease == 0 { return nil } else { self = .lease(id: String(lease)) } }
     }
 
     package init(limit: Int = 0) { self.limit = limit }

@@ -53,10 +53,8 @@ package struct SavedPlan: Sendable {
             package var isPartial = false
             /// Each of these keys with its new value; empty if there are too many.
             @Exact package var keys: [String] = []
-            /// The places in `keys` of those that are copied from a key with a lease; nil if there are none.
-            package var expiring: [Int]?
-            /// The lease of each of them, in decimal; 0 unless it is a lease of this cluster.
-            package var leases: [String]?
+            /// By their places in `keys`, those that are copied from a key that expires; nil if there are none.
+            package var expiries: [Int: ChangedKeys.Expiry]?
             /// Nil if the plan has announced the effect only as a possibility, and up to version 3.
             package var need: Need?
 

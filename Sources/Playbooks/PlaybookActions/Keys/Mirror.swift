@@ -146,7 +146,7 @@ struct Mirror: Action, HasMomentaryOutputs {
             prediction.outputs.changed = !prediction.effects.isEmpty
         }
         prediction.notes = notes(seen)
-        prediction.source = seen.source
+        (prediction.source, prediction.sourceCluster) = (seen.source, from)
         return prediction
     }
 

@@ -146,8 +146,8 @@ struct MirrorComparison {
             && !ShownValues.isSecretOfKubernetes(.key(KeyText(original.key)))
         difference.written.add(
             write.key, value: write.value, found: write.found,
-            origin: isInOneCluster ? (original.key, original.modRevision) : nil, expires: original.lease != 0,
-            lease: isInOneCluster ? original.lease : 0, isShown: isShown)
+            origin: isInOneCluster ? (original.key, original.modRevision) : nil,
+            expiry: .init(lease: original.lease), isShown: isShown)
     }
 
     private static let partBytes = 4 << 20

@@ -113,7 +113,7 @@ struct Rename: Action, ReadsKeys {
                 // The value that an earlier step writes is reviewed there.
                 let value = found.written.isBound && !StandIn.isRevision(pair.modRevision) ? pair.value : nil
                 found.written.add(
-                    name, value: value, found: nil, expires: pair.lease != 0, lease: pair.lease, isShown: false)
+                    name, value: value, found: nil, expiry: .init(lease: pair.lease), isShown: false)
                 found.deleted.add(pair.key, found: pair)
                 found.newest = max(found.newest, pair.modRevision)
                 found.edits.add(.put(KeyValue(key: name, value: pair.value, lease: pair.lease), replacing: nil))

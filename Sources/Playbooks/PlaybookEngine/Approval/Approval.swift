@@ -18,7 +18,8 @@ package struct Approval: Sendable {
     var turn: (item: String?, isFixed: Bool)?
     /// What a step may do that is not in ``steps``.
     private var otherwise = Leeway.nothing
-    private var name = ""
+    /// The playbook's name, if the operator has not confirmed irreversible changes with it.
+    fileprivate var unconfirmed: String?
 
     /// Which effects are approved although they are not listed.
     enum Leeway: Comparable {
@@ -56,7 +57,7 @@ package struct Approval: Sendable {
     ///
     /// - Parameter name: the playbook's name, for the hint how to confirm it.
     package init(unconfirmed name: String) {
-        (saved, state, otherwise, self.name) = (nil, nil, .reversible, name)
+        (saved, state, otherwise, unconfirmed) = (nil, nil, .reversible, name)
     }
 
     /// Approves what a step would have done with the file that it had when its run began, and further additions.
@@ -77,6 +78,8 @@ package struct Approval: Sendable {
         case approved([ApprovedEffect])
         /// With what the step would do, as in "would now also delete key /a".
         case unlisted(String)
+        /// It is irreversible, and needs `--confirm` with this name.
+        case unconfirmed(String)
         /// With what another client has written since the review, as in "key /a was changed".
         case unseen(String, isCopied: Bool = false)
     }
@@ -108,11 +111,12 @@ package struct Approval: Sendable {
                     case .nothing: false
                     case .additions: effect.before == nil
                     case .writes: kind < .blocking && !match.isOtherValue && (isSameSource || part?.origin != nil)
-                    case .reversible: kind < .destructive
+                    case .reversible: true
                     case .anything: !match.isOtherValue
                     }
-                guard isFree || step.implies(effect, isBeforeRun: isBeforeRun) else {
-                    return .unlisted(match.difference)
+                if !step.implies(effect, isBeforeRun: isBeforeRun) {
+                    if let unconfirmed, kind >= .destructive, leeway >= .reversible { return .unconfirmed(unconfirmed) }
+                    guard isFree else { return .unlisted(match.difference) }
                 }
                 if effect.after == nil, let term = state?.unseenAccess(in: effect) {
                     return .unseen("\(term) was added")
@@ -140,7 +144,8 @@ package struct Approval: Sendable {
             }
             guard let difference = ruling.words("the step") else { continue }
             context.log.refuse(effect, step: context.step)
-            throw saved == nil ? .notConfirmed(name) : .outOfDate([difference])
+            if case .unconfirmed(let name) = ruling { throw .notConfirmed(name) }
+            throw .outOfDate([difference])
         }
         return made
     }
@@ -160,12 +165,21 @@ package struct Approval: Sendable {
     }
 }
 
+extension RunSetting {
+    /// Makes the run stop at an irreversible change that was not announced, even in an unknown step of a saved plan.
+    package mutating func forbidIrreversibleChanges() {
+        approval = approval ?? Approval(unconfirmed: identity.name)
+        approval?.unconfirmed = identity.name
+    }
+}
+
 extension Approval.Ruling {
     /// What differs; nil if the effect is approved.
     func words(_ step: String) -> String? {
         switch self {
         case .approved: nil
         case .unlisted(let difference): "\(step) \(difference)"
+        case .unconfirmed: "\(step) would make an irreversible change that was not confirmed"
         case .unseen(let event, let isCopied):
             "\(event) after the plan was made, and \(step) would \(isCopied ? "copy" : "overwrite or delete") it"
         }

@@ -117,9 +117,8 @@ extension Planner {
         if let keys = effect.contents.keys, keys.entries.count == keys.count, boundKeys + keys.count <= 100_000 {
             binding.keys = keys.entries.map { isOpen ? $0.digestOfKey : $0.digest }
             boundKeys += keys.count
-            let expiring = keys.entries.indices.filter { keys.entries[$0].expires }
-            binding.expiring = expiring.isEmpty ? nil : expiring
-            if !expiring.isEmpty { binding.leases = expiring.map { String(keys.entries[$0].lease) } }
+            let expiries = keys.entries.enumerated().compactMap { place, entry in entry.expiry.map { (place, $0) } }
+            if !expiries.isEmpty { binding.expiries = Dictionary(uniqueKeysWithValues: expiries) }
         }
         return binding
     }

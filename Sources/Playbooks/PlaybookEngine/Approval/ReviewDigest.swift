@@ -29,12 +29,11 @@ extension ChangedKeys {
     ///   - value: the new value; nil for a deletion, or if it was not read.
     ///   - found: the pair that is overwritten or deleted; nil if there is none.
     ///   - origin: the key of this cluster that is copied, and when it was written.
-    ///   - expires: whether the key that is copied has a lease.
-    ///   - lease: that lease, if it is one of this cluster.
+    ///   - expiry: when the key that is copied expires.
     ///   - isShown: false if not even `--show-values` shows the values.
     package mutating func add(
         _ key: [UInt8], value: [UInt8]? = nil, found: KeyValue?, origin: (key: [UInt8], revision: Int64)? = nil,
-        expires: Bool = false, lease: Int64 = 0, isShown: Bool = true
+        expiry: Expiry? = nil, isShown: Bool = true
     ) {
         count += 1
         largestValue = max(largestValue, value?.count ?? 0)
@@ -42,7 +41,7 @@ extension ChangedKeys {
         let value = value == StandIn.value ? nil : value
         var entry = Entry(
             key: key, value: isBound ? value.map(ReviewDigest.ofValue) : nil, oldRevision: found?.modRevision ?? 0)
-        (entry.origin, entry.expires, entry.lease) = (origin, expires, lease)
+        (entry.origin, entry.expiry) = (origin, expiry)
         if isShown, entries.count < Self.mostShown, value != nil {
             entry.shown = (found?.value == StandIn.value ? nil : found?.value, value)
         }

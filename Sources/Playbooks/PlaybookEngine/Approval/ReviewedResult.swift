@@ -130,18 +130,25 @@ private struct ResultSearch {
             }
         }
         guard !effect.deletes else { return found }
-        var absent = keys.subtracting(found)
-        guard ready != nil else { return absent }
-        // A key whose lease still exists was deleted, and has not expired.
-        var exists: [Int64: Bool] = [0: false]
-        let digests = effect.binding.keys
-        for (place, text) in zip(effect.binding.expiring ?? [], effect.binding.leases ?? []) {
-            guard digests.indices.contains(place), absent.contains(digests[place]) else { continue }
-            let lease = Int64(text) ?? 0
-            if exists[lease] == nil { exists[lease] = try await cluster.hasLease(lease) }
-            if exists[lease] == false { absent.remove(digests[place]) }
+        let absent = keys.subtracting(found)
+        let expiries = zip(0..., effect.binding.keys).compactMap { place, key in
+            absent.contains(key) ? effect.binding.expiries?[place].map { (key, $0) } : nil
         }
-        return absent
+        guard let ready, !expiries.isEmpty else { return absent }
+        // A key that is gone before its time, or whose lease still exists, was deleted.
+        return try await cluster.reading(in: ready.sourceCluster) { source throws(StepFailure) in
+            var (absent, exists) = (absent, [String: Bool]())
+            for (key, expiry) in expiries {
+                switch expiry {
+                // v2 rounds the time to live up to whole seconds.
+                case .time(let end): if end <= Timestamp.now().adding(.seconds(2)) { absent.remove(key) }
+                case .lease(let id):
+                    if exists[id] == nil { exists[id] = try await source.hasLease(Int64(id) ?? 0) }
+                    if exists[id] == false { absent.remove(key) }
+                }
+            }
+            return absent
+        }
     }
 
     private func first(in range: KeyRange) async throws(StepFailure) -> GetResponse {
@@ -173,8 +180,13 @@ private struct ResultSearch {
     private func shows(_ effect: ApprovedEffect) async throws(StepFailure) -> Bool {
         switch effect.record.change {
         case .auth: return try await showsAccess(effect)
-        // Whether these are worth making depends on the moment, and no client sees their result.
-        case .defragment, .revision: return true
+        // A step that runs has found the revisions discarded already.
+        case .revision(let oldest):
+            return ready != nil || oldest <= 1 ? true : try await !cluster.keeps(revision: oldest - 1)
+        case .defragment(let member, _, let reviewed):
+            // A step that runs has judged the free space by its own limits. For a skipped one, there must be less to gain.
+            let status = try await cluster.view().members.first { $0.hexID == member.id }?.status
+            return status.map { ready != nil || $0.dbSizeFree < max(reviewed ?? 0, 1 << 20) } ?? member.isPlanned
         case .alarm(let name, let member):
             return try await !cluster.view().alarms.contains {
                 "\($0.name)" == name && MemberID.parse(member.id) == $0.member

@@ -133,6 +133,8 @@ package struct Prediction<Outputs: OutputSet>: Sendable {
     package var restsOn: [Subject]?
     /// The digest of the files of keys that were read; nil if there are none.
     package var source: ValueDigest?
+    /// The other cluster whose keys are copied; nil if there is none.
+    package var sourceCluster: ClusterSettings?
     /// Whether the step leaves a key alone although the key does not have the value that the step would write.
     package var keepsOtherValues = false
 

@@ -7,7 +7,8 @@ package protocol PlannedAction: Sendable {
     /// The outputs that are already known, by name.
     var outputs: [String: Value] { get }
     var notes: [String] { get }
-    /// See ``Prediction`` for these four.
+    /// See ``Prediction`` for these five.
+    var sourceCluster: ClusterSettings? { get }
     var keepsOtherValues: Bool { get }
     var edits: ModelEdits { get }
     var restsOn: [Subject]? { get }
@@ -167,6 +168,7 @@ struct ActionPlan<A: Action>: PlannedAction {
     var effects: [Effect] { prediction.effects }
     var notes: [String] { prediction.notes }
     var keepsOtherValues: Bool { prediction.keepsOtherValues }
+    var sourceCluster: ClusterSettings? { prediction.sourceCluster }
     var edits: ModelEdits { prediction.edits }
     var restsOn: [Subject]? { prediction.restsOn }
     var source: ValueDigest? { sourceFiles.isEmpty ? nil : prediction.source }
