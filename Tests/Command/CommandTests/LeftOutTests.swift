@@ -83,14 +83,35 @@ struct LeftOutTests {
         }
     }
 
+    @Test("A compaction for space is excused once someone else has reclaimed the space")
+    func reclaimed() async throws {
+        try await withEtcdCluster(.one) { cluster in
+            let step = "  - {when: cluster.leader.db_size > 3MiB, action: compact, with: {keep-revisions: 1}}"
+            try folder.playbook("tidy", version: 2, step)
+            try await withEtcdClient(cluster.clientConfiguration) { client in
+                for _ in 1...8 { try await client.put("/large", String(repeating: "x", count: 1 << 20)) }
+                try await client.delete(DeleteRequest(key: "/large"))
+                let revision = try await client.put("/small", "").header.revision
+                try await eventually("the database has grown") {
+                    for _ in 1...3 { try await client.put("/small", "") }
+                    return try await client.status(of: client.endpoints[0]).dbSizeInUse > 4 << 20
+                }
+                try await run("plan tidy.yaml --out tidy.plan", on: cluster).expect(0)
+                try await run("do compact revision=\(revision) --confirm compact", on: cluster).expect(0)
+                try await run("do defragment allow-downtime=true", on: cluster).expect(0)
+                try await run("run tidy.plan --confirm tidy", on: cluster).expect(0, "leaves out")
+            }
+        }
+    }
+
     @Test("An unknown step makes no irreversible change without --confirm")
     func unconfirmed() async throws {
         try await withEtcdCluster(.one) { cluster in
             let steps = """
                   - {action: put, with: {key: /state, value: asked}}
-                  - {action: watch, timeout: 1h, with: {key: /go, from-revision: 1}}
-                  - {id: answer, action: get, with: {key: /state}}
-                  - {when: steps.answer.outputs.value == 'obsolete', action: delete, with: {prefix: /old/}}
+                  - {action: wait-for, timeout: 1h, with: {until: cluster.leader.db_size > 1MiB}}
+                  - {id: answer, action: get, with: {key: /obsolete}}
+                  - {when: steps.answer.outputs.count == 1, action: delete, with: {prefix: /old/}}
                 """
             try folder.playbook("ask", version: 2, steps)
             try await withEtcdClient(cluster.clientConfiguration) { client in
@@ -98,8 +119,7 @@ struct LeftOutTests {
                 try await run("plan ask.yaml --out ask.plan", on: cluster).expect(0)
                 async let ended = run("run ask.plan", on: cluster)
                 try await eventually("the run has asked") { try await client.get("/state") != nil }
-                try await client.put("/state", "obsolete")
-                try await client.put("/go", "")
+                try await client.put("/obsolete", String(repeating: "x", count: 1 << 20))
                 try await ended.expect(4, "--confirm ask")
                 #expect(try await client.get("/old/a") != nil)
                 try await run("resume --confirm ask", on: cluster).expect(0)

@@ -70,6 +70,8 @@ private struct ResultSearch {
     let hasBegun: Bool
     /// Whether the step has itself compared all reviewed values with the cluster, and writes those that differ.
     private let hasCompared: Bool
+    /// By how many bytes the sizes of a database vary without any maintenance.
+    private static let noise: Int64 = 1 << 20
 
     init(_ ready: (any PlannedAction)?, _ approval: Approval, _ cluster: ClusterReader) {
         (self.ready, self.approval, self.cluster) = (ready, approval, cluster)
@@ -180,13 +182,17 @@ private struct ResultSearch {
     private func shows(_ effect: ApprovedEffect) async throws(StepFailure) -> Bool {
         switch effect.record.change {
         case .auth: return try await showsAccess(effect)
-        // A step that runs has found the revisions discarded already.
         case .revision(let oldest):
-            return ready != nil || oldest <= 1 ? true : try await !cluster.keeps(revision: oldest - 1)
+            // A step that runs has found the revisions discarded already.
+            guard ready == nil, oldest > 1, try await cluster.keeps(revision: oldest - 1) else { return true }
+            // Someone else has reclaimed the space, with a compaction that stopped at another revision.
+            let before = approval.saved?.plan.cluster?.members.compactMap(\.dbSizeInUse).min() ?? 0
+            return try await cluster.view().members.contains { $0.status?.dbSizeInUse ?? .max < before - Self.noise }
         case .defragment(let member, _, let reviewed):
             // A step that runs has judged the free space by its own limits. For a skipped one, there must be less to gain.
             let status = try await cluster.view().members.first { $0.hexID == member.id }?.status
-            return status.map { ready != nil || $0.dbSizeFree < max(reviewed ?? 0, 1 << 20) } ?? member.isPlanned
+            return status.map { ready != nil || $0.dbSizeFree < max((reviewed ?? 0) - Self.noise, Self.noise) }
+                ?? member.isPlanned
         case .alarm(let name, let member):
             return try await !cluster.view().alarms.contains {
                 "\($0.name)" == name && MemberID.parse(member.id) == $0.member
