@@ -134,11 +134,15 @@ struct EtcdPlaybookCommand: AsyncParsableCommand {
         guard let flag = arguments.first, flag.hasPrefix("-"), !own.contains(flag), !flag.hasPrefix("---") else {
             return arguments
         }
+        if let help = EtcdctlLine.helpRequest(in: arguments) { return help }
         if EtcdctlLine.matches(arguments) { return arguments }
-        let names = configuration.subcommands.compactMap { $0.configuration.commandName }
-        // The value of a flag can be the name of a subcommand, too.
-        let orders = arguments.indices.filter { names.contains(arguments[$0]) }.map {
-            Array(arguments[$0...] + arguments[..<$0])
+        // The commands of etcdctl accept any word, and would take `explain` in `explain del` for a key.
+        let names = Set(configuration.subcommands.compactMap { $0.configuration.commandName })
+            .subtracting(Spelling.commands.subtracting(EtcdctlLine.firstWord(of: arguments)))
+        // The value of a flag can be the name of a subcommand, too. The words after -- belong to another program.
+        let orders = arguments.indices.filter { names.contains(arguments[$0]) }.map { start -> [String] in
+            let end = arguments[start...].firstIndex(of: "--") ?? arguments.endIndex
+            return Array(arguments[start..<end]) + arguments[..<start] + arguments[end...]
         }
         return orders.first { (try? parseAsRoot($0)) != nil } ?? orders.first ?? arguments
     }

@@ -115,9 +115,15 @@ extension EtcdctlLine {
         guard !has("cluster"), self["statefulset"] == nil, !step.has("members") else { return step }
         step.complete = { step, client in
             let count = try await client.memberList(linearizable: false).members.count
-            guard client.endpoints.count < count else { return }
             var ids: Set<UInt64> = []
-            for endpoint in client.endpoints { ids.insert(try await client.status(of: endpoint).memberID) }
+            for endpoint in client.endpoints {
+                do { ids.insert(try await client.status(of: endpoint).memberID) } catch {
+                    // With an endpoint for each member, the guards say more about the one that is down.
+                    guard client.endpoints.count < count else { return }
+                    throw error
+                }
+            }
+            guard ids.count < count else { return }
             step.add("members", .array(ids.sorted().map { .string(MemberSelector.id($0).text) }))
             step.notes.append("The endpoints select \(ids.count) of \(count) members; --cluster selects all of them.")
         }

@@ -27,6 +27,7 @@ extension EtcdctlLine {
 
     private func run() async throws {
         if let value = self["insecure-transport"] { setenv("ETCDCTL_INSECURE_TRANSPORT", value, 1) }
+        if self["insecure-skip-tls-verify"] == "false" { unsetenv("ETCDCTL_INSECURE_SKIP_TLS_VERIFY") }
         if let password = self["password"] {
             guard self["user"] != nil || getenv("ETCDCTL_USER") != nil else {
                 throw ValidationError("--password needs --user")

@@ -19,6 +19,9 @@ struct EtcdctlLine {
         return split.words.first.map(Spelling.commands.contains) == true && !split.hasUnknownFlag
     }
 
+    /// The first word that is neither a flag nor the value of a known flag; empty if there is none.
+    static func firstWord(of arguments: [String]) -> [String] { Split(arguments, untilCommand: true).words }
+
     /// Whether the command is `version`. As in etcdctl, it accepts the connection flags, which an alias may add.
     static func asksForVersion(_ arguments: [String]) -> Bool {
         guard arguments.contains("version") else { return false }
@@ -26,11 +29,23 @@ struct EtcdctlLine {
         return split.words == ["version"] && !split.hasUnknownFlag
     }
 
+    /// A request for help without the connection flags, which an alias may add; nil for anything else.
+    static func helpRequest(in arguments: [String]) -> [String]? {
+        let split = Split(arguments)
+        if split.words.first == "help", !split.hasUnknownFlag { return split.words }
+        guard matches(arguments), let flag = split.flags.first(where: { helpFlags.contains($0.name) }) else {
+            return nil
+        }
+        return split.words + [flag.name == "h" ? "-h" : "--\(flag.name)"]
+    }
+
+    private static let helpFlags = ["h", "help", "help-hidden"]
+
     /// Nil for any other command, and for a request for help.
     init?(_ arguments: [String]) throws {
         guard Self.matches(arguments) else { return nil }
         let split = Split(arguments)
-        if split.flags.contains(where: { ["h", "help", "help-hidden"].contains($0.name) }) { return nil }
+        if split.flags.contains(where: { Self.helpFlags.contains($0.name) }) { return nil }
         spelling = try Spelling.named(by: split.words)
         operands = Array(split.words.dropFirst(spelling.name.split(separator: " ").count))
         for (name, value) in split.flags { try take(name, value) }
@@ -53,6 +68,7 @@ struct EtcdctlLine {
             value?.lowercased() ?? "true"]
         if isSwitch, let truth {
             flags[name] = "\(truth)"
+            shared.removeAll { $0 == "--\(name)" }
             if truth, !spelling.flags.contains(name), name != "insecure-transport" { shared.append("--\(name)") }
         } else if name == "cluster", truth != nil {
             throw ValidationError("\(spelling.name) needs no --cluster; remove the flag")
@@ -65,6 +81,9 @@ struct EtcdctlLine {
             shared += all.hasPrefix("-") ? ["--\(name)=\(all)"] : ["--\(name)", all]
         } else if isSwitch {
             throw ValidationError("--\(name) takes true, false or no value")
+        } else if name.wholeMatch(of: /[a-zA-Z][a-z-]{0,30}/) == nil {
+            // It may be a value, such as a private key.
+            throw ValidationError("an argument begins with a dash; if it is a key or a value, write -- before it")
         } else {
             let advice = FamiliarFlags.alternative(to: name) ?? "write etcd-playbook \(spelling.usage)"
             throw ValidationError("\(spelling.name) has no flag \(name.count == 1 ? "-" : "--")\(name); \(advice)")

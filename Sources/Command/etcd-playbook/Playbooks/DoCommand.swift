@@ -60,7 +60,7 @@ struct DoCommand: AsyncParsableCommand {
     private var step: SingleStep {
         get throws {
             // After --, there can also be arguments, and even the action.
-            let last = Array(EtcdPlaybookCommand.arguments.drop { $0 != "--" }.dropFirst())
+            let last = Array(EtcdPlaybookCommand.typedArguments.drop { $0 != "--" }.dropFirst())
             let isCommand = last.count <= arguments.count && last.first?.contains("=") == false
             let settings = try arguments.dropLast(isCommand ? last.count : 0).map { word in
                 do { return try InputSetting(word) } catch {
@@ -167,6 +167,6 @@ struct SnapshotSaveCommand: AsyncParsableCommand {
     }
 
     @concurrent func run() async throws {
-        try await step.run(confirmation, RunSurroundings(limits, connection, several, state, options), writing: target)
+        try await step.run(confirmation, RunSurroundings(limits, connection, several, state, options), writing: file)
     }
 }

@@ -31,9 +31,11 @@ struct EmptyArguments {
             } else {
                 refusal = .empty(name, everything: everything)
             }
-        } else if texts["to-prefix"] == "", texts["prefix"] != nil {
+        } else if texts["to-prefix"] == "", texts["prefix"] != nil || texts["all-keys"] == "true" {
             warnings = ["to-prefix is empty, so the copies get no prefix"]
-            if texts["prune", default: "false"] != "false" {
+            if texts["prune", default: "false"] != "false", texts["prefix"] == nil {
+                warnings = ["to-prefix is empty, so prune deletes every key of this cluster that the source lacks"]
+            } else if texts["prune", default: "false"] != "false" {
                 refusal = .empty("to-prefix", everything: "a playbook with to-prefix: \"\"")
             }
         }
