@@ -41,7 +41,8 @@ package struct PlanFile: Sendable {
 
     /// Saves a plan, and shows how to run it.
     func save(
-        _ plan: RunRecord, _ inputs: GivenInputs, _ copy: PlaybookCopy?, of planned: Plan, _ output: CommandOutput
+        _ plan: RunRecord, _ inputs: GivenInputs, _ copy: PlaybookCopy?, of planned: Plan,
+        through flags: ConnectionFlags, _ output: CommandOutput
     )
         async throws(SessionFailure)
     {
@@ -84,7 +85,7 @@ package struct PlanFile: Sendable {
         }
         let flag = plan.steps.flatMap(\.effects).contains { !$0.change.command.isEmpty } ? " --allow-command" : ""
         let confirmation = plan.confirmation == .name ? ["--confirm", plan.playbook.name] : []
-        let command = CommandWords.line(["etcd-playbook", "run", path] + confirmation) + flag
+        let command = CommandWords.line(["etcd-playbook", "run", path] + confirmation + flags.printed.joined()) + flag
         let need =
             saved.files.isEmpty
             ? "\nThe run also needs \(plan.playbook.path): it may contain secrets, so the saved plan has no copy of it."

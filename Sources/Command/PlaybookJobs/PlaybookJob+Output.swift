@@ -98,7 +98,8 @@ extension PlaybookJob {
             for line in outcome.next?.lines ?? [] { output.console.say(line) }
             if let offer { output.console.show(MessageText.offer(offer, style: output.messageStyle)) }
             if let saves = outcome.saves {
-                try await saves.file.save(record, saves.inputs, saves.playbook, of: saves.plan, output)
+                try await saves.file.save(
+                    record, saves.inputs, saves.playbook, of: saves.plan, through: ConnectionFlags(request), output)
             }
             if let missing = unshown ?? missingEvents { throw missing }
             if let place = dropped.first, outcome.failure == nil { throw .replacesStepFile(place) }
@@ -186,7 +187,9 @@ extension PlaybookJob {
             outcome.record.diagnostics = SourceSecrets.clean(session.findings, in: session.sources)
             outcome.record.warnings += session.secretWarnings
             if let help = session.loginHelp, outcome.record.verdict == .denied { outcome.record.error?.help = help }
-            if let remedy = replanning(after: outcome.record) { outcome.record.error?.remedy = remedy }
+            if outcome.record.verdict == .refused, outcome.record.needsNewRun, let remedy = request.saved?.replanning {
+                outcome.record.error?.remedy = remedy
+            }
             outcome.notice = notice
             return outcome
         } catch {
@@ -205,29 +208,20 @@ extension PlaybookJob {
         guard session.setting.playbook.cluster != nil || request.history != nil, let client = session.setting.client,
             let settings = session.configuration
         else { return }
-        let (context, pods) = (session.setting.context, client.statefulSet?.name.description)
-        let found: KeyValuePairs<String, String?> =
-            if context != nil || request.clusterFile != nil {
-                ["--context": context, "--cluster": request.clusterFile]
-            } else {
-                [
-                    "--endpoints": pods == nil ? client.endpoints.map(\.description).joined(separator: ",") : nil,
-                    "--statefulset": pods, "--forward": request.flags.forward?.joined(separator: " "),
-                    "--cacert": settings.trustedCAFile, "--cert": settings.certFile, "--key": settings.keyFile,
-                    "--server-name": settings.serverName, "--user": settings.username,
-                ]
-            }
-        output.invocation.connection =
-            found.compactMap { flag, value in value.map { [flag, $0] } }
-            + (settings.insecureSkipTLSVerify ? [["--insecure-skip-tls-verify"]] : [])
-    }
-
-    /// The command that replaces a saved plan that is out of date. Inputs can be secrets, so it cannot repeat them.
-    private func replanning(after record: RunRecord) -> Remedy? {
-        guard record.verdict == .refused, record.needsNewRun, request.saved?.inputs == GivenInputs() else { return nil }
-        return Remedy(
-            help: "make a new plan, review it, and then run new.plan",
-            command: ["plan", record.playbook.path, "--out", "new.plan"])
+        var flags = ConnectionFlags()
+        if session.setting.context != nil || request.clusterFile != nil {
+            (flags.context, flags.clusterFile) = (session.setting.context, request.clusterFile)
+        } else {
+            // The configuration also has what the playbook and the variables have added.
+            flags = ConnectionFlags(request.flags)
+            (flags.discoverySRV, flags.discoverySRVName) = (nil, nil)
+            flags.statefulSet = client.statefulSet?.name.description
+            flags.endpoints = flags.statefulSet == nil ? client.endpoints.map(\.description) : nil
+            (flags.trustedCAFile, flags.serverName) = (settings.trustedCAFile, settings.serverName)
+            (flags.certFile, flags.keyFile, flags.user) = (settings.certFile, settings.keyFile, settings.username)
+        }
+        flags.insecureSkipTLSVerify = settings.insecureSkipTLSVerify
+        output.invocation.connection = flags.printed
     }
 
     static func record(

@@ -92,7 +92,7 @@ package struct PlaybookJob: Sendable {
         var differences = plan.comparison.differences
         // Less is left to do because of the plan's own run. A second run would repeat the rest, such as a restart.
         if differences.isEmpty, !plan.comparison.omissions.isEmpty, let reason = earlierRun(of: saved) {
-            differences = [reason] + plan.comparison.omissions
+            differences = [reason]
         }
         return differences.isEmpty ? nil : FailureRecord(.outOfDate(differences))
     }

@@ -11,6 +11,8 @@ package struct HealthRecord: Sendable, Codable {
     /// When the members were asked.
     package var checked: Timestamp?
     package var healthy: Bool
+    /// True if the cluster is known to have no quorum, as opposed to being out of this host's reach; nil otherwise.
+    package var quorumLost: Bool?
     package var members: [MemberRecord]
     /// The raised alarms, such as `NOSPACE at m1 (8e9…)`.
     package var alarms: [String]

@@ -19,13 +19,20 @@ package struct Remedy: Sendable, Hashable, Codable {
         (self.cause, self.meaning, self.help, self.command, self.override) = (cause, meaning, help, command, override)
     }
 
-    /// A boolean argument that lifts a refusal.
+    /// The arguments that lift a refusal.
     package struct Override: Sendable, Hashable, Codable {
-        package var argument: String
+        /// With their values.
+        package var arguments: [String: String]
         /// Completes "to …".
         package var price: String
 
-        package init(_ argument: String, to price: String) { (self.argument, self.price) = (argument, price) }
+        package init(_ arguments: [String: String], to price: String) {
+            (self.arguments, self.price) = (arguments, price)
+        }
+        package init(_ argument: String, to price: String) { self.init([argument: "true"], to: price) }
+
+        /// As a playbook has them.
+        package var yaml: String { arguments.map { "\($0): \($1)" }.sorted().joined(separator: " and ") }
     }
 }
 

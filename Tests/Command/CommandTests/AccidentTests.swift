@@ -134,9 +134,12 @@ extension Command {
                     0, #""revision": \#(first)"#, #""revision": \#(before)"#, #""proposed": true"#,
                     #""source": "cluster""#)
                 #expect(try await JSONSchemaCheck.problems(in: [list.output], against: "report.schema.json") == [])
-                (try await app.undelete("--yes")).expect(
+                let ended = try await app.undelete("--yes", "--report", "json=report.json")
+                ended.expect(
                     0, "Proposing 3 keys from revision \(before) of the cluster",
                     "Not restored: 3 deleted keys", "--incident \(first + 1)-\(before)")
+                #expect((ended.output + ended.errors).ranges(of: "Not restored").count == 1, "\(ended)")
+                #expect(try app.folder.read("report.json").contains("Not restored: 3 deleted keys"))
                 #expect(try await app.keys() == app.keys(at: before))
                 // A second call does not go on to the jobs.
                 (try await app.undelete("--yes")).expect(3)

@@ -29,7 +29,7 @@ extension Command {
             (try await folder.run(["plan", "--detailed-exitcode", "put.yaml"] + flags)).expect(2)
             #expect(try await revision(endpoints) == before)
 
-            (try await folder.run(["run", "put.yaml"] + flags)).expect(0, "Run: done; wrote 1 key")
+            (try await folder.run(["run", "put.yaml"] + flags)).expect(0, "Done: wrote 1 key")
             #expect(try await revision(endpoints) == before + 1 + lockWrites)
             (try await folder.run(["run", "put.yaml"] + flags)).expect(0, "the cluster is unchanged")
             (try await folder.run(["plan", "--detailed-exitcode", "put.yaml"] + flags)).expect(0)
@@ -164,11 +164,11 @@ extension Command {
             // The question is at the terminal even if messages are not.
             (try await atTerminal("n", "2> messages")).expect(3, "+ key \(key)", "Apply this plan? [y/N]")
             #expect(try await revision(endpoints) == before)
-            (try await atTerminal("y", "")).expect(0, "Run: done; wrote 1 key")
+            (try await atTerminal("y", "")).expect(0, "Done: wrote 1 key")
             #expect(try await revision(endpoints) == before + 1 + lockWrites)
             try folder.playbook("piped", "  - action: put\n    with: {key: \(key), value: y}")
             let unasked = try await folder.shell("setsid --wait bash -c '\(run)'")
-            unasked.expect(0, "Run: done; wrote 1 key")
+            unasked.expect(0, "Done: wrote 1 key")
             #expect(!unasked.errors.contains("Carry this out?"))
         }
 
@@ -211,7 +211,8 @@ extension Command {
             let line = /\[1\/1\] status: succeeded( after [^\n]+)?\n/
             #expect(plain.errors.wholeMatch(of: line) != nil, "\(plain.errors)")
             #expect(plain.output.hasPrefix("{\n") && plain.output.hasSuffix("}\n"))
-            let quiet = try await folder.run(["run", "look.yaml", "--progress", "none", "--color", "always"] + flags)
+            let quiet = try await folder.run(
+                ["run", "look.yaml", "--verbose", "--progress", "none", "--color", "always"] + flags)
             #expect(quiet.errors == "")
             #expect(quiet.output.contains("\u{1B}[32m✓\u{1B}[0m"))
         }

@@ -78,7 +78,7 @@ extension Command {
                     for _ in 0..<5 { try await client.put("other", "y") }
                 }
                 (try await run("run", "skips.plan", on: cluster)).expect(0, "skipped")
-                (try await run("run", "plain.yaml", on: cluster)).expect(0, "Run: done; defragmented 1 member")
+                (try await run("run", "plain.yaml", on: cluster)).expect(0, "Done: defragmented 1 member")
                 let file = try Data(contentsOf: URL(filePath: cluster.members[0].dataDirectory + "/member/snap/db"))
                 #expect(file.range(of: Data(secret.utf8)) == nil)
             }

@@ -92,7 +92,7 @@ extension Command {
             let certificates = try await TestTLS.make()
             try await Self.secureSource(certificates) { source, root in
                 try playbook("secured", source, certificates)
-                (try await run("secured", .lane)).expect(0, "Run: done; wrote keys")
+                (try await run("secured", .lane)).expect(0, "Done: wrote keys")
                 try await withEtcdClient(TestCluster.of(.lane).clientConfiguration) { target in
                     let copied = try await Self.pairs(target, "secured/")
                     #expect(try await copied == Self.pairs(root, "src/"))

@@ -23,7 +23,8 @@ extension Command {
         func run() async throws {
             let name = "a-playbook-with-a-long-name"
             let title = String(repeating: "A long title. ", count: 7)
-            try folder.playbook(name, "  - {name: \(title), action: put, with: {key: narrow, value: x}}")
+            let step = "  - {name: \(title), action: put, with: {key: narrow, value: x}}\n"
+            try folder.playbook(name, step + Steps.put)
             let run = try await lines("run \(name).yaml --endpoints \(endpoint) --progress none")
             #expect(run.last?.hasPrefix("Run: done") == true, "\(run)")
             #expect(run.count { $0.contains(endpoint) } == 1 && !run.contains { $0.contains("uorum") }, "\(run)")

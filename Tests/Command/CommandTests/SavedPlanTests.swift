@@ -45,7 +45,7 @@ extension Command {
             #expect(mode as? Int == 0o600)
             let environment = ["ETCD_PLAYBOOK_INPUT_SUFFIX": "other"]
             (try await folder.run(["run", "reviewed.plan"] + flags, environment: environment)).expect(
-                0, "Run: done; wrote 1 key")
+                0, "Done: wrote 1 key")
             #expect(try await value(of: "once") == "one-planned")
             (try await run()).expect(
                 3, "the saved plan is out of date", "has already applied it", "key once", "make a new plan")

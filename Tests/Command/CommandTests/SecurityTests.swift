@@ -229,7 +229,7 @@ extension Command {
             try folder.playbook(
                 "users", cluster: login, "  - action: user-add\n    with: {user: word, password: {env: WORD}}")
             let ended = try await folder.run(
-                "run", "users.yaml", "--yes", "--report", "prometheus=users.prom", "--state-dir", "state",
+                "run", "users.yaml", "--yes", "--verbose", "--report", "prometheus=users.prom", "--state-dir", "state",
                 environment: ["WORD": "users"])
             ended.expect(0, "is not redacted from output; choose a long random value", "users.yaml")
             #expect(!"\(ended)".contains("***"), "\(ended)")

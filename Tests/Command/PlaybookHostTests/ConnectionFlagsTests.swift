@@ -12,6 +12,7 @@ import Testing
         (flags.trustedCAFile, flags.certFile, flags.keyFile) = ("/no/ca", "/no/cert", "/no/key")
         (flags.clusterFile, flags.context, flags.contextIsFixed) = ("/no/file", "prod", true)
         (flags.user, flags.insecureSkipTLSVerify) = ("root", true)
+        (flags.commandTimeout, flags.dialTimeout) = ("30s", "500ms")
         let fields = Mirror(reflecting: flags).children
         #expect(fields.filter { "\($0.value)" == "nil" }.map(\.label) == ["variables"], "set a new flag above")
 
@@ -21,6 +22,27 @@ import Testing
         (request.clusterFile, request.context) = ("/no/file", ContextChoice("prod", isFixed: true))
         #expect(ConnectionFlags(request) == flags)
         // `variables` and `contextIsFixed` are no flags.
-        #expect(flags.words.count { $0.hasPrefix("--") } == fields.count - 2)
+        #expect(flags.printed.count == fields.count - 2)
+    }
+
+    @Test(
+        "A forward with a credential is not repeated",
+        arguments: [
+            "sshpass -p s3cr ssh", "tunnel --api-key s3cr", "tunnel --passphrase s3cr", "curl -u ops:s3cr",
+            "kubectl --token=s3cr", "env AWS_SECRET_ACCESS_KEY=s3cr aws", "fw --auth_token s3cr", "fw --api_key s3cr",
+            "fw --k8s-token s3cr", "gost -F socks://ops:s3cr@proxy",
+        ])
+    func hiddenForward(command: String) {
+        var flags = ConnectionFlags()
+        flags.forward = command.split(separator: " ").map(String.init)
+        #expect(flags.printed == [["--forward", "FORWARD_COMMAND"]])
+    }
+
+    @Test("A forward that only names a key file is repeated")
+    func shownForward() {
+        let command = "ssh -N -p 22 -i bastion-key -o StrictHostKeyChecking=yes -L {local}:{host}:{port} ops@bastion"
+        var flags = ConnectionFlags()
+        flags.forward = command.split(separator: " ").map(String.init)
+        #expect(flags.printed == [["--forward", command]])
     }
 }

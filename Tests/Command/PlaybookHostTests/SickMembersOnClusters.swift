@@ -13,7 +13,7 @@ import Testing
 /// directly to the two other members. The seed chooses the member's role, the moments, and the order of the ways' targets.
 @Suite("Clients leave a sick member", .startsProcesses)
 struct SickMembersOnClusters {
-    enum Way: Int, CaseIterable { case haproxy, forward, endpoints, name }
+    enum Way: Int, CaseIterable { case haproxy, forward, endpoints, name, gateway }
     enum Fault: Int, CaseIterable { case cutOff, dropped, frozen, killed }
 
     private static let environment = ProcessEnvironment.current
@@ -23,6 +23,11 @@ struct SickMembersOnClusters {
 
     @Test("A watch, a lease, elections and a continuous backup go on", arguments: Repetitions.first(2, of: cases))
     func ways(way: Way, fault: Fault) async throws { try await Self.trial(way, fault) }
+
+    @Test(
+        "They also go on through HAProxy with the JSON gateway",
+        arguments: Repetitions.first(1, of: [Fault.frozen, .cutOff, .dropped, .killed]))
+    func gateway(fault: Fault) async throws { try await Self.trial(.gateway, fault) }
 
     /// Runs itself again in a mount namespace with its own /etc/hosts.
     @Test(
@@ -60,13 +65,18 @@ struct SickMembersOnClusters {
             let others = cluster.members.filter { $0 !== sick }.shuffled(using: &random)
             let network = try await Network(way, to: [sick] + others)
             defer { network.stop() }
+            let file = "{endpoints: \(network.flags.endpoints ?? []), wire-format: json-gateway}"
+            try writeFile(network.folder.file("cluster.yaml"), Array(file.utf8))
+            let flags = way == .gateway ? ["--cluster", "cluster.yaml"] : Array(network.flags.printed.joined())
             let follower = try await BuiltCommand.start(
-                ["follow", "--to", "place", "--state-dir", "state"] + network.flags.words, folder: network.folder.path)
+                ["follow", "--to", "place", "--state-dir", "state"] + flags, folder: network.folder.path)
             defer { follower.signal(SIGKILL) }
             try await eventually("a snapshot is stored") { (follower.output + follower.errors).contains(" stored, ") }
 
             let secrets = SecretStore(HostEnvironment(variables: environment), Redactor())
-            let written = try await withEtcdClient(network.flags.settings.configuration(secrets)) { client in
+            var configuration = try await network.flags.settings.configuration(secrets)
+            if way == .gateway { configuration.wireFormat = .jsonGateway }
+            let written = try await withEtcdClient(configuration) { client in
                 try await withEtcdClient(EtcdConfiguration(endpoints: others.map(\.clientURL))) { judge in
                     #expect(try await client.get(GetRequest(key: "a")).header.memberID == sick.id())
                     return try await work(client, judge, &random, "seed \(seed), \(way), \(fault)") {
@@ -192,7 +202,7 @@ private struct Network {
             let script = #"echo $PPID >>"$0.groups"; exec socat TCP-LISTEN:$1,bind=127.0.0.1,fork TCP:127.0.0.1:$2"#
             try writeFile(folder.file("forward"), Array(script.utf8))
             flags.forward = ["sh", folder.file("forward"), "{local}", "{port}"]
-        case .haproxy:
+        case .haproxy, .gateway:
             // Like a Kubernetes Service, it takes a sick member out and leaves its connections open.
             let head = "listen etcd\n bind 127.0.0.1:\(port)\n balance first\n option httpchk GET /health\n"
             try await serve(head + servers.map { "\($0) check inter 2s fall 2\n" }.joined(), on: port)

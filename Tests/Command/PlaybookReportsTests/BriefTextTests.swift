@@ -14,35 +14,25 @@ import Testing
         SampleRecords.run([SampleRecords.step(1, "delete", "delete", .notReached)], verdict: .refused, error: failure)
     }
 
-    @Test(
-        "A next command has the connection flags, and no password",
-        arguments: [
-            ("do put --endpoints=a:1 --user root:pw --yes", " --endpoints a:1 --user root"),
-            ("--context prod put --password pw", " --context prod"),
-            ("defrag --cluster --cacert a$b", " --cacert 'a$b'"), ("run x --cluster c.yaml", " --cluster c.yaml"),
-            ("do restart -- ssh --user pw", ""),
-        ])
-    func flags(typed: String, flags: String) {
+    @Test("A command that a help mentions gets its own line, with the connection flags")
+    func flags() {
+        var style = style()
+        style.invocation.connection = [["--endpoints", "a:1"], ["--cacert", "a$b"]]
         let failure = FailureRecord(kind: "failed", message: "m", help: "check it with etcd-playbook health")
-        let text = TextReport.render(refusal(failure), style: style(typed))
-        #expect(text.hasSuffix("\nnext: etcd-playbook health\(flags)\n"), "\(text)")
+        let text = TextReport.render(refusal(failure), style: style)
+        #expect(text.hasSuffix("\nnext: etcd-playbook health --endpoints a:1 --cacert 'a$b'\n"), "\(text)")
     }
 
     @Test(
         "A command that may have a secret is not repeated for its confirmation",
         arguments: [
             "do txn then=s3cr", "run a --set b=s3cr", "del a --user r:s3cr", "del a --password s3cr", "do x -- s3cr",
+            "del a --user=r:s3cr", "del a --forward s3cr",
         ])
     func notRepeated(typed: String) {
         let failure = FailureRecord(kind: "refused", message: "m", help: "add --confirm", next: .confirm)
         let text = TextReport.render(refusal(failure), style: style(typed))
         #expect(!text.contains("s3cr") && text.hasSuffix("help: add --confirm\n"), "\(text)")
-    }
-
-    @Test("A forward with a credential is not repeated")
-    func forward() {
-        #expect(Invocation(["--forward", "sshpass -p s3cr ssh"]).redacted(by: Redactor()).connection == nil)
-        #expect(Invocation(["--forward", "ssh -N ops@bastion"]).redacted(by: Redactor()).connection?.count == 1)
     }
 
     @Test("A remedy is redacted in text, and is no part of JSON")

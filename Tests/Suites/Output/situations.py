@@ -32,6 +32,9 @@ def everyday(terminal):
     terminal.scene("get-nothing", "do get key=/none", lines=1)
     terminal.scene("txn", "do txn 'then=[{put: {key: /t, value: a}}]'", lines=3)
     terminal.scene("snapshot", "snapshot save backup.db", lines=2)
+    terminal.scene("snapshot-exists", "snapshot save backup.db", 1)
+    terminal.write("mode.json", '{"/app/mode": "red"}')
+    terminal.scene("import-exists", "do import from=mode.json existing=fail", 1)
     terminal.scene("unconfirmed", "do delete prefix=/app/", 3)
     terminal.paste("/app/")
     terminal.expect(not terminal.get("/app/mode"), "the confirmed command has not deleted the keys", terminal.last)
@@ -43,6 +46,11 @@ def everyday(terminal):
     terminal.shell(f"etcd-playbook plan mode.yaml --out mode.plan {terminal.flags}")
     terminal.put("/mode", "red")
     terminal.scene("stale-plan", "run mode.plan", 3)
+    terminal.paste("1 change")
+
+    terminal.scene("one-step-playbook", "run mode.yaml", lines=2)
+    playbook(terminal, "mode", "{action: put, with: {key: /mode, value: blue}}")
+    terminal.scene("edited-playbook", "run mode.plan", 3)
     terminal.paste("1 change")
 
     playbook(
@@ -106,6 +114,8 @@ def quorum(terminal):
     terminal.scene("no-quorum-health", "health", 1, lines=18)
     terminal.paste("quorum", 1)
     terminal.scene("no-quorum-put", "do put key=/app/mode value=green", 69)
+    terminal.paste("quorum", 1)
+    terminal.scene("no-quorum-undelete", "undelete --prefix /app/ --command-timeout 2s", 1)
     terminal.paste("quorum", 1)
     terminal.members[0].kill()
     terminal.flags = "--endpoints " + ",".join(member.client for member in terminal.members)

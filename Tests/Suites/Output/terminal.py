@@ -16,7 +16,7 @@ EXPECTED = Path(__file__).resolve().parent / "expected"
 COLUMNS = 80
 PASSWORD = "Tq7wLx2mVb9s"
 # A line of progress is drawn without wrapping, and erased again.
-PROGRESS = re.compile(r"\r\x1b\[K[^\r\n]*\x1b\[\?7h|\r\x1b\[K")
+PROGRESS = re.compile(r"\r\x1b\[K[^\r\n]*(?:\x1b\[\?7h|(?=\r\x1b\[K))|\r\x1b\[K")
 # What depends on the version of etcd, or on a busy machine.
 INCIDENTAL = re.compile(r"^ *warning: (etcd 3\.\d+\.\d+:? |the disk of|the cluster is slow).*\n( {9}.*\n)*", re.M)
 COMMAND = re.compile(r"^(?:next|To resume): (etcd-playbook (?:.*\\\n)*.*)", re.M)
@@ -26,6 +26,8 @@ def words(text):
     # Sizes decide which columns of health fit, and timing decides whether the alert of a handshake arrives.
     text = re.sub(r"^(  (member|m\d) .*?)  (endpoint|http\S+2379|- ).*", r"\1", text, flags=re.M)
     text = re.sub(r"closed\s+the\s+TLS[^;]*;\s+it\s+may\s+require", "requires", text).replace("at most ", "")
+    # The server and the client notice a timeout at the same moment.
+    text = text.replace("context deadline exceeded", "the deadline passed")
     return re.sub(r"\b3\.\d\.\d+\b", "VERSION", shape(INCIDENTAL.sub("", text).replace("\\\n", "")))
 
 

@@ -1,3 +1,4 @@
+import PlaybookLanguage
 package import PlaybookRecord
 import SystemTools
 
@@ -8,15 +9,21 @@ package typealias ConnectionFlags = RunOrigin.Connection
 extension ConnectionFlags {
     /// The flags of a request, which also work from another directory.
     package init(_ request: SessionRequest) {
+        self.init(request.flags.mappingPaths(absolutePath))
+        clusterFile = request.clusterFile.map(absolutePath)
+        (context, contextIsFixed) = (request.context?.name, request.context?.isFixed)
+    }
+
+    /// The flags that give these settings.
+    package init(_ flags: ConnectionSettings) {
         self.init()
-        let flags = request.flags.mappingPaths(absolutePath)
         (endpoints, statefulSet, forward) = (flags.endpoints, flags.statefulSet?.description, flags.forward)
         (discoverySRV, discoverySRVName) = (flags.discovery?.domain, flags.discovery?.name)
         (certFile, keyFile) = (flags.certificate?.certFile, flags.certificate?.keyFile)
         (trustedCAFile, serverName) = (flags.trustedCAFile, flags.serverName)
         insecureSkipTLSVerify = flags.insecureSkipTLSVerify
-        clusterFile = request.clusterFile.map(absolutePath)
-        (context, contextIsFixed) = (request.context?.name, request.context?.isFixed)
+        commandTimeout = flags.requestTimeout.map { "\(PlaybookDuration($0))" }
+        dialTimeout = flags.dialTimeout.map { "\(PlaybookDuration($0))" }
         // The text after a colon may be a password.
         if case .user(let name, _)? = flags.login, !name.contains(":") { user = name }
     }
@@ -30,19 +37,25 @@ extension ConnectionFlags {
         if certFile != nil || keyFile != nil { settings.certificate = .init(certFile: certFile, keyFile: keyFile) }
         (settings.trustedCAFile, settings.serverName) = (trustedCAFile, serverName)
         settings.insecureSkipTLSVerify = insecureSkipTLSVerify
+        settings.requestTimeout = commandTimeout.flatMap { try? PlaybookDuration.parse(text: $0) }?.duration
+        settings.dialTimeout = dialTimeout.flatMap { try? PlaybookDuration.parse(text: $0) }?.duration
         return settings
     }
 
-    /// The flags for a command line.
-    package var words: [String] {
+    /// The flags for a printed command, each with its value. A forward that may hold a credential is a placeholder.
+    package var printed: [[String]] {
+        var forward = forward?.joined(separator: " ")
+        let credential =
+            #/(?:token|pass(?:word|wd|phrase)?|secret|auth)[ =:]|(?:^| )-\S*key |key[=:]| -u \S+:|://[^ /]*@/#
+        if forward?.lowercased().contains(credential) == true { forward = "FORWARD_COMMAND" }
         let list = endpoints?.map { $0.contains(",") ? "\"\($0)\"" : $0 }.joined(separator: ",")
         let options: KeyValuePairs<String, String?> = [
             "endpoints": list, "discovery-srv": discoverySRV, "discovery-srv-name": discoverySRVName,
             "cluster": clusterFile, "context": context, "cacert": trustedCAFile, "cert": certFile, "key": keyFile,
             "user": user, "server-name": serverName, "statefulset": statefulSet,
-            "forward": forward?.joined(separator: " "),
+            "forward": forward, "command-timeout": commandTimeout, "dial-timeout": dialTimeout,
         ]
-        return options.flatMap { name, value in value.map { ["--\(name)", $0] } ?? [] }
-            + (insecureSkipTLSVerify == true ? ["--insecure-skip-tls-verify"] : [])
+        return options.compactMap { name, value in value.map { ["--\(name)", $0] } }
+            + (insecureSkipTLSVerify == true ? [["--insecure-skip-tls-verify"]] : [])
     }
 }

@@ -383,13 +383,21 @@ extension RunHistory {
 }
 
 extension SavedPlan {
+    /// The command that replaces it. Inputs can be secrets, so there is none if it would have to repeat them.
+    package var replanning: Remedy? {
+        guard inputs == GivenInputs() else { return nil }
+        return Remedy(
+            help: "make a new plan, review it, and then run new.plan",
+            command: ["plan", plan.playbook.path, "--out", "new.plan"])
+    }
+
     /// Rejects a saved plan that has expired or was made for another playbook.
     fileprivate func expectUsable(_ playbook: PlaybookIdentity, at now: Timestamp) throws(SessionFailure) {
         guard now < expires else {
-            throw .stale("it was made at \(plan.run.started) and expired at \(expires)")
+            throw .stale("it was made at \(plan.run.started) and expired at \(expires)", self)
         }
         guard playbook.digest == plan.playbook.digest else {
-            throw .stale("the playbook \(playbook.path) has changed since it was made")
+            throw .stale("the playbook \(playbook.path) has changed since it was made", self)
         }
     }
 }
@@ -407,8 +415,12 @@ private let planWithoutDigests =
     """
 
 extension SessionFailure {
-    fileprivate static func stale(_ reason: String) -> SessionFailure {
-        SessionFailure(.refused, "the saved plan is out of date: \(reason)", help: "make a new plan with plan --out")
+    fileprivate static func stale(_ reason: String, _ saved: SavedPlan) -> SessionFailure {
+        var stale = SessionFailure(
+            .refused, "the saved plan is out of date: \(reason)", help: "make a new plan with plan --out")
+        stale.failure.remedy = saved.replanning
+        stale.failure.remedy?.meaning = "Nothing was changed."
+        return stale
     }
 
     static func invalid(_ findings: [Diagnostic], _ sources: [SourceText]) -> SessionFailure {

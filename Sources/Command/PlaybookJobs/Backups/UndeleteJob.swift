@@ -18,7 +18,7 @@ package struct UndeleteJob: Sendable {
     package var since: Since?
     package var incident: IncidentName?
     /// The flags with which another command reaches the same cluster.
-    package var connection: [String] = []
+    private let connection: [String]
     /// The revision of the cluster's own history, if no backup is named.
     package var revision: Int64?
     /// The file with the secret key for encrypted backups.
@@ -34,6 +34,7 @@ package struct UndeleteJob: Sendable {
     package init(keys: [String], prefix: String?, _ output: CommandOutput) {
         selection = keys.isEmpty ? KeySelection(prefix: prefix ?? "") : KeySelection(keys: keys)
         (namesKeys, name, self.output) = (!keys.isEmpty, prefix ?? keys.joined(separator: " "), output)
+        connection = Array((output.invocation.connection ?? []).joined())
     }
 
     /// Does the work, and returns the exit code.
@@ -70,7 +71,10 @@ package struct UndeleteJob: Sendable {
             try UndeletePlaybook(chosen, of: found, self).text, name: "undelete", in: try state.folder(output))
         var request = request(file.path)
         if !isListed { request.warnings = found.doubts }
-        if output.format != .text { request.warnings += remainder(of: found, after: chosen) }
+        // Reports have these lines as warnings. Text ends with them instead.
+        var output = output
+        output.closingLines = remainder(of: found, after: chosen)
+        request.warnings += output.closingLines
         if case .keys(let keys) = selection {
             let known = Set(found.entries.map(\.loss.key))
             request.warnings += keys.filter { !known.contains($0) }.map {

@@ -25,6 +25,8 @@ package struct CommandOutput: Sendable {
     package var isVerbose = false
     /// The files that get the result of a command that only reads, and the files that these must not replace.
     package var reports: (targets: [ReportTarget], kept: [String]) = ([], [])
+    /// The warnings of a run that its text leaves out, because the command says them last.
+    var closingLines: [String] = []
     private let result = Written()
 
     /// What all copies share, such as whether standard output has something already.
@@ -120,6 +122,7 @@ package struct CommandOutput: Sendable {
     func forText(_ record: RunRecord) -> RunRecord {
         var record = origin?.worded(record) ?? record
         if origin != nil || KeptPlaybook.isKept(record.playbook.path) { record.playbook.path = "" }
+        record.warnings.removeAll(where: closingLines.contains)
         return record
     }
 

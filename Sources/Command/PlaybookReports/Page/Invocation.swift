@@ -4,52 +4,31 @@ package import PlaybookRecord
 package struct Invocation: Sendable, Hashable {
     /// The flags that reach the cluster, each with its value; nil if no command can be offered for it.
     package var connection: [[String]]? = []
-    /// All arguments; nil if one of them may be a secret, or cannot be used twice.
-    private(set) var repeatable: [String]?
+    private var arguments: [String]
     /// Whether a step was typed on the command line, and not written in a playbook.
     package var isSingleStep = false
     /// The names of the playbook's inputs.
     package var inputs: [String] = []
 
-    package init(_ arguments: [String] = []) {
-        var isSafe = !arguments.isEmpty && !arguments.contains(where: ["--", "put", "passwd", "add"].contains)
-        var rest = arguments.prefix { $0 != "--" }
-        while let word = rest.popFirst() {
-            let name = String(word.prefix { $0 != "=" })
-            let attached = name == word ? nil : String(word.dropFirst(name.count + 1))
-            if word == "--insecure-skip-tls-verify" { connection?.append([word]) }
-            // After these commands of etcdctl, it is a switch.
-            if name == "--cluster", arguments.contains(where: ["defrag", "endpoint", "member"].contains),
-                (attached ?? rest.first)?.contains(where: "./".contains) != true
-                    || attached == nil && rest.first?.first == "-"
-            {
-                continue
-            }
-            guard Self.flags.contains(name), let value = attached ?? rest.popFirst() else {
-                let isOpaque = ["-", "--set", "--password"].contains(name) || word.contains("://")
-                if isOpaque || attached != nil && !Self.selectors.contains(name) { isSafe = false }
-                continue
-            }
-            let shown = name == "--user" ? String(value.prefix { $0 != ":" }) : value
-            if shown != value { isSafe = false }
-            connection?.append([name, shown])
+    package init(_ arguments: [String] = []) { self.arguments = arguments }
+
+    /// All arguments; nil if one of them may be a secret, or cannot be used twice.
+    var repeatable: [String]? {
+        let known = Set((connection ?? []).joined())
+        let isSafe = zip([""] + arguments, arguments).allSatisfy { flag, word in
+            let parts = word.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
+            if known.contains(word) || parts.allSatisfy(known.contains) { return true }
+            return !["--user", "--forward"].contains(flag) && !Self.opaque.contains(parts[0]) && !word.contains("://")
+                && (parts.count == 1 || Self.selectors.contains(parts[0]))
         }
-        repeatable = isSafe ? arguments : nil
+        return isSafe && !arguments.isEmpty ? arguments : nil
     }
 
     /// The same without known secrets, which are not recognised once they are quoted for a shell.
     package func redacted(by redactor: Redactor) -> Invocation {
         var clean = self
         clean.connection = connection?.map { $0.map { redactor.redact($0) } }
-        if repeatable?.contains(where: { redactor.redact($0) != $0 }) == true { clean.repeatable = nil }
-        // The redactor does not know the credentials of a forwarding command.
-        for flag in connection ?? [] where flag.first == "--forward" {
-            let line = flag.joined(separator: " ").lowercased()
-            if line.contains(#/(?:token|pass|password|secret|auth|_key)[ =:]|://[^ /]*@/#) {
-                clean.connection = nil
-                clean.repeatable = nil
-            }
-        }
+        if arguments.contains(where: { redactor.redact($0) != $0 }) { clean.arguments = [] }
         return clean
     }
 
@@ -73,17 +52,21 @@ package struct Invocation: Sendable, Hashable {
         return own + added + rest
     }
 
-    /// How to turn a boolean argument on.
-    func setting(_ argument: String) -> String {
-        if isSingleStep { return "add \(argument)=true" }
-        let input = argument.replacing("-", with: "_")
-        return inputs.contains(input) ? "add --set \(input)=true" : "set \(argument): true in the step"
+    /// Its price, and how to set its arguments.
+    func offer(_ override: Remedy.Override) -> String { "to \(override.price), \(setting(override))" }
+
+    private func setting(_ override: Remedy.Override) -> String {
+        let pairs = override.arguments.sorted { $0.key < $1.key }
+        // An argument that is not a switch may be on the command line already.
+        let verb = pairs.allSatisfy { $0.value == "true" } ? "add " : "set "
+        if isSingleStep { return verb + CommandWords.line(pairs.map { "\($0)=\($1)" }) }
+        let named = pairs.map { (input: $0.replacing("-", with: "_"), value: $1) }
+        guard named.allSatisfy({ inputs.contains($0.input) }) else { return "set \(override.yaml) in the step" }
+        return "add " + CommandWords.line(named.flatMap { ["--set", "\($0)=\($1)"] })
     }
 
-    private static let flags: Set = [
-        "--endpoints", "--statefulset", "--forward", "--discovery-srv", "--discovery-srv-name", "--cluster",
-        "--context", "--cacert", "--cert", "--key", "--user", "--server-name",
-    ]
+    /// The words that are followed by a value, a password or a command, or that stand for standard input.
+    private static let opaque: Set = ["--", "-", "--set", "--password", "put", "passwd", "add"]
     /// The arguments whose values every plan shows.
     private static let selectors: Set = ["key", "prefix", "all-keys", "member", "revision", "keep-revisions"]
 }

@@ -30,15 +30,17 @@ extension Page {
     /// The most urgent thing to do, and the beginnings of the warnings that would say it again.
     private static func advice(_ record: HealthRecord) -> (Remedy, repeated: [String])? {
         let down = record.members.byName.filter { !$0.isLearner && !$0.isHealthy && !$0.worksOutOfReach }
-        let lost = "the cluster has no quorum"
-        if record.alarms.contains(where: { $0.hasPrefix("CORRUPT") }) { return (.corrupt, []) }
-        if record.warnings.contains(where: { $0.hasPrefix(lost) }) {
-            return (.noQuorum(missing: down.filter { $0.isReachable == false }.map(\.shownName)), [lost])
+        // An alarm can outlast its member, so only this list has them all. Each entry begins with the name.
+        let alarms = record.alarms.map { $0.prefix { $0 != " " } }
+        if alarms.contains("CORRUPT") { return (.corrupt, []) }
+        if record.quorumLost == true {
+            let missing = down.filter { $0.isReachable == false }.map(\.shownName)
+            return (.noQuorum(missing: missing), ["the cluster has no quorum"])
         }
         // No member serves this host, which does not show that the others are down.
         if !record.healthy, !record.members.contains(where: \.isHealthy) { return (Remedy(command: ["diagnose"]), []) }
         if !record.healthy, !down.isEmpty { return (.repair(down.map(\.shownName)), []) }
-        if record.alarms.contains(where: { $0.hasPrefix("NOSPACE") }) {
+        if alarms.contains("NOSPACE") {
             return (.noSpace, ["the cluster rejects writes", "the database of "])
         }
         guard let learner = record.members.byName.first(where: \.isLearner) else {

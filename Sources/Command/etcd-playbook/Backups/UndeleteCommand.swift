@@ -28,7 +28,7 @@ struct UndeleteCommand: AsyncParsableCommand {
             or --at, or pass a snapshot file. etcd does not record times, so --at needs --from. With --since, the \
             command includes all deletions since then. If you specify a key, it gets the last value that it lost. \
             Released locks and keys with an expired lease are restored only if you specify them. The last lines \
-            count the keys that are still deleted or overwritten.
+            count the selected keys that are still deleted or overwritten.
 
             Exit codes: the same as for run, and 1 if a key that you specified was not restored. Listing keys exits \
             with 0.
@@ -123,6 +123,12 @@ struct UndeleteCommand: AsyncParsableCommand {
 
     @concurrent func run() async throws {
         let output = CommandOutput(options.output, quiet: options.quiet, origin: PlaybookOrigin(name: "undelete"))
+        defer {
+            let typed = EtcdPlaybookCommand.typedArguments.count { $0 == "--prefix" || $0.hasPrefix("--prefix=") }
+            if typed > 1 {
+                output.warn("only the last --prefix was examined; run undelete again for each of the others")
+            }
+        }
         let code: Int32
         do throws(SessionFailure) {
             let (flags, reader) = (connection.settings(output), try backups.decryption.reader(output))
@@ -131,7 +137,7 @@ struct UndeleteCommand: AsyncParsableCommand {
                 from.map { BackupSource($0, at: backups.moment, reader) }, backups.decryption.keyFile
             )
             (job.since, job.overwrites, job.keepsLeases) = (since, overwrite, leases)
-            (job.incident, job.connection) = (incident, connection.words)
+            job.incident = incident
             if from == nil { job.revision = backups.revision }
             (job.isConfirmed, job.onlyPlans, job.limit) = (yes, dryRun, limit)
             let context = try connection.oneContext(output.environment, readsOnly: !yes)

@@ -7,6 +7,7 @@ import PlaybookHost
 import PlaybookJobs
 import PlaybookLanguage
 import PlaybookRecord
+import PlaybookReports
 
 /// The connection flags, which are the same for every command, and the same as etcdctl's where it has them.
 struct ConnectionOptions: ParsableArguments {
@@ -79,18 +80,16 @@ struct ConnectionOptions: ParsableArguments {
     @Option(help: .rare("The timeout for connecting.", valueName: "duration"), transform: durationOption)
     var dialTimeout: PlaybookDuration?
 
-    /// These flags again, without a password.
-    var words: [String] { typed.words }
-
     private var typed: ConnectionFlags {
         var flags = ConnectionFlags()
         (flags.endpoints, flags.statefulSet) = (endpoints.map(ConnectionSettings.list), statefulset)
         flags.forward = forward?.split(whereSeparator: \.isWhitespace).map(String.init)
         (flags.discoverySRV, flags.discoverySRVName) = (discoverySrv, discoverySrvName)
-        (flags.clusterFile, flags.context) = (cluster, context)
+        (flags.clusterFile, flags.context) = (cluster, singleContext ?? context)
         (flags.trustedCAFile, flags.certFile, flags.keyFile, flags.serverName) = (cacert, cert, key, serverName)
         flags.user = user.map { String($0.prefix { $0 != ":" }) }
         flags.insecureSkipTLSVerify = insecureSkipTlsVerify ? true : nil
+        (flags.commandTimeout, flags.dialTimeout) = (commandTimeout?.description, dialTimeout?.description)
         return flags
     }
 
@@ -134,8 +133,9 @@ struct ConnectionOptions: ParsableArguments {
         return ConnectionSettings.certificate(certFile: cert, keyFile: key, environment)
     }
 
-    /// The settings from the flags; may ask for a password.
+    /// The settings from the flags; may ask for a password. The commands that `output` prints get these flags, too.
     func settings(_ output: CommandOutput) -> ConnectionSettings {
+        output.invocation.connection = typed.printed
         var settings = settings(output.environment)
         if let user { settings.login = login(user, output) }
         return settings
@@ -145,7 +145,6 @@ struct ConnectionOptions: ParsableArguments {
     private func settings(_ environment: HostEnvironment) -> ConnectionSettings {
         var settings = typed.settings
         (settings.discovery, settings.certificate) = (discovery(environment), certificate(environment))
-        (settings.requestTimeout, settings.dialTimeout) = (commandTimeout?.duration, dialTimeout?.duration)
         return settings
     }
 

@@ -121,6 +121,9 @@ package struct RunOrigin: Sendable, Codable {
         package var keyFile: String?
         package var serverName: String?
         package var insecureSkipTLSVerify: Bool?
+        /// As they are typed, such as `5s`.
+        package var commandTimeout: String?
+        package var dialTimeout: String?
         /// Only the name; the password is requested again.
         package var user: String?
         /// The variables of etcdctl that said where the cluster is, and which certificates to use; nil if there were none.

@@ -110,7 +110,9 @@ struct PairWriter: Sendable {
 
     func predict(_ seen: Observation) throws(StepFailure) -> Prediction<WrittenKeys> {
         let summary = seen.summary
-        if existing == .fail, let key = summary.firstReplaced { throw .exists(KeyText(key), summary.replaced) }
+        if existing == .fail, let key = summary.firstReplaced {
+            throw .exists("\(KeyText(key)) already exists with a different value", summary.replaced)
+        }
         var outputs = WrittenKeys()
         outputs.changed = summary.count > 0
         outputs.written = Int64(summary.count)
@@ -287,10 +289,14 @@ extension PairWriter.Observation {
 }
 
 extension StepFailure {
-    fileprivate static func exists(_ key: KeyText, _ count: Int) -> StepFailure {
+    static func exists(_ problem: String, _ count: Int) -> StepFailure {
         let others = count == 1 ? "" : ", and \(KeyWords.count(Int64(count - 1))) more"
         return StepFailure(
-            .failed, "\(key) already exists with a different value\(others)",
-            help: "to skip such keys, set existing: keep; to replace them, set existing: overwrite")
+            .failed, problem + others,
+            help: "to skip such keys, set existing: keep; to replace them, set existing: overwrite"
+        ).explained(
+            by: Remedy(
+                help: "to skip such keys, set existing: keep",
+                override: .init(["existing": "overwrite"], to: "replace them, and lose their present values")))
     }
 }

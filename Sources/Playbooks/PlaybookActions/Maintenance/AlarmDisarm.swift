@@ -133,8 +133,7 @@ struct AlarmDisarm: Action {
             guard quota > 0, !seen.mayShrink else { continue }
             let share = Percent(Double(status.dbSize) / Double(quota) * 100)
             guard share < below else {
-                let advice = SpaceAdvice(view: seen.view, keyBytes: seen.keyBytes, below: below)
-                throw Self.tooFull(member, share, below, advice.text(for: member))
+                throw Self.tooFull(member, share, SpaceAdvice(view: seen.view, keyBytes: seen.keyBytes, below: below))
             }
         }
         return notes
@@ -161,10 +160,8 @@ struct AlarmDisarm: Action {
             help: "make /metrics available at the client URL, or set quota:", restsOn: [.members])
     }
 
-    private static func tooFull(
-        _ member: MemberView, _ share: Percent, _ below: Percent, _ advice: String
-    ) -> StepFailure {
-        let isReclaimable = ["defragment it", "then defragment"].contains(where: advice.hasSuffix)
+    private static func tooFull(_ member: MemberView, _ share: Percent, _ space: SpaceAdvice) -> StepFailure {
+        let ((advice, isReclaimable), below) = (space.advice(for: member), space.below)
         var remedy = isReclaimable ? Remedy.noSpace : Remedy(help: advice, command: ["usage"])
         remedy.meaning = "etcd would soon raise the alarm again, so reclaim space first."
         return StepFailure(

@@ -135,7 +135,13 @@ struct Snapshot: Action {
                 // The size of a compressed file is not known.
                 room: format.compress ? nil : await places.room(for: address), saved: saved,
                 notes: view.notes(revision: source.status?.revision ?? 0), places: places)
-        } catch { throw StepFailure(error) }
+        } catch {
+            guard !error.isTemporary, !replaces(cluster), (try? await places.facts(of: address)) != nil else {
+                throw StepFailure(error)
+            }
+            throw StepFailure(error).explained(
+                by: Remedy(help: "choose another name", override: .init("overwrite", to: "replace that file")))
+        }
     }
 
     /// Nothing about old backups prevents the new one.

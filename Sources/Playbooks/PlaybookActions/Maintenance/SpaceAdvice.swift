@@ -13,22 +13,26 @@ struct SpaceAdvice {
     /// The share of its quota that the database must be below.
     let below: Percent
 
-    func text(for member: MemberView) -> String {
-        guard let status = member.status, let quota = status.dbQuota, quota > 0 else { return Self.anything }
+    /// With whether a compaction and a defragmentation are enough.
+    func advice(for member: MemberView) -> (text: String, isReclaimable: Bool) {
+        guard let status = member.status, let quota = status.dbQuota, quota > 0 else { return (Self.anything, false) }
         let data = view.dataBytes ?? status.dbSizeInUse
         if Percent(Double(data) / Double(quota) * 100) < below {
-            return member.isLearner
-                ? "etcd does not defragment learners: promote \(member.reference), or remove it and add it again; the playbook "
-                    + "of \"etcd-playbook init space-recovery\" removes learners with --set remove_learners=true"
-                : "its data uses \(ByteSize(data)): defragment it"
+            guard member.isLearner else { return ("its data uses \(ByteSize(data)): defragment it", true) }
+            return (
+                "etcd does not defragment learners: promote \(member.reference), or remove it and add it again; the playbook "
+                    + "of \"etcd-playbook init space-recovery\" removes learners with --set remove_learners=true", false
+            )
         }
         if let larger = view.members.compactMap(\.status?.dbQuota).max(), larger > quota {
-            return "other members have a quota of \(ByteSize(larger)): start \(member.reference) with the same "
-                + "--quota-backend-bytes"
+            let cure = "start \(member.reference) with the same --quota-backend-bytes"
+            return ("other members have a quota of \(ByteSize(larger)): \(cure)", false)
         }
-        guard let keyBytes else { return Self.anything }
+        guard let keyBytes else { return (Self.anything, false) }
         // The size of the keys is an estimate, so a small rest is not taken for old revisions.
-        return Double(keyBytes) < below.fraction * Double(quota) && data - keyBytes > data / 4
+        let isHistory = Double(keyBytes) < below.fraction * Double(quota) && data - keyBytes > data / 4
+        let text =
+            isHistory
             ? """
             old revisions use about \(ByteSize(data - keyBytes)) of \(ByteSize(data)): compact with a smaller \
             keep-revisions, or with below: \(below), which chooses the number of revisions automatically; then \
@@ -38,6 +42,7 @@ struct SpaceAdvice {
             the current keys use that space: delete keys that are not needed, then compact and defragment. \
             Alternatively, start the members with a larger --quota-backend-bytes
             """
+        return (text, isHistory)
     }
 
     private static let anything =

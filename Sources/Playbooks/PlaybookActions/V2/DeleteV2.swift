@@ -198,7 +198,13 @@ extension StepFailure {
                 if the v2 value is correct, run migrate-v2 with existing: overwrite. If the v3 value is correct, \
                 set even-if-different: true
                 """
-                : "run migrate-v2 first")
+                : "run migrate-v2 first"
+        ).explained(
+            by: !isConflict
+                ? nil
+                : Remedy(
+                    help: "if the v2 value is correct, run migrate-v2 with existing: overwrite",
+                    override: .init("even-if-different", to: "lose the v2 value")))
     }
 }
 

@@ -107,7 +107,9 @@ struct MigrateV2: Action {
 
     func predict(_ seen: Observation) throws(StepFailure) -> Prediction<Outputs> {
         let conflicts = seen.pairs.filter { $0.step == .conflict }
-        if existing == .fail, let first = conflicts.first { throw .exists(first.path, conflicts.count) }
+        if existing == .fail, let first = conflicts.first {
+            throw .exists("the v3 key \(first.path) exists with another value", conflicts.count)
+        }
         let writes = seen.pairs.count { $0.step == .write } + (existing == .overwrite ? conflicts.count : 0)
         let removals = prune ? seen.pairs.count { $0.step == .remove } : 0
         if removals > 0, seen.contents.keys.isEmpty { throw .emptySource(removals) }
@@ -148,7 +150,9 @@ struct MigrateV2: Action {
     private func contents(_ seen: Observation, where isMeant: (MigrationStep) -> Bool) -> Effect.Contents {
         var (keys, newest) = (seen.keys, Int64(0))
         for pair in seen.pairs where isMeant(pair.step) {
-            keys.add(Array(pair.path.utf8), value: pair.key?.value, found: pair.found, expires: pair.key?.end != nil)
+            let end = pair.key?.end.map { Timestamp.now().adding(ContinuousClock.now.duration(to: $0)) }
+            keys.add(
+                Array(pair.path.utf8), value: pair.key?.value, found: pair.found, expiry: end.map { .time(at: $0) })
             newest = max(newest, pair.found?.modRevision ?? 0)
         }
         return Effect.Contents(oldRevision: newest, keys: keys, counts: [Int64(keys.count)])
@@ -242,13 +246,6 @@ extension StepFailure {
         StepFailure(
             .failed, "v2 has no keys here, and prune: true would delete \(KeyWords.count(Int64(copies))) in v3",
             help: "if the v2 keys were deleted after the migration, remove this step or set prune: false")
-    }
-
-    fileprivate static func exists(_ path: String, _ count: Int) -> StepFailure {
-        let others = count == 1 ? "" : ", and \(KeyWords.count(Int64(count - 1))) more"
-        return StepFailure(
-            .failed, "the v3 key \(path) exists with another value\(others)",
-            help: "to skip such keys, set existing: keep; to replace them, set existing: overwrite")
     }
 }
 

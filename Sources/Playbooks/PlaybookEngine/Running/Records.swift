@@ -117,6 +117,7 @@ extension HealthRecord {
             warnings.append("\(count) cannot be reached from here; the cluster serves reads and writes")
         }
         if !view.hasQuorum { warnings.append(view.helpWithoutQuorum) }
+        if view.hasLostQuorum { quorumLost = true }
         warnings += view.warnings()
         for member in view.members {
             guard let disk = member.diskSinceStart, disk.syncs >= 20, 2 * disk.slow >= disk.syncs else { continue }

@@ -194,6 +194,8 @@ extension EtcdError {
                 meaning: method == "get" ? "Steps that write keys need to read them, too." : nil,
                 help: advice.map { $0 + ". To list the permissions, log in as root" },
                 command: ["do", "auth-list", "--user", "root"])
+        case .deadlineExceeded:
+            Remedy(help: "check whether a majority of the members is running and reachable", command: ["health"])
         case .noSpace: Remedy(cause: message, help: Remedy.noSpace.help, command: Remedy.noSpace.command)
         default: nil
         }

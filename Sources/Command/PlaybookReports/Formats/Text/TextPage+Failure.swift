@@ -35,8 +35,7 @@ extension TextPage {
             line(margin + style.paint("next: ", .quoted) + rows.joined(separator: " \\\n      " + margin))
         }
         guard let override = remedy.override else { return }
-        let words = "to \(override.price), \(style.invocation.setting(override.argument))"
-        prose(words, head: "override: ", tone: .doubtful, indent: indent)
+        prose(style.invocation.offer(override), head: "override: ", tone: .doubtful, indent: indent)
     }
 
     /// Records name the guard that has spoken, which only `--verbose` shows.

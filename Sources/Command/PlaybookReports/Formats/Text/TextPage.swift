@@ -95,7 +95,7 @@ extension Page {
 
 extension TextPage {
     private mutating func addShellLine(_ text: String) {
-        let starts = ["etcd-playbook do ", "etcd-playbook run ", "sudo -E etcd-playbook "]
+        let starts = ["etcd-playbook do ", "etcd-playbook run "]
         let connects = starts.contains { text.hasPrefix($0) }
         line("    " + VisibleText.line(connects ? style.invocation.completing(text) : text))
     }
@@ -137,10 +137,8 @@ extension TextPage {
         case .report(let record):
             // It is the report of one cluster among several.
             var style = style
-            (style.isBrief, style.invocation) = (
-                false, Invocation(record.cluster?.context.map { ["--context", $0] } ?? [])
-            )
-            if record.cluster?.context == nil { style.invocation.connection = nil }
+            (style.isBrief, style.invocation) = (false, Invocation())
+            style.invocation.connection = record.cluster?.context.map { [["--context", $0]] }
             add(TextReport.render(record, style: style))
         }
     }

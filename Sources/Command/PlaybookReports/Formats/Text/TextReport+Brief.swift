@@ -6,24 +6,28 @@ extension TextReport {
     package static func remarks(on record: RunRecord, style: ReportStyle, after plan: RunRecord?) -> String {
         let style = style.knowing(MemberNames(record))
         var report = TextReport(record: record, style: style, page: TextPage(style), plan: plan)
-        guard style.isBrief, report.isSingleSuccess else { return "" }
-        report.addWarnings()
+        if style.isBrief, report.isSingleSuccess { report.addRemarks() }
+        return report.page.text
+    }
+
+    private mutating func addRemarks() {
+        addWarnings()
         // The record has the cluster before the step, which may have been the repair.
         let mayRepair = record.steps.contains { $0.changed && !["put", "delete", "txn"].contains($0.action) }
         if plan == nil, !mayRepair, let cluster = record.cluster {
             for problem in cluster.members.filter({ !$0.worksOutOfReach }).problems {
-                report.page.prose(problem.label + problem.text, head: "warning: ", tone: .doubtfulHead)
+                page.prose(problem.label + problem.text, head: "warning: ", tone: .doubtfulHead)
             }
-            for alarm in HumanValue.merged(cluster.alarms) { report.page.prose(alarm, head: "alarm: ", tone: .badHead) }
+            for alarm in HumanValue.merged(cluster.alarms) { page.prose(alarm, head: "alarm: ", tone: .badHead) }
         }
         if case .list(let values)? = record.steps[0].output("values"), case .hidden? = values.first {
-            report.page.prose("to see the values, add show-values=true", head: "note: ", tone: .faint)
+            page.prose(style.invocation.offer(.init("show-values", to: "see the values")), head: "note: ", tone: .faint)
         }
-        return report.page.text
     }
 
     private var isSingleSuccess: Bool {
-        style.invocation.isSingleStep && record.kind == .run && record.verdict == .done && record.steps.count == 1
+        record.kind == .run && record.verdict == .done && record.steps.count == 1
+            && (style.invocation.isSingleStep || record.rehearsal == nil && record.steps[0].status == .succeeded)
     }
 
     /// Shows a failure, or the result of a single step. Returns false if the record needs the frame of a report.
@@ -31,7 +35,9 @@ extension TextReport {
         let isAlone = style.invocation.isSingleStep && record.steps.count == 1
         let isPlanned = record.kind == .plan && !isAlone && record.steps.contains { $0.status != .notReached }
         guard isSingleSuccess || record.error != nil && !isPlanned && record.rehearsal == nil else { return false }
-        if isAlone { indent = 0 }
+        if isAlone || isSingleSuccess { indent = 0 }
+        // A scheduled playbook has nothing on standard error unless it fails.
+        if isSingleSuccess, !isAlone { addRemarks() }
         if let failure {
             if failure.next == .confirm {
                 page.prose(record.cluster.map { "Cluster " + $0.shortWords } ?? record.absentCluster)
