@@ -30,9 +30,10 @@ cp scripts/demo.yaml "$folder"
 )
 cat <<END
 
-The temporary cluster is gone. The playbook is $folder/demo.yaml, and the report of its run
-is $folder/report.html.
+The temporary cluster is gone. The playbook and the report of its run are here:
+  $folder/demo.yaml
+  $folder/report.html
 
-Next, install the command, and write your own playbook with docs/getting-started.md:
+To write your own playbook, follow docs/getting-started.md. First install:
   sudo make install
 END
