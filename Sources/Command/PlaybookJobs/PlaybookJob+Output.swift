@@ -98,8 +98,10 @@ extension PlaybookJob {
             for line in outcome.next?.lines ?? [] { output.console.say(line) }
             if let offer { output.console.show(MessageText.offer(offer, style: output.messageStyle)) }
             if let saves = outcome.saves {
-                try await saves.file.save(
-                    record, saves.inputs, saves.playbook, of: saves.plan, through: ConnectionFlags(request), output)
+                var flags = ConnectionFlags(request)
+                // A playbook's own cluster wins over the default context, but conflicts with the flag.
+                if flags.contextIsFixed != true { flags.context = nil }
+                try await saves.file.save(record, saves.inputs, saves.playbook, of: saves.plan, through: flags, output)
             }
             if let missing = unshown ?? missingEvents { throw missing }
             if let place = dropped.first, outcome.failure == nil { throw .replacesStepFile(place) }

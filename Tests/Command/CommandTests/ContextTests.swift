@@ -70,6 +70,8 @@ extension Command {
             try folder.playbook("own", cluster: "cluster: {endpoints: [\"\(endpoints)\"]}\n", Steps.status)
             (try await run("context", "use", "new")).expect(0)
             (try await run("plan", "own.yaml")).expect(0, version(.lane))
+            let saved = try await run("plan", "own.yaml", "--out", "own.plan")
+            #expect(saved.errors.contains("etcd-playbook run own.plan\n"), "\(saved)")
             (try await run("plan", "own.yaml", "--context", "new")).expect(
                 65, "--context new specifies another cluster")
         }

@@ -30,7 +30,8 @@ import Testing
         arguments: [
             "sshpass -p s3cr ssh", "tunnel --api-key s3cr", "tunnel --passphrase s3cr", "curl -u ops:s3cr",
             "kubectl --token=s3cr", "env AWS_SECRET_ACCESS_KEY=s3cr aws", "fw --auth_token s3cr", "fw --api_key s3cr",
-            "fw --k8s-token s3cr", "gost -F socks://ops:s3cr@proxy",
+            "fw --k8s-token s3cr", "gost -F socks://ops:s3cr@proxy", "fw -p 1s3cr", "fw -H Bearer s3cr",
+            "fw --session s3cr",
         ])
     func hiddenForward(command: String) {
         var flags = ConnectionFlags()

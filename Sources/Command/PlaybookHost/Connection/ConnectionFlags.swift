@@ -46,7 +46,10 @@ extension ConnectionFlags {
     package var printed: [[String]] {
         var forward = forward?.joined(separator: " ")
         let credential =
-            #/(?:token|pass(?:word|wd|phrase)?|secret|auth)[ =:]|(?:^| )-\S*key |key[=:]| -u \S+:|://[^ /]*@/#
+            #/
+            (?:token|pass(?:word|wd|phrase)?|secret|auth|bearer|--session)[\ =:] | (?:^|\ )-\S*key\  | key[=:]
+            | \ -u\ \S+: | \ -p\ [0-9]*[^0-9\ {] | ://[^\ /]*@
+            /#
         if forward?.lowercased().contains(credential) == true { forward = "FORWARD_COMMAND" }
         let list = endpoints?.map { $0.contains(",") ? "\"\($0)\"" : $0 }.joined(separator: ",")
         let options: KeyValuePairs<String, String?> = [

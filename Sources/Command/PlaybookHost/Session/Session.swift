@@ -383,9 +383,9 @@ extension RunHistory {
 }
 
 extension SavedPlan {
-    /// The command that replaces it. Inputs can be secrets, so there is none if it would have to repeat them.
+    /// The command that replaces it; nil without the playbook, or if it would have to repeat inputs, which can be secrets.
     package var replanning: Remedy? {
-        guard inputs == GivenInputs() else { return nil }
+        guard inputs == GivenInputs(), FileFacts(plan.playbook.path) != nil else { return nil }
         return Remedy(
             help: "make a new plan, review it, and then run new.plan",
             command: ["plan", plan.playbook.path, "--out", "new.plan"])

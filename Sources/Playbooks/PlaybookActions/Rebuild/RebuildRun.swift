@@ -120,7 +120,7 @@ struct RebuildRun: Sendable {
         let found = try await snapshot.observe(performer.reader)
         _ = try await snapshot.act(found, try snapshot.predict(found), through: performer)
         performer.note(
-            "the state before this run is also saved as a snapshot; to restore it, run etcd-playbook do rebuild from=\(snapshot.to) go-back=true"
+            "the state before this run is also saved as a snapshot; to restore it, repeat this rebuild with from=\(snapshot.to) go-back=true"
         )
     }
 
