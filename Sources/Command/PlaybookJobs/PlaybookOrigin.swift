@@ -62,7 +62,11 @@ package struct PlaybookOrigin: Sendable {
             }
             if !words.isEmpty { finding.help = "write " + words.joined(separator: " ") }
         }
-        finding.help = finding.help.map(worded)
+        if finding.code == .endlessWait { finding.help = "add timeout=10m, for example" }
+        finding.message.replace("as in prefix: ", with: "as in prefix=")
+        finding.help = finding.help.map(worded)?.replacing(#/write ([a-z-]+): "([^"']*)"/#) {
+            "write '\($0.1)=\($0.2)'"
+        }
         finding.notes.removeAll { $0.range != nil }
         return finding
     }

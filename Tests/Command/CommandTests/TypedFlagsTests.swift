@@ -46,6 +46,25 @@ extension Command {
                 0, "only the last --prefix")
         }
 
+        @Test("undelete warns of an empty prefix")
+        func emptyPrefix() async throws {
+            let ended = try await folder.run([
+                "undelete", "--prefix", "", "--yes", "--dry-run", "--endpoints", endpoint,
+            ])
+            #expect(ended.errors.contains("--prefix is empty"), "\(ended)")
+        }
+
+        @Test(
+            "A hint has the syntax of the shell",
+            arguments: [
+                ("do snapshot to=x.db keep=3", "write 'to=backups/"), ("do delete key=/a prefix=/b", "prefix=/config/"),
+                ("do member-promote member=m9", "add timeout=10m"),
+            ])
+        func hint(typed: String, hint: String) async throws {
+            let ended = try await run("\(typed) --endpoints \(endpoint)")
+            #expect((ended.output + ended.errors).contains(hint), "\(ended)")
+        }
+
         @Test("A value that looks like a flag is not printed")
         func dashes() async throws {
             let ended = try await run("put pem -----BEGIN-s3cr --endpoints \(endpoint)")

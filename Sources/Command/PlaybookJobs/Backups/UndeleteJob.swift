@@ -214,7 +214,8 @@ package struct UndeleteJob: Sendable {
         }
         guard let backup = found.backup else {
             return SessionFailure(
-                .refused, "the cluster has no earlier value of \(name) since revision \(found.first ?? 0)",
+                .refused,
+                "the cluster has no earlier value of \(name.isEmpty ? "any key" : name) since revision \(found.first ?? 0)",
                 help:
                     "check the name, \(namesKeys ? "write --prefix before a prefix, " : "")or pass a backup with --from"
             )

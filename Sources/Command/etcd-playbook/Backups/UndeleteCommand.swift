@@ -129,6 +129,9 @@ struct UndeleteCommand: AsyncParsableCommand {
                 output.warn("only the last --prefix was examined; run undelete again for each of the others")
             }
         }
+        if prefix == "", yes {
+            output.warnEvenIfQuiet("--prefix is empty, so it selects every key; check your shell variables")
+        }
         let code: Int32
         do throws(SessionFailure) {
             let (flags, reader) = (connection.settings(output), try backups.decryption.reader(output))

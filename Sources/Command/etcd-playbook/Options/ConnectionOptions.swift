@@ -102,7 +102,8 @@ struct ConnectionOptions: ParsableArguments {
         }
         if forward?.contains("{local}") == false {
             throw ValidationError(
-                "--forward must listen on the port {local}, as in 'ssh -N -L {local}:{host}:{port} bastion'")
+                "--forward must listen on the port {local}, as in "
+                    + "'ssh -N -S none -o ServerAliveInterval=5 -L {local}:{host}:{port} bastion'")
         }
         if cluster != nil, context != nil { throw ValidationError(twoFiles) }
         if let context, ContextChoice.list(context).isEmpty { throw ValidationError(noContext) }

@@ -95,6 +95,7 @@ extension AuthChange {
 extension StepFailure {
     static func noUser(_ name: String) -> StepFailure {
         StepFailure(.failed, "user \(name) does not exist", help: "add the user first, with user-add")
+            .explained(by: Remedy(help: "check the name, or add the user first", command: ["user", "list"]))
     }
 
     static func cannotLogIn(_ name: String) -> StepFailure {
@@ -110,6 +111,7 @@ extension StepFailure {
 
     static func noRole(_ name: String) -> StepFailure {
         StepFailure(.failed, "role \(name) does not exist", help: "add the role first, with role-add")
+            .explained(by: Remedy(help: "check the name, or add the role first", command: ["role", "list"]))
     }
 }
 

@@ -102,6 +102,7 @@ struct CheckHash: Action, HasMomentaryOutputs {
     ) async throws(StepFailure) -> MemberHash {
         guard member.endpoint != nil else {
             throw StepFailure(.failed, "cannot read the hash of \(member.reference): \(member.healthProblem)")
+                .explained(by: .repair([member.reference.shortName]))
         }
         let response = try await response(of: member, revision, cluster)
         let hashed = response.hashRevision > 0 ? response.hashRevision : revision

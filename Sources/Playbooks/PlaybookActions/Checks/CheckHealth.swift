@@ -50,9 +50,9 @@ struct CheckHealth: Action {
         if maxLag != nil || maxLatency != nil { try seen.expectInReach(seen.members, or: .failed) }
         let complaints = self.complaints(seen)
         guard complaints.isEmpty else {
-            throw StepFailure(
-                .failed, "the cluster is not healthy: \(complaints.joined(separator: "; "))",
-                help: Self.help(counted(seen)) ?? Self.help(seen))
+            let help = Self.help(counted(seen)) ?? Self.help(seen)
+            throw StepFailure(.failed, "the cluster is not healthy: \(complaints.joined(separator: "; "))", help: help)
+                .explained(by: remedy(seen, help))
         }
         var outputs = Outputs()
         outputs.healthy = true
@@ -87,6 +87,16 @@ struct CheckHealth: Action {
 
     private func counted(_ view: ClusterView) -> [AlarmView] {
         view.alarms.filter { alarm in !(ignoreAlarms ?? []).contains { $0.rawValue == "\(alarm.name)" } }
+    }
+
+    private func remedy(_ view: ClusterView, _ help: String?) -> Remedy? {
+        let alarms = counted(view).map(\.name)
+        if alarms.contains(.corrupt) { return .corrupt }
+        if alarms.contains(.noSpace) { return .noSpace }
+        if view.hasLostQuorum {
+            return .noQuorum(missing: view.voters.filter { !$0.isReachable }.map(\.reference.shortName))
+        }
+        return Remedy(help: help, command: ["diagnose"])
     }
 
     private static func help(_ alarms: [AlarmView]) -> String? {

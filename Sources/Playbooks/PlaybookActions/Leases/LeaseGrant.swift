@@ -131,6 +131,8 @@ extension LeaseID {
         guard id != 0, try await !cluster.hasLease(id) else { return }
         throw StepFailure(
             .failed, "lease \(text) does not exist or has expired",
-            help: "lease IDs are hexadecimal, as etcdctl lease list prints them")
+            help: "lease IDs are hexadecimal, as etcdctl lease list prints them"
+        )
+        .explained(by: Remedy(help: "lease IDs are hexadecimal", command: ["lease", "list"]))
     }
 }
