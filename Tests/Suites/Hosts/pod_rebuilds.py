@@ -32,7 +32,8 @@ class Rebuilds:
         self.tool(f"do get prefix={self.prefix} --format json >keys.json")
         report = json.dumps(json.loads(on("m1", "cat keys.json"))["steps"])
         assert all(f'"{key}"' in report for key in self.written) and "unwanted" not in report, report
-        left = on("m1", f"{KUBECTL} get pods; {KUBECTL} get statefulset etcd -o jsonpath={{.metadata.annotations}}")
+        left = on("m1", f"""{KUBECTL} get pods
+            {KUBECTL} get statefulset etcd -o json | jq '.metadata.annotations // {{}} | keys'""")
         assert "-rebuild" not in left and "etcd-playbook/replicas" not in left, left
         assert "member.before-" in "".join(each("ls /data/*"))
         each("rm -rf /data/*/member.before-*")
