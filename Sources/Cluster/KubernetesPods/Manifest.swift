@@ -3,11 +3,17 @@ struct Manifest: Decodable {
     var metadata: Metadata?
     var spec: Spec
 
-    struct Metadata: Decodable { var annotations: [String: String]? }
+    struct Metadata: Decodable {
+        var annotations: [String: String]?
+        var labels: [String: String]?
+    }
     struct Name: Decodable { var name: String }
     struct Object: Decodable { var metadata: Name }
     struct Present: Decodable {}
-    struct Template: Decodable { var spec: PodSpec }
+    struct Template: Decodable {
+        var metadata: Metadata?
+        var spec: PodSpec
+    }
     struct ConfigMap: Decodable { var data: [String: String]? }
     struct PodList: Decodable { var items: [Pod] }
 

@@ -10,6 +10,8 @@ package struct PodSettings: Sendable {
     private let mounts: [(path: String, storage: Storage)]
     /// Whether no entry script can change the settings.
     package let runsEtcdDirectly: Bool
+    /// The name and version of its Helm chart, such as `etcd-8.12.0`.
+    private let chart: String
 
     /// What keeps the data directory.
     package enum Storage: Sendable, Equatable {
@@ -23,6 +25,7 @@ package struct PodSettings: Sendable {
     init(of pod: String, in set: StatefulSet, configMaps: [String: [String: String]] = [:]) {
         let container = set.container
         let words = (container.command ?? []) + (container.args ?? [])
+        chart = set.spec.template.metadata?.labels?["helm.sh/chart"] ?? ""
         commandLine = words.joined(separator: " ")
         runsEtcdDirectly =
             (container.command?.first).map { $0.split(separator: "/").last == "etcd" }
@@ -88,6 +91,13 @@ package struct PodSettings: Sendable {
         case .absent: true
         case .unreadable: false
         }
+    }
+
+    /// Whether the pod is known to obey its initial cluster state. Bitnami's entry script does so before version 11 of
+    /// the chart. Later, it asks the other members.
+    package var obeysClusterState: Bool {
+        runsEtcdDirectly
+            || commandLine.isEmpty && variables["ETCD_ON_K8S"] == "yes" && chart.contains(/^etcd-(\d|10)\./)
     }
 
     /// The value with the references that cannot be resolved.

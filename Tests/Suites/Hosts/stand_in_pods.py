@@ -230,7 +230,14 @@ def failing_pod():
                f"--set peer_url={PEERS['etcd-2']} --set command=kubectl,--context,test,-n,shop,delete,pod,etcd-2")
     tool(replace, 3, "could not join")
     assert len(call(PODS[0], "list", "cluster/member")["members"]) == 3
-    stateful_set["spec"]["template"]["spec"]["containers"][0]["command"] = ["entrypoint.sh"]
+    template = stateful_set["spec"]["template"]
+    container = template["spec"]["containers"][0]
+    del container["command"]
+    container["env"] += [
+        {"name": "ETCD_ON_K8S", "value": "yes"}, {"name": "ETCD_INITIAL_CLUSTER_STATE", "value": "new"}]
+    template["metadata"] = {"labels": {"helm.sh/chart": "etcd-8.12.0"}}
+    tool(replace, 3, "could not join")
+    template["metadata"] = {"labels": {"helm.sh/chart": "etcd-12.0.20"}}
     tool(replace, 0, "added itself")
     stateful_set.update(manifest())
 

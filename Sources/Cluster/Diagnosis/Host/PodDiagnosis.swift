@@ -141,7 +141,8 @@ package struct PodDiagnosis: Sendable {
             "command=[\((deletion + ["pod/\(pod)"]).joined(separator: ", "))]",
         ]
         return (hasData ? "take a snapshot of its volume, because the replacement deletes it. Then " : "")
-            + (settings.foundsCluster ? "set ETCD_INITIAL_CLUSTER_STATE=existing for the pods, and " : "")
+            + (settings.foundsCluster
+                ? "set ETCD_INITIAL_CLUSTER_STATE=existing for the pods, with the update strategy OnDelete, and " : "")
             + "replace the member: etcd-playbook run replace-member \(flag) --allow-command "
             + CommandWords.line(inputs.flatMap { ["--set", $0] })
     }

@@ -96,9 +96,10 @@ extension ClusterReader {
         else { return [] }
         let cause = "with an empty volume, because the StatefulSet starts etcd with --initial-cluster-state new"
         let help =
-            "first set the initial cluster state to existing, in the chart's values or with: "
+            "first set the initial cluster state to existing, and the update strategy to OnDelete so that no healthy pod "
+            + "restarts. Use the chart's values, or: "
             + pods.kubectl.line("edit", "statefulset", pods.name.name)
-        guard settings.runsEtcdDirectly, words.first?.contains(/(^|\/)(kubectl|oc)$/) == true, words.contains("delete")
+        guard settings.obeysClusterState, words.first?.contains(/(^|\/)(kubectl|oc)$/) == true, words.contains("delete")
         else {
             return ["\(StepNote.warning)\(pod) may not join \(cause); \(help)"]
         }
