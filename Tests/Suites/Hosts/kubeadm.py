@@ -96,10 +96,21 @@ def restore():
 
 def corrupt():
     """The manifest of the first node lists no other member, and no database can be read."""
-    each("""F=/data/etcd/member/snap/db
-        owner=$(find -L /proc/[0-9]*/fd -maxdepth 1 -samefile $F 2>/dev/null | cut -d / -f 3)
-        kill -STOP $owner; shred -n 1 -x $F; kill -KILL $owner""")
-    restore()
+    def restore_from(backup):
+        each("""F=/data/etcd/member/snap/db
+            owner=$(find -L /proc/[0-9]*/fd -maxdepth 1 -samefile $F 2>/dev/null | cut -d / -f 3)
+            kill -STOP $owner; shred -n 1 -x $F; kill -KILL $owner""")
+        line, start = command().replace(BACKUP, backup), time.monotonic()
+        # etcd 3.5.16 does not store the names of the nodes that have joined.
+        if backup == BACKUP and "(not started)" in on("m1", f"etcd-playbook snapshot status {backup}"):
+            advice = re.search(r"initial-cluster=\S+", on("m1", line, 3))[0]
+            line = line.replace("from=", re.sub(r"NAME(=https://10.0.0.(\d))", r"node-m\2\1", advice) + " from=")
+        expect(on("m1", line), "proven on")
+        serves_only(["saved"], start)
+
+    restore_from(BACKUP)
+    on("m1", "etcd-playbook snapshot save named.db --context this-node")
+    restore_from("named.db")
 
 
 def give_up():

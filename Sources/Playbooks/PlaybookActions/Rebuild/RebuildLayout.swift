@@ -72,7 +72,6 @@ struct RebuildLayout: Sendable {
             let known = Set(left.flatMap { $0.peerURLs + $0.clientURLs }.map(MemberCommand.host))
             let isListed =
                 (cluster.endpoints.map(\.host) + Self.ownHosts(cluster)).contains(where: known.contains)
-                && !left.contains { $0.name.isEmpty }
             guard live != nil || isListed else {
                 throw .noRebuild(
                     "no member responds"
@@ -82,6 +81,7 @@ struct RebuildLayout: Sendable {
                         "list the members of the new cluster: set initial-cluster: m1=https://10.0.0.1:2380, for example. If an "
                         + "earlier rebuild was interrupted, run etcd-playbook resume instead")
             }
+            if live == nil { try Self.expectNames(of: left) }
             hosts = left.map { RebuildHost(name: $0.name, peerURLs: $0.peerURLs, isKept: !$0.isLearner) }
         } else {
             do throws(SnapshotError) {
@@ -103,6 +103,18 @@ struct RebuildLayout: Sendable {
             )
         }
         try addCommands(step.command, pods, isRehearsal: cluster.isRehearsal)
+    }
+
+    /// A member without a name has either never started, or is a voter that etcd 3.5 has not recorded as one.
+    private static func expectNames(of members: [DatabaseMember]) throws(StepFailure) {
+        guard members.contains(where: \.name.isEmpty) else { return }
+        let entries = members.filter(\.mayVote).flatMap { member in
+            member.peerURLs.map { "\(member.name.isEmpty ? "NAME" : member.name)=\($0)" }
+        }
+        throw .noRebuild(
+            "no member responds, and the backup does not show whether its members without a name ever joined, "
+                + "so the hosts are unknown",
+            help: "if they did, fill in their names, and set initial-cluster: \(entries.joined(separator: ","))")
     }
 
     /// The hosts in the peer URLs of this host's member, if an endpoint such as 127.0.0.1 leads to it.

@@ -184,7 +184,7 @@ struct RebuildTests {
             try await hosts.put("saved")
             try await hosts.save("b.db")
             try await hosts.destroy()
-            (try await hosts.rebuild("from=b.db")).expect(3, "the hosts are unknown")
+            (try await hosts.rebuild("from=b.db")).expect(3, "the hosts are unknown", "NAME=\(url)")
             (try await hosts.rebuild("from=b.db", hosts.initialCluster)).expect(3, "also has the member at \(url)")
             (try await hosts.rebuild("from=b.db", hosts.initialCluster, "gone=m2")).expect(0)
             try await hosts.expectKeys(["saved"])
