@@ -51,7 +51,7 @@ extension Guard {
             return Remedy(meaning: "\(work) \(member) now would stop the cluster.", command: ["diagnose"])
         case .removable(let member) where lift == .removalOfUnproven:
             return Remedy(
-                cause: "\(member) does not respond to this host, and no other member shows whether it is down",
+                cause: "\(member) does not respond to this host, and no peer's /metrics shows whether it is down",
                 help: "check on its host that it is down. The replace-member playbook then needs confirmed_down=true")
         case .removable where lift != nil:
             return Remedy(
