@@ -92,10 +92,10 @@ struct CheckHealth: Action {
     private func remedy(_ view: ClusterView, _ help: String?) -> Remedy? {
         let alarms = counted(view).map(\.name)
         if alarms.contains(.corrupt) { return .corrupt }
-        if alarms.contains(.noSpace) { return .noSpace }
         if view.hasLostQuorum {
             return .noQuorum(missing: view.voters.filter { !$0.isReachable }.map(\.reference.shortName))
         }
+        if alarms.contains(.noSpace) { return .noSpace }
         return Remedy(help: help, command: ["diagnose"])
     }
 
