@@ -22,7 +22,7 @@ struct RunFigures {
     /// The sizes of the saved snapshots, in order, in bytes.
     var snapshots: [Int64] {
         record.steps.filter { $0.action == "snapshot" && $0.status == .succeeded }
-            .compactMap { step in step.outputs.first { $0.name == "bytes" }?.value.bytes }
+            .compactMap { $0.output("bytes")?.bytes }
     }
 }
 

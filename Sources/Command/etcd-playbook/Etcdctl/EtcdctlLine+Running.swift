@@ -48,21 +48,20 @@ extension EtcdctlLine {
         if ["put", "del", "lease"].contains(spelling.command) {
             // Applications write at the same time, and as users who may access only their own keys.
             step.needsLock = false
-            flags.limits.lockTimeout = flags.limits.lockTimeout ?? .seconds(10)
+            flags.surroundings.limits.lockTimeout = flags.surroundings.limits.lockTimeout ?? .seconds(10)
             // Irreversible changes, such as the deletion of a range, still ask.
             if spelling.name != "lease revoke" { flags.confirmation.yes = true }
         }
-        var surroundings = RunSurroundings(flags.limits, flags.connection, flags.several, flags.state, flags.options)
         if has("prev-kv") {
             guard isText, self["single-context"] == nil else {
                 throw ValidationError("--prev-kv works only with text output and one cluster; use get --rev instead")
             }
             let range = spelling.name == "put" ? KeyRange.key(operands[0]) : try range()
-            surroundings.afterwards = { record, client, output in
+            step.afterwards = { record, client, output in
                 try await DirectRead(client, KeyPrinter(.simple, output)).previous(range, of: record)
             }
         }
-        try await step.run(flags.confirmation, surroundings)
+        try await step.run(flags.confirmation, flags.surroundings)
     }
 
     private func run(_ read: (DirectRead) async throws -> Void) async throws {
@@ -92,11 +91,7 @@ extension EtcdctlLine {
 /// The flags of `do`. The parser is faster for a command than for plain arguments.
 private struct StepOptions: ParsableCommand {
     @OptionGroup var confirmation: ConfirmationOptions
-    @OptionGroup var limits: LimitOptions
-    @OptionGroup var connection: ConnectionOptions
-    @OptionGroup var several: SeveralOptions
-    @OptionGroup var state: StateOptions
-    @OptionGroup var options: RunOutputOptions
+    @OptionGroup var surroundings: RunSurroundings
 
-    func validate() throws { try confirmation.check(options) }
+    func validate() throws { try confirmation.check(surroundings.options) }
 }

@@ -42,20 +42,8 @@ struct DoCommand: AsyncParsableCommand {
     @OptionGroup(title: "Confirmation")
     var confirmation: ConfirmationOptions
 
-    @OptionGroup(title: "Limits")
-    var limits: LimitOptions
-
-    @OptionGroup(title: "Connection")
-    var connection: ConnectionOptions
-
-    @OptionGroup(title: "Several clusters")
-    var several: SeveralOptions
-
-    @OptionGroup(title: "Journal")
-    var state: StateOptions
-
-    @OptionGroup(title: "Output")
-    var options: RunOutputOptions
+    @OptionGroup
+    var surroundings: RunSurroundings
 
     private var step: SingleStep {
         get throws {
@@ -83,11 +71,11 @@ struct DoCommand: AsyncParsableCommand {
 
     func validate() throws {
         _ = try step
-        try confirmation.check(options)
+        try confirmation.check(surroundings.options)
     }
 
     @concurrent func run() async throws {
-        try await step.run(confirmation, RunSurroundings(limits, connection, several, state, options))
+        try await step.run(confirmation, surroundings)
     }
 }
 
@@ -128,20 +116,8 @@ struct SnapshotSaveCommand: AsyncParsableCommand {
     @OptionGroup(title: "Confirmation")
     var confirmation: ConfirmationOptions
 
-    @OptionGroup(title: "Limits")
-    var limits: LimitOptions
-
-    @OptionGroup(title: "Connection")
-    var connection: ConnectionOptions
-
-    @OptionGroup(title: "Several clusters")
-    var several: SeveralOptions
-
-    @OptionGroup(title: "Journal")
-    var state: StateOptions
-
-    @OptionGroup(title: "Output")
-    var options: RunOutputOptions
+    @OptionGroup
+    var surroundings: RunSurroundings
 
     /// The file. In a directory, it is named as in the built-in playbook `backup`.
     private var target: String {
@@ -163,10 +139,10 @@ struct SnapshotSaveCommand: AsyncParsableCommand {
             throw ValidationError("--keep needs a directory, as in: etcd-playbook snapshot save backups/ --keep 7")
         }
         _ = try step
-        try confirmation.check(options)
+        try confirmation.check(surroundings.options)
     }
 
     @concurrent func run() async throws {
-        try await step.run(confirmation, RunSurroundings(limits, connection, several, state, options), writing: file)
+        try await step.run(confirmation, surroundings, writing: file)
     }
 }

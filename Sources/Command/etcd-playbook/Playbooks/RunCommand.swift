@@ -40,25 +40,12 @@ struct RunCommand: AsyncParsableCommand {
     @OptionGroup(title: "Inputs")
     var playbook: PlaybookOptions
 
-    @OptionGroup(title: "Limits")
-    var limits: LimitOptions
+    @OptionGroup
+    var surroundings: RunSurroundings
 
-    @OptionGroup(title: "Connection")
-    var connection: ConnectionOptions
-
-    @OptionGroup(title: "Several clusters")
-    var several: SeveralOptions
-
-    @OptionGroup(title: "Journal")
-    var state: StateOptions
-
-    @OptionGroup(title: "Output")
-    var options: RunOutputOptions
-
-    func validate() throws { try confirmation.check(options) }
+    func validate() throws { try confirmation.check(surroundings.options) }
 
     @concurrent func run() async throws {
-        let surroundings = RunSurroundings(limits, connection, several, state, options)
         try await surroundings.run(confirmation, reading: [file, playbook.inputs]) { output, _ throws(SessionFailure) in
             var request = playbook.request(file)
             request.findBuiltIn(output)
@@ -88,22 +75,21 @@ struct ConfirmationOptions: ParsableArguments {
 }
 
 /// What every run needs beside its playbook.
-struct RunSurroundings {
-    private let limits: LimitOptions
-    let connection: ConnectionOptions
-    private let several: SeveralOptions
-    let state: StateOptions
-    private let options: RunOutputOptions
-    /// Reads from the cluster after a run that has succeeded.
-    var afterwards: ((RunRecord, EtcdClient, CommandOutput) async throws -> Void)?
+struct RunSurroundings: ParsableArguments {
+    @OptionGroup(title: "Limits")
+    var limits: LimitOptions
 
-    init(
-        _ limits: LimitOptions, _ connection: ConnectionOptions, _ several: SeveralOptions, _ state: StateOptions,
-        _ options: RunOutputOptions
-    ) {
-        (self.limits, self.connection, self.several) = (limits, connection, several)
-        (self.state, self.options) = (state, options)
-    }
+    @OptionGroup(title: "Connection")
+    var connection: ConnectionOptions
+
+    @OptionGroup(title: "Several clusters")
+    var several: SeveralOptions
+
+    @OptionGroup(title: "Journal")
+    var state: StateOptions
+
+    @OptionGroup(title: "Output")
+    var options: RunOutputOptions
 
     /// Plans and runs a playbook; throws the exit code unless it is 0.
     ///
@@ -111,11 +97,12 @@ struct RunSurroundings {
     ///   - inputs: the files that the command reads.
     ///   - paths: the files that it writes, of which each cluster needs its own.
     ///   - origin: nil unless the command writes the playbook itself.
+    ///   - afterwards: reads from the cluster after a run that has succeeded.
     ///   - prepare: gets a request with only the connection. It gives the playbook, and what to do after the run with
     ///     its exit code.
     func run(
         _ confirmation: ConfirmationOptions, reading inputs: [String?], writing paths: [String?] = [],
-        origin: PlaybookOrigin? = nil,
+        origin: PlaybookOrigin? = nil, afterwards: ((RunRecord, EtcdClient, CommandOutput) async throws -> Void)? = nil,
         _ prepare: (CommandOutput, SessionRequest) async throws(SessionFailure) -> (SessionRequest, (Int32) -> Void)
     ) async throws {
         let context = try await SeveralClusters.endCommand(

@@ -27,6 +27,8 @@ struct SingleStep {
     var earlierSteps: [String] = []
     /// Adds what depends on the cluster.
     var complete: ((inout SingleStep, EtcdClient) async throws -> Void)?
+    /// Reads from the cluster after a run that has succeeded.
+    var afterwards: ((RunRecord, EtcdClient, CommandOutput) async throws -> Void)?
     /// Whether an argument has come from standard input.
     var readsInput = false
     /// Whether a user who may not take the run lock is refused.
@@ -143,8 +145,9 @@ struct SingleStep {
     {
         // An expression can make a name for each cluster, too.
         let paths = file?.contains("${{") == false ? [file] : []
-        try await surroundings.run(confirmation, reading: readsInput ? ["-"] : [], writing: paths, origin: origin) {
-            output, connection async throws(SessionFailure) in
+        try await surroundings.run(
+            confirmation, reading: readsInput ? ["-"] : [], writing: paths, origin: origin, afterwards: afterwards
+        ) { output, connection async throws(SessionFailure) in
             if let emptyArgument { throw emptyArgument }
             var (step, context) = (self, connection.context?.name)
             if let complete {
