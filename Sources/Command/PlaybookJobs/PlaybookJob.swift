@@ -2,7 +2,7 @@ import Glibc
 package import PlaybookEngine
 package import PlaybookHost
 package import PlaybookLanguage
-import PlaybookRecord
+package import PlaybookRecord
 import PlaybookReports
 import SystemTools
 
@@ -33,9 +33,9 @@ package struct PlaybookJob: Sendable {
     let copied: CopySource?
     /// Says why a run whose steps have succeeded has not done what was asked for.
     var shortcoming: (@Sendable () async -> FailureRecord?)?
-    /// Gets the result of a job that is one of several.
-    var collect: (@Sendable (RunRecord) -> Void)?
-    /// False if standard output gets one document for all of them.
+    /// Gets the result of a job that is one of several, or that a read follows.
+    package var collect: (@Sendable (RunRecord) -> Void)?
+    /// False if standard output gets one document for several jobs.
     var showsResult = true
 
     package init(

@@ -53,13 +53,9 @@ package enum ReportFormat: String, Sendable, Hashable, CaseIterable {
         var record = record
         // Before the secrets are removed, because not every part of a secret is recognised in hexadecimal.
         for index in record.steps.indices where self == .text && !record.steps[index].outputs.isEmpty {
-            let outputs = record.steps[index].outputs
-            guard
-                case let readable = outputs.map({ RecordedOutput(name: $0.name, value: $0.value.readable(as: $0.name)) }
-                ),
-                readable != outputs
-            else { continue }
-            record.steps[index].outputs = readable
+            record.steps[index].outputs = record.steps[index].outputs.map {
+                RecordedOutput(name: $0.name, value: $0.value.readable(as: $0.name))
+            }
         }
         let clean = try redactor.redact(record)
         return switch self {

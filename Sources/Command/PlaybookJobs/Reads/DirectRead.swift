@@ -112,15 +112,6 @@ package struct DirectRead {
     private static let pageBytes = 2 << 20
 }
 
-extension PlaybookJob {
-    /// The same job, which also passes its record on.
-    package func collecting(_ collect: @escaping @Sendable (RunRecord) -> Void) -> PlaybookJob {
-        var job = self
-        job.collect = collect
-        return job
-    }
-}
-
 extension EtcdError {
     fileprivate var isOutage: Bool { code == .noLeader || StepFailure(asking: self).kind == .unreachable }
 }

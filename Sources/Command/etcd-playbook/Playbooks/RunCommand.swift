@@ -123,10 +123,10 @@ struct RunSurroundings: ParsableArguments {
         (request.context, request.stamps) = (context, several.stamps)
         request.flags = flags
         let record = Mutex<RunRecord?>(nil)
-        let job = PlaybookJob(
+        var job = PlaybookJob(
             request, options.values, output, state: state.value, end: limits.maxDuration.map(RunEnd.init),
-            lockTimeout: limits.lockTimeout
-        ).collecting { result in record.withLock { $0 = result } }
+            lockTimeout: limits.lockTimeout)
+        job.collect = { result in record.withLock { $0 = result } }
         let code =
             confirmation.dryRun
             ? await job.plan(detailed: false)
