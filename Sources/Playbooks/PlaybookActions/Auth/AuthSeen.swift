@@ -29,11 +29,6 @@ struct AuthSeen: Sendable {
     /// The keys that it must be able to write.
     var kubernetesKeys = KeyRange.prefix("/registry/")
 
-    init(isOn: Bool, ownUser: String? = nil) {
-        self.isOn = isOn
-        self.ownUser = ownUser
-    }
-
     /// Reads the given users, and the permissions of the given roles; nil for all.
     static func read(
         _ cluster: ClusterReader, users: [String]? = nil, permissionsOf roles: [String]?

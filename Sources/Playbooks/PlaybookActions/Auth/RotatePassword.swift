@@ -63,13 +63,6 @@ struct RotatePassword: Action, SetsPasswords {
         var withNew: [String] = []
         /// Users that cannot be checked with a login yet, because only an earlier step of the plan enables authentication.
         var untold: [String] = []
-
-        init(isOn: Bool, ownUser: String? = nil, withCurrent: [String] = [], withNew: [String] = []) {
-            self.isOn = isOn
-            self.ownUser = ownUser
-            self.withCurrent = withCurrent
-            self.withNew = withNew
-        }
     }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {

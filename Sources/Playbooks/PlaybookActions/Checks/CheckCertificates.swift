@@ -53,20 +53,9 @@ struct CheckCertificates: Action, ReadsFiles {
         var view: ClusterView
         var authority: Certificate?
         /// The authorities that members must accept, and those that they do.
-        var required: [Certificate]
-        var accepted: [AcceptedAuthorities]
-        var now: Timestamp
-
-        init(
-            view: ClusterView, authority: Certificate? = nil, required: [Certificate] = [],
-            accepted: [AcceptedAuthorities] = [], now: Timestamp = .now()
-        ) {
-            self.view = view
-            self.authority = authority
-            self.required = required
-            self.accepted = accepted
-            self.now = now
-        }
+        var required: [Certificate] = []
+        var accepted: [AcceptedAuthorities] = []
+        var now = Timestamp.now()
     }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {

@@ -77,12 +77,6 @@ struct Delete: Action, ReadsFiles, ReadsKeys, HasMomentaryOutputs {
         var listed: ListedKeys?
         /// Whether there are too many keys for one transaction.
         var isDivided = false
-
-        init(count: Int64, revision: Int64, pair: KeyValue? = nil) {
-            self.count = count
-            self.revision = revision
-            self.pair = pair
-        }
     }
 
     func validate() -> [FieldProblem] {

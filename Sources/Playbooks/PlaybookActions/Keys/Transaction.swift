@@ -75,12 +75,6 @@ struct Transaction: Action, ReadsKeys, HasMomentaryOutputs, AcceptsStandIns {
         var succeeded: Bool
         var revision: Int64
         var steps: [TransactionStep]
-
-        init(succeeded: Bool, revision: Int64, steps: [TransactionStep]) {
-            self.succeeded = succeeded
-            self.revision = revision
-            self.steps = steps
-        }
     }
 
     /// Servers can be started with higher limits, so this is only a warning.

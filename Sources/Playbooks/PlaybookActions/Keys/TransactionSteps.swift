@@ -9,12 +9,6 @@ struct TransactionStep: Sendable, Equatable {
     var operation: Txn.Operation
     var answer: Answer
 
-    init(path: String, operation: Txn.Operation, answer: Answer) {
-        self.path = path
-        self.operation = operation
-        self.answer = answer
-    }
-
     /// What the operation does, given the read of its probe; nil if it writes nothing.
     var edit: ModelEdits.Edit? {
         guard case .read(let pairs, _) = answer else { return nil }

@@ -301,7 +301,7 @@ struct Rebuild: Action {
             if seen.layout.proof == nil {
                 try await RebuildInspection(step: self, seen: seen, reader: performer.reader).expectNoRecovery()
             }
-            let proof = try await RebuildRun(self, seen, performer).run()
+            let proof = try await RebuildRun(step: self, seen: seen, performer: performer).run()
             var outputs = Outputs()
             (outputs.cluster, outputs.revision, outputs.keys) = (proof.cluster, proof.revision, Int64(proof.keys))
             outputs.sources = seen.facts?.rows ?? []

@@ -17,10 +17,6 @@ struct RebuildRun: Sendable {
     private var inspection: RebuildInspection { RebuildInspection(step: step, seen: seen, reader: performer.reader) }
     var limit: Duration { step.memberTimeout.duration }
 
-    init(_ step: Rebuild, _ seen: Rebuild.Observation, _ performer: Performer) {
-        (self.step, self.seen, self.performer) = (step, seen, performer)
-    }
-
     /// A failure also says what runs on each host.
     func run() async throws(StepFailure) -> RebuildWork.Proof {
         do { return try await switchAll() } catch {

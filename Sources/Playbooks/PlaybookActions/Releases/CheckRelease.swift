@@ -39,11 +39,6 @@ struct CheckRelease: Action {
     struct Observation: Sendable {
         var view: ClusterView
         var agreed: String?
-
-        init(view: ClusterView, agreed: String?) {
-            self.view = view
-            self.agreed = agreed
-        }
     }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {

@@ -60,12 +60,6 @@ struct DowngradeCluster: Action {
         var refusal: StepFailure?
         /// Whether an upgrade is half done, so that the cluster still has the version that is asked for.
         var hasOldVersion = false
-
-        init(view: ClusterView, current: String? = nil, refusal: StepFailure? = nil) {
-            self.view = view
-            self.current = current
-            self.refusal = refusal
-        }
     }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {

@@ -83,12 +83,6 @@ struct StoredCluster: Sendable, Equatable {
     var downgradeTarget: String?
     var isAuthEnabled = false
 
-    init(members: [DatabaseMember], downgradeTarget: String? = nil, isAuthEnabled: Bool = false) {
-        self.members = members
-        self.downgradeTarget = downgradeTarget
-        self.isAuthEnabled = isAuthEnabled
-    }
-
     /// Downloads the database of a member into a temporary file, and reads it there.
     static func read(from member: MemberView, _ cluster: DirectReader) async throws(StepFailure) -> StoredCluster {
         let backup = try await OpenedBackup.download(from: member, cluster)

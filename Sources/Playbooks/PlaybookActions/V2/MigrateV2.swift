@@ -81,12 +81,6 @@ struct MigrateV2: Action {
         var access: V2Access?
         /// Empty; it knows how many keys to keep.
         var keys = ChangedKeys()
-
-        init(contents: V2Contents, pairs: [MigrationPair], access: V2Access? = nil) {
-            self.contents = contents
-            self.pairs = pairs
-            self.access = access
-        }
     }
 
     static func mayWaitForever(_ arguments: Node) -> Bool { arguments["follow"] != nil }
