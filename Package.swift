@@ -98,7 +98,8 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [String]>> = [
         "HTTPCommon": [], "SystemTools": ["CSpawn"],
         "Digests": ["CLibCrypto", "CChecksum"],
         "NameService": ["CLibResolv"],
-        "ProtobufFields": [], "CLibYAML": [], "CLibCurl": [], "CLibNGHTTP2": [], "CLibSSL": [], "CLibCrypto": [],
+        "CLibCurl": ["CLoader"], "CLibNGHTTP2": ["CLoader"], "CLibSSL": ["CLoader"], "CLibCrypto": ["CLoader"],
+        "ProtobufFields": [], "CLibYAML": [], "CLoader": [],
         "CLibZ": [], "CLibZstd": [], "CLibResolv": [], "CEpoll": [], "CProgramImage": [], "CChecksum": [], "CSpawn": [],
     ],
 ]

@@ -1,6 +1,6 @@
 #include "CLibCrypto.h"
 
-#include <dlfcn.h>
+#include <CLoader.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/x509v3.h>
@@ -37,8 +37,7 @@ static struct { FOR_EACH_FUNCTION(FIELD) } library;
 static pthread_once_t once = PTHREAD_ONCE_INIT;
 
 static void cannot_load(void) {
-    const char *reason = dlerror();
-    fprintf(stderr, "libcrypto.so.3 or libcrypto.so.4 is needed: %s\n", reason ? reason : "no reason is known");
+    fprintf(stderr, "libcrypto.so.3 or libcrypto.so.4 is needed: %s\n", loader_shim_reason());
     _exit(127);
 }
 
@@ -53,24 +52,13 @@ static void cannot_compute(const char *digest) {
     _exit(127);
 }
 
-// A program that has the library linked in has this function, which finds what is in it. It is null in other programs.
-extern void *etcd_playbook_linked_function(const char *name) __attribute__((weak));
-
-static void *open_library(const char *name) {
-    return etcd_playbook_linked_function ? &library : dlopen(name, RTLD_LAZY | RTLD_LOCAL);
-}
-
-static void *find(void *loaded, const char *name) {
-    return etcd_playbook_linked_function ? etcd_playbook_linked_function(name) : dlsym(loaded, name);
-}
-
 #define FIND(name)                                                                                 \
-    if (!(*(void **)&library.name = find(loaded, #name))) cannot_load();
+    if (!(*(void **)&library.name = loader_shim_find(loaded, #name))) cannot_load();
 
 // The functions above are the same in both.
 static void load(void) {
-    void *loaded = open_library("libcrypto.so.3");
-    if (!loaded) loaded = open_library("libcrypto.so.4");
+    void *loaded = loader_shim_open("libcrypto.so.3");
+    if (!loaded) loaded = loader_shim_open("libcrypto.so.4");
     if (!loaded) cannot_load();
     FOR_EACH_FUNCTION(FIND)
     // A thread may still use a connection while the process ends. Only the first call of OpenSSL can set this.

@@ -1,6 +1,6 @@
 #include "CLibCurl.h"
 
-#include <dlfcn.h>
+#include <CLoader.h>
 #include <pthread.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -27,19 +27,8 @@ static struct { FOR_EACH_FUNCTION(FIELD) } library;
 static char failure[256];
 static pthread_once_t once = PTHREAD_ONCE_INIT;
 
-// A program that has the library linked in has this function, which finds what is in it. It is null in other programs.
-extern void *etcd_playbook_linked_function(const char *name) __attribute__((weak));
-
-static void *open_library(const char *name) {
-    return etcd_playbook_linked_function ? &library : dlopen(name, RTLD_LAZY | RTLD_LOCAL);
-}
-
-static void *find(void *loaded, const char *name) {
-    return etcd_playbook_linked_function ? etcd_playbook_linked_function(name) : dlsym(loaded, name);
-}
-
 #define FIND(name)                                                                                \
-    if (!(*(void **)&library.name = find(loaded, #name))) {                                      \
+    if (!(*(void **)&library.name = loader_shim_find(loaded, #name))) {                           \
         snprintf(failure, sizeof failure, "libcurl.so.4 is too old: it has no %s", #name);        \
         return;                                                                                   \
     }
@@ -49,15 +38,14 @@ static void *find(void *loaded, const char *name) {
 static void leave_openssl_at_exit(void *loaded) {
     enum { OPENSSL_INIT_NO_ATEXIT = 0x00080000 };
     int (*initialise)(uint64_t, const void *) = NULL;
-    *(void **)&initialise = find(loaded, "OPENSSL_init_crypto");
+    *(void **)&initialise = loader_shim_find(loaded, "OPENSSL_init_crypto");
     if (initialise) initialise(OPENSSL_INIT_NO_ATEXIT, NULL);
 }
 
 static void load(void) {
-    void *loaded = open_library("libcurl.so.4");
+    void *loaded = loader_shim_open("libcurl.so.4");
     if (!loaded) {
-        const char *reason = dlerror();
-        snprintf(failure, sizeof failure, "libcurl cannot be loaded: %s", reason ? reason : "no reason is known");
+        snprintf(failure, sizeof failure, "libcurl cannot be loaded: %s", loader_shim_reason());
         return;
     }
     FOR_EACH_FUNCTION(FIND)

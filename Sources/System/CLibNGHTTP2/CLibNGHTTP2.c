@@ -1,6 +1,6 @@
 #include "CLibNGHTTP2.h"
 
-#include <dlfcn.h>
+#include <CLoader.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -27,28 +27,16 @@ static struct { FOR_EACH_FUNCTION(FIELD) } library;
 static char failure[256];
 static pthread_once_t once = PTHREAD_ONCE_INIT;
 
-// A program that has the library linked in has this function, which finds what is in it. It is null in other programs.
-extern void *etcd_playbook_linked_function(const char *name) __attribute__((weak));
-
-static void *open_library(const char *name) {
-    return etcd_playbook_linked_function ? &library : dlopen(name, RTLD_LAZY | RTLD_LOCAL);
-}
-
-static void *find(void *loaded, const char *name) {
-    return etcd_playbook_linked_function ? etcd_playbook_linked_function(name) : dlsym(loaded, name);
-}
-
 #define FIND(name)                                                                                \
-    if (!(*(void **)&library.name = find(loaded, #name))) {                                      \
+    if (!(*(void **)&library.name = loader_shim_find(loaded, #name))) {                           \
         snprintf(failure, sizeof failure, "libnghttp2.so.14 is too old: it has no %s", #name);    \
         return;                                                                                   \
     }
 
 static void load(void) {
-    void *loaded = open_library("libnghttp2.so.14");
+    void *loaded = loader_shim_open("libnghttp2.so.14");
     if (!loaded) {
-        const char *reason = dlerror();
-        snprintf(failure, sizeof failure, "libnghttp2 cannot be loaded: %s", reason ? reason : "no reason is known");
+        snprintf(failure, sizeof failure, "libnghttp2 cannot be loaded: %s", loader_shim_reason());
         return;
     }
     FOR_EACH_FUNCTION(FIND)

@@ -1,6 +1,6 @@
 #include "CLibSSL.h"
 
-#include <dlfcn.h>
+#include <CLoader.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
@@ -35,30 +35,18 @@ static struct { FOR_EACH_FUNCTION(FIELD) } library;
 static char failure[256];
 static pthread_once_t once = PTHREAD_ONCE_INIT;
 
-// A program that has the library linked in has this function, which finds what is in it. It is null in other programs.
-extern void *etcd_playbook_linked_function(const char *name) __attribute__((weak));
-
-static void *open_library(const char *name) {
-    return etcd_playbook_linked_function ? &library : dlopen(name, RTLD_LAZY | RTLD_LOCAL);
-}
-
-static void *find(void *loaded, const char *name) {
-    return etcd_playbook_linked_function ? etcd_playbook_linked_function(name) : dlsym(loaded, name);
-}
-
 #define FIND(name)                                                                   \
-    if (!(*(void **)&library.name = find(loaded, #name))) {                         \
+    if (!(*(void **)&library.name = loader_shim_find(loaded, #name))) {              \
         snprintf(failure, sizeof failure, "this libssl has no %s", #name);           \
         return;                                                                      \
     }
 
 // libssl brings libcrypto along, in which its functions are found too. Those above are the same in both versions.
 static void load(void) {
-    void *loaded = open_library("libssl.so.3");
-    if (!loaded) loaded = open_library("libssl.so.4");
+    void *loaded = loader_shim_open("libssl.so.3");
+    if (!loaded) loaded = loader_shim_open("libssl.so.4");
     if (!loaded) {
-        const char *reason = dlerror();
-        snprintf(failure, sizeof failure, "libssl cannot be loaded: %s", reason ? reason : "no reason is known");
+        snprintf(failure, sizeof failure, "libssl cannot be loaded: %s", loader_shim_reason());
         return;
     }
     FOR_EACH_FUNCTION(FIND)
