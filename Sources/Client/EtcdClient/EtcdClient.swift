@@ -70,9 +70,6 @@ public final class EtcdClient: Sendable {
     /// library is missing, calls report it. Do not exit the process while this runs.
     public static func prepare() { GRPCTransport.prepare() }
 
-    /// The same for pages such as `/metrics`, which need another library.
-    package static func preparePages() { GatewayTransport.prepare() }
-
     /// The endpoints for calls.
     public var endpoints: [EtcdEndpoint] { pin.map { [$0] } ?? core.endpoints }
 

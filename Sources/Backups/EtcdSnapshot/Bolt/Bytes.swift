@@ -49,6 +49,10 @@ struct ByteWriter {
     mutating func addBig64(_ value: UInt64) { withUnsafeBytes(of: value.bigEndian) { bytes += $0 } }
 }
 
+extension UInt64 {
+    var bigEndianBytes: [UInt8] { Swift.withUnsafeBytes(of: bigEndian) { Array($0) } }
+}
+
 /// An encoded protocol buffer message. Like etcd, it writes fields that are zero too.
 struct MessageWriter {
     private(set) var bytes: [UInt8] = []

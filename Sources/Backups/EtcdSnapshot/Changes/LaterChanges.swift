@@ -190,10 +190,8 @@ extension EtcdDatabase {
     {
         var changes = self.changes
         for lease in leases {
-            var id = ByteWriter()
-            id.addBig64(UInt64(bitPattern: lease.id))
-            changes.set(
-                id.bytes, DatabaseLease.bytes(lease.id, lease.seconds ?? LaterChanges.guessedDuration), in: .lease)
+            let id = UInt64(bitPattern: lease.id).bigEndianBytes
+            changes.set(id, DatabaseLease.bytes(lease.id, lease.seconds ?? LaterChanges.guessedDuration), in: .lease)
         }
         for name in [CompactRevision.scheduled, CompactRevision.finished] {
             changes.set(Array(name.utf8), RevisionBytes.bytes(revision), in: .meta)

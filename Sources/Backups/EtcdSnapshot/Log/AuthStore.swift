@@ -124,9 +124,7 @@ struct AuthStore {
             setPermissions(old.filter { $0.keys != keys }, of: role, &changes)
         }
         revision &+= 1
-        var writer = ByteWriter()
-        writer.addBig64(revision)
-        changes.set(Self.revisionKey, writer.bytes, in: .auth)
+        changes.set(Self.revisionKey, revision.bigEndianBytes, in: .auth)
     }
 
     /// Permissions are sorted by their first keys. Of several with the same one, etcd compares only the first.

@@ -44,15 +44,9 @@ struct LogReplay {
         keys = try Self.state(of: requests.map(\.request), in: database)
         for request in requests { apply(request.request, by: request.user, request.authRevision) }
         guard let last = entries.last else { return }
-        changes.set(Array("consistent_index".utf8), Self.integer(last.index), in: .meta)
-        changes.set(Array("term".utf8), Self.integer(last.term), in: .meta)
+        changes.set(Array("consistent_index".utf8), last.index.bigEndianBytes, in: .meta)
+        changes.set(Array("term".utf8), last.term.bigEndianBytes, in: .meta)
         changes.sort()
-    }
-
-    private static func integer(_ value: UInt64) -> [UInt8] {
-        var writer = ByteWriter()
-        writer.addBig64(value)
-        return writer.bytes
     }
 
     // MARK: What the requests need
@@ -103,14 +97,14 @@ struct LogReplay {
         case .leaseGrant(let id, let timeToLive) where !isCorrupt && !isFull && id != 0 && !leases.contains(id):
             leases.insert(id)
             // The shortest time is that of members with default settings.
-            changes.set(Self.integer(UInt64(bitPattern: id)), DatabaseLease.bytes(id, max(timeToLive, 2)), in: .lease)
+            changes.set(UInt64(bitPattern: id).bigEndianBytes, DatabaseLease.bytes(id, max(timeToLive, 2)), in: .lease)
         case .leaseRevoke(let id) where !isCorrupt && leases.contains(id):
             let attached = keys.filter { $0.value.lease == id }.map { LogRequest.Keys(first: $0.key) }
                 .sorted { $0.first.lexicographicallyPrecedes($1.first) }
             guard attached.allSatisfy({ allow($0, true) }) else { return }
             perform(attached.map { .delete($0, returnsPrevious: false) })
             leases.remove(id)
-            changes.set(Self.integer(UInt64(bitPattern: id)), nil, in: .lease)
+            changes.set(UInt64(bitPattern: id).bigEndianBytes, nil, in: .lease)
         case .alarm(let isActive, let member, let kind): setAlarm(isActive, member, kind)
         case .clusterVersion(let version): changes.set(Array("clusterVersion".utf8), version, in: .cluster)
         case .authentication(let change): authentication.apply(change, by: user, to: &changes)
@@ -224,7 +218,7 @@ struct LogReplay {
     }
 
     private mutating func add(_ item: [UInt8], isDeletion: Bool) {
-        var place = RevisionBytes.bytes(revision + 1).dropLast(8) + Self.integer(UInt64(subRevision))
+        var place = RevisionBytes.bytes(revision + 1).dropLast(8) + UInt64(subRevision).bigEndianBytes
         if isDeletion { place.append(UInt8(ascii: "t")) }
         changes.set(Array(place), item, in: .key)
         subRevision += 1

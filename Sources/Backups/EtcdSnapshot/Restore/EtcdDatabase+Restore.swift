@@ -197,16 +197,10 @@ struct RestoredItems {
         let voters = log.cluster.identified.map { "\($0.id)" }.joined(separator: ",")
         var items = [
             // Servers skip log entries up to this index: an old one would make them lose writes.
-            "consistent_index": Self.integer(log.index), "term": Self.integer(RestoredLog.term),
+            "consistent_index": log.index.bigEndianBytes, "term": RestoredLog.term.bigEndianBytes,
             "confState": Array(#"{"voters":[\#(voters)],"auto_leave":false}"#.utf8),
         ]
         if options.bumpRevision > 0 { items[CompactRevision.scheduled] = RevisionBytes.bytes(newRevision) }
         return Dictionary(uniqueKeysWithValues: items.map { (Array($0.key.utf8), $0.value) })
-    }
-
-    private static func integer(_ value: UInt64) -> [UInt8] {
-        var writer = ByteWriter()
-        writer.addBig64(value)
-        return writer.bytes
     }
 }

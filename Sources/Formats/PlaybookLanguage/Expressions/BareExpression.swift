@@ -33,8 +33,6 @@ package struct BareExpression: Sendable, Hashable {
 
     /// Whether the condition uses `cluster` or calls `member()`.
     package var mentionsCluster: Bool { expression.mentions.contains(where: \.isOfCluster) }
-    /// Whether the condition uses the results of earlier steps.
-    package var mentionsSteps: Bool { expression.mentions.contains(where: \.isOfSteps) }
     /// Whether the condition uses `member`, which is one member in a loop.
     package var mentionsMember: Bool { expression.mentions.contains(where: \.isOfMember) }
     /// Whether the condition uses `db_quota` or `db_quota_usage`.

@@ -8,9 +8,6 @@ import Synchronization
 /// In a stream, the server responds only after the request has ended, so all requests must be sent at the start; see
 /// ``RPCTransport/takesLaterRequests``.
 package final class GatewayTransport: RPCTransport {
-    /// Loads the library that the first page needs.
-    static func prepare() { try? CurlLibrary.load() }
-
     let client: HTTPClient
     let prefixes = GatewayPrefixes()
     private let userAgent: String
