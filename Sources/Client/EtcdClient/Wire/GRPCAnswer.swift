@@ -101,12 +101,7 @@ enum PercentCoding {
     }
 
     private static func hexValue(_ byte: UInt8) -> UInt8? {
-        switch byte {
-        case UInt8(ascii: "0")...UInt8(ascii: "9"): byte - UInt8(ascii: "0")
-        case UInt8(ascii: "a")...UInt8(ascii: "f"): byte - UInt8(ascii: "a") + 10
-        case UInt8(ascii: "A")...UInt8(ascii: "F"): byte - UInt8(ascii: "A") + 10
-        default: nil
-        }
+        Character(Unicode.Scalar(byte)).hexDigitValue.map { UInt8($0) }
     }
 }
 
@@ -123,14 +118,8 @@ final class GRPCStreamReader: Sendable {
     /// The next message; nil if the server ended the stream with the status OK.
     func next<Response: RPCResponse>() async throws(RPCError) -> Response? {
         while true {
-            let message: Result<Response?, RPCError> = frames.withLock { frames in
-                do throws(RPCError) {
-                    return .success(try frames.next())
-                } catch {
-                    return .failure(error)
-                }
-            }
-            if let message = try message.get() { return message }
+            let message = try frames.withLock { frames throws(RPCError) -> Response? in try frames.next() }
+            if let message { return message }
             guard let bytes = try await receive() else { return try end() }
             frames.withLock { $0.append(bytes) }
         }

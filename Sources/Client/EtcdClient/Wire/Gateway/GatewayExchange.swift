@@ -168,10 +168,8 @@ final class GatewayStreamReader: Sendable {
     /// The next message; nil if the server ended the stream successfully.
     func next<Response: RPCResponse>() async throws(RPCError) -> Response? {
         while true {
-            let line: Result<[UInt8]?, RPCError> = lines.withLock { lines in
-                do throws(RPCError) { return .success(try lines.next()) } catch { return .failure(error) }
-            }
-            if let line = try line.get() { return try Response(line: line) }
+            let line = try lines.withLock { lines throws(RPCError) in try lines.next() }
+            if let line { return try Response(line: line) }
             guard let bytes = try await receive() else { return try await end() }
             guard let head = stream.head, head.status == 200, head.isJSON else { throw try await refusal(bytes) }
             lines.withLock { $0.append(bytes) }
