@@ -46,9 +46,6 @@ package struct ActionDeclaration: Sendable {
     package var constraints: [FieldConstraint] { rules() }
     package var outputs: [OutputDeclaration] { results() }
 
-    /// All findings in a `with:` node.
-    package func check(_ node: Node, _ scope: Scope) -> [Diagnostic] { inspect(node, scope).findings }
-
     /// The type of `steps.<id>.outputs`.
     package var outputType: RecordType { Self.type(of: outputs) }
 

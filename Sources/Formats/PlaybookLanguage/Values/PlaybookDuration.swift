@@ -6,10 +6,6 @@ package struct PlaybookDuration: Sendable, Hashable, Comparable, Codable {
 
     package init(nanoseconds: Int64) { self.nanoseconds = nanoseconds }
 
-    package static func milliseconds(_ count: Int32) -> PlaybookDuration {
-        PlaybookDuration(nanoseconds: Int64(count) * 1_000_000)
-    }
-
     package static func seconds(_ count: Int32) -> PlaybookDuration {
         PlaybookDuration(nanoseconds: Int64(count) * 1_000_000_000)
     }

@@ -1,6 +1,6 @@
 import ClusterObservation
 package import EtcdClient
-package import PlaybookLanguage
+import PlaybookLanguage
 package import PlaybookRecord
 
 /// The only way for an action to change anything. It observes the cluster again, checks the guards, writes the intent
@@ -113,11 +113,6 @@ package struct Performer: Sendable {
 
     /// Shows something at once, while the step goes on.
     package func remark(_ text: String) { context.log.report(.remark(step: context.step, text)) }
-
-    /// A secret of the playbook. It is resolved once, and removed from all later output.
-    package func secret(_ reference: SecretReference) async throws(StepFailure) -> Secret {
-        try await context.run.secrets.resolve(reference)
-    }
 
     /// - Returns: the verdicts; the quorum margin during the changes, and the id of the leader, if they concern the
     ///   members.

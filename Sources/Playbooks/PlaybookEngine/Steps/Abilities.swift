@@ -76,7 +76,6 @@ package protocol ReadsKeys: Action {
 }
 
 extension ReadsKeys {
-    package func needsValues(_ cluster: ClusterReader) -> Bool { true }
     package var faultOccasions: Set<FaultOccasion> { [] }
     package var mayDestroy: Bool { Self.has(.canDestroy) }
 }
