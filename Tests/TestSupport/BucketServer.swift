@@ -1,3 +1,4 @@
+import CurlHTTP
 import Digests
 package import ObjectStorage
 import Synchronization

@@ -73,7 +73,7 @@ extension EtcdV2Client {
 
     private static func path(ofUser name: String) throws(EtcdError) -> String {
         guard !name.isEmpty else { throw .configuration("the user name is empty") }
-        return "/v2/auth/users/\(V2Escaping.escape(name))"
+        return "/v2/auth/users/\(name.percentEncoded())"
     }
 }
 
@@ -156,7 +156,7 @@ extension EtcdV2Client {
 
     private static func path(ofRole name: String) throws(EtcdError) -> String {
         guard !name.isEmpty else { throw .configuration("the role name is empty") }
-        return "/v2/auth/roles/\(V2Escaping.escape(name))"
+        return "/v2/auth/roles/\(name.percentEncoded())"
     }
 }
 

@@ -178,5 +178,5 @@ package struct V2Path: Sendable, Hashable, CustomStringConvertible {
     /// Whether a recursive read of the directory above leaves the key out.
     package var isHidden: Bool { names.last?.hasPrefix("_") ?? false }
 
-    var encoded: String { V2Escaping.escape(description, keepsSlashes: true) }
+    var encoded: String { description.percentEncoded(isPath: true) }
 }

@@ -1,3 +1,5 @@
+import PlaybookLanguage
+
 /// A key for display and JSON: text if it is printable UTF-8, otherwise `hex:` and hexadecimal digits.
 package struct KeyText: Sendable, Hashable, Codable, CustomStringConvertible {
     package let bytes: [UInt8]
@@ -11,7 +13,7 @@ package struct KeyText: Sendable, Hashable, Codable, CustomStringConvertible {
         }
         guard let text = String(validating: bytes, as: UTF8.self), !text.hasPrefix("hex:"),
             text.unicodeScalars.allSatisfy(Self.isPrintable)
-        else { return "hex:" + bytes.map(Self.hex).joined() }
+        else { return "hex:" + Hexadecimal.encode(bytes) }
         return text
     }
 
@@ -27,12 +29,8 @@ package struct KeyText: Sendable, Hashable, Codable, CustomStringConvertible {
             bytes = digits
             return
         }
-        var bytes: [UInt8] = []
-        for start in stride(from: 0, to: digits.count - 1, by: 2) {
-            guard let byte = UInt8(String(decoding: digits[start...start + 1], as: UTF8.self), radix: 16) else { break }
-            bytes.append(byte)
-        }
-        self.bytes = bytes
+        let pairs = digits.dropLast(digits.count % 2)
+        bytes = Hexadecimal.decode(String(decoding: pairs, as: UTF8.self)) ?? []
     }
 
     package func encode(to encoder: any Encoder) throws {
@@ -62,6 +60,4 @@ package struct KeyText: Sendable, Hashable, Codable, CustomStringConvertible {
         default: true
         }
     }
-
-    private static func hex(_ byte: UInt8) -> String { (byte < 16 ? "0" : "") + String(byte, radix: 16) }
 }

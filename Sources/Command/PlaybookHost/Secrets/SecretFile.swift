@@ -1,6 +1,7 @@
 import Glibc
 import PlaybookEngine
 import PlaybookLanguage
+import SystemTools
 
 /// Reads the file of a `{file: PATH}` secret.
 enum SecretFile {
@@ -22,10 +23,10 @@ enum SecretFile {
         do throws(UnreadableContent) { path = try home.expand(name) } catch { throw .unreadable(name, error.reason) }
         // Does not wait for a writer, so that a pipe at this path cannot block the command.
         let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
-        guard descriptor >= 0 else { throw .unreadable(path, systemText(errno)) }
+        guard descriptor >= 0 else { throw .unreadable(path, systemMessage(errno)) }
         defer { close(descriptor) }
         var status = stat()
-        guard fstat(descriptor, &status) == 0 else { throw .unreadable(path, systemText(errno)) }
+        guard fstat(descriptor, &status) == 0 else { throw .unreadable(path, systemMessage(errno)) }
         guard status.st_mode & S_IFMT == S_IFREG else { throw .unreadable(path, "it is not a regular file") }
         let written = try content(descriptor, path)
         let bytes: [UInt8]
@@ -52,7 +53,7 @@ enum SecretFile {
         while true {
             let count = Glibc.read(descriptor, &chunk, chunk.count)
             if count < 0, errno == EINTR { continue }
-            guard count >= 0 else { throw .unreadable(path, systemText(errno)) }
+            guard count >= 0 else { throw .unreadable(path, systemMessage(errno)) }
             guard count > 0 else { return bytes }
             bytes += chunk[..<count]
             guard bytes.count <= limit else { throw .unreadable(path, "it is larger than \(limit) bytes") }
@@ -63,8 +64,6 @@ enum SecretFile {
 private func tooOpen(_ path: String, _ mode: mode_t) -> String {
     "\(SecretFile.openWarning) \(path) (mode 0\(String(mode & 0o777, radix: 8))); change its mode to 0600"
 }
-
-private func systemText(_ number: Int32) -> String { String(cString: strerror(number)) }
 
 extension StepFailure {
     fileprivate static func invisible(_ character: InvisibleCharacter, _ path: String) -> StepFailure {

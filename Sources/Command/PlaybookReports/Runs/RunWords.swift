@@ -189,9 +189,7 @@ enum PlanSummary {
         guard let last = names.last else { return nil }
         let longest = RunFigures(record: record).longestDowntime.map { "for \(HumanValue.downtime($0.seconds))" }
         guard names.count > 1 else { return "\(last) is unavailable \(longest ?? "while it is \(work)")" }
-        let who =
-            names.count > mostNames
-            ? "\(names.count) members" : names.dropLast().joined(separator: ", ") + " and \(last)"
+        let who = names.count > mostNames ? "\(names.count) members" : HumanValue.list(names)
         return "\(who) are unavailable in turn" + (longest.map { ", \($0) each" } ?? "")
     }
 
