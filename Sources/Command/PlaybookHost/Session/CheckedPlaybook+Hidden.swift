@@ -10,86 +10,73 @@ extension CheckedPlaybook {
     /// - Parameter writes: what the plan writes. An input can make a Kubernetes Secret of any key.
     func hasHiddenText(writing writes: [Change]) -> Bool {
         guard let playbook else { return true }
-        for case .command(let words) in playbook.secrets where Self.mayHoldCredentials(words) { return true }
         let texts = sources.flatMap(\.scalars).map(\.text)
-        if texts.contains(where: { ShownValues.all.hides(.string($0.replacing(/\$\{\{.*?\}\}/, with: "0"))) }) {
-            return true
-        }
         let keys = writes + texts.map { Change.key(KeyText(Array($0.utf8))) }
-        let showsValues = scope.version.has(.writtenValues) && !keys.contains(where: ShownValues.isSecretOfKubernetes)
+        // Any value of the playbook may end up in such a key.
+        let shown: ShownValues =
+            keys.contains(where: ShownValues.isSecretOfKubernetes) ? .none : .init(writtenIn: playbook, scope.version)
+        var revealed: [ShownValues.Text] = texts.map { .plain($0.replacing(/\$\{\{.*?\}\}/, with: "0")) }
+        for case .command(let words) in playbook.secrets { revealed.append(.command(words)) }
         // A condition can compare a value with a rendered password.
-        if !showsValues, texts.contains(where: { $0.contains(".value") && $0.contains(/["']|inputs\.|item/) }) {
-            return true
+        if texts.contains(where: { $0.contains(".value") && $0.contains(/["']|inputs\.|item/) }) {
+            revealed.append(.partOfValue())
         }
-
-        func search(_ node: Node) -> Bool {
-            guard let entries = node.entries else { return node.items?.contains(where: search) == true }
-            return entries.contains { entry in
-                switch entry.key {
-                case "url", "body": playbook.supplies(entry.value, exceptLiterals: false)
-                case "value":
-                    playbook.supplies(
-                        entry.value,
-                        exceptLiterals: showsValues && !Self.mayHideCredentials(entry.value, of: node["key"]))
-                default: search(entry.value)
-                }
-            }
-        }
-        return (playbook.allSteps.map(\.arguments) + [playbook.notify].compactMap(\.self)).contains(where: search)
-    }
-
-    /// A plan shows neither a value that is put together nor a compared one, so its reviewer would miss a password there.
-    private static func mayHideCredentials(_ value: Node, of key: Node?) -> Bool {
-        if let text = value.scalar?.text, !text.contains("${{") || text.wholeMatch(of: /\$\{\{[^}]*\}\}/) != nil {
-            return false
-        }
-        var parts: [Node?] = [key, value]
-        for entry in value.entries ?? [] { parts.append(entry.value) }
-        let line = parts.compactMap { $0?.scalar?.text }.joined(separator: " ").lowercased()
-        return line.contains(
-            /passw|passphrase|pwd|secret|token|credential|bearer |(api|access|private).?key|:\/\/[^\/]*@/)
-    }
-
-    /// A secret's command usually only says where the secret is, as `vault kv get -field=password secret/etcd` does.
-    private static func mayHoldCredentials(_ words: [String]) -> Bool {
-        let line = words.joined(separator: " ").lowercased()
-        return line.contains(/(^|[ \/])(echo|printf) |:\/\/|bearer |(token|pass[a-z]*|secret|key)=|(token|pass):/)
-            || line.contains(/\s--?(u|p|user|[a-z-]*token|pass[a-z]*|session)[ =]/)
-            || line.matches(of: /[a-z0-9]{16,}/).contains { $0.0.contains(where: \.isNumber) }
+        let arguments = playbook.allSteps.map(\.arguments) + [playbook.notify].compactMap(\.self)
+        return (revealed + arguments.flatMap(playbook.texts(inArguments:))).contains(where: shown.hides)
     }
 }
 
 extension Playbook {
-    /// Whether any part of an argument may be written in the playbook, as opposed to a file, a given input or the cluster.
-    ///
-    /// - Parameter exceptLiterals: whether readable text in a value, a comparison or the item of a loop does not count.
-    fileprivate func supplies(_ node: Node, exceptLiterals: Bool) -> Bool {
-        guard let text = node.scalar?.text else {
-            let parts = node.items ?? node.entries?.filter { $0.key != "file" }.map(\.value) ?? []
-            let isEncoded = node["base64"] != nil || node["hex"] != nil
-            return parts.contains { supplies($0, exceptLiterals: exceptLiterals && !isEncoded) }
-        }
-        guard let name = text.wholeMatch(of: /\$\{\{\s*(\w+)\.?([\w.\[\]]*)\s*\}\}/) else {
-            return !text.isEmpty && !exceptLiterals
-        }
-        switch name.1 {
-        case "steps", "run", "cluster", "member": return false
-        case "inputs":
-            return inputs.contains { $0.name == name.2 && $0.isWritten && (!exceptLiterals || $0.isFreeText) }
-        case _ where exceptLiterals: return false
-        default:
-            return allSteps.compactMap(\.loop?.node).flatMap { $0.items ?? [$0] }.contains { item in
-                // The item of an outer loop is judged with that loop.
-                item.scalar?.text.contains(/^\$\{\{\s*(?!inputs\.)[\w.]+\s*\}\}$/) != true
-                    && (item.scalar == nil || supplies(item, exceptLiterals: exceptLiterals))
+    /// What the playbook itself says of the webhooks and the values in these arguments.
+    fileprivate func texts(inArguments node: Node) -> [ShownValues.Text] {
+        guard let entries = node.entries else { return node.items?.flatMap(texts(inArguments:)) ?? [] }
+        return entries.flatMap { entry -> [ShownValues.Text] in
+            switch entry.key {
+            case "url", "body": texts(of: entry.value).map { _ in .webhook }
+            case "value": texts(ofValue: entry.value, key: node["key"])
+            default: texts(inArguments: entry.value)
             }
         }
     }
-}
 
-extension InputDeclaration {
-    fileprivate var isWritten: Bool { !choices.isEmpty || byDefault.map { $0 != .string("") } == true }
-    fileprivate var isFreeText: Bool { if case .string? = byDefault { choices.isEmpty } else { false } }
+    /// A template or a comparison is also judged as a whole, together with its key.
+    private func texts(ofValue value: Node, key: Node?) -> [ShownValues.Text] {
+        let written = texts(of: value)
+        if let text = value.scalar?.text, !text.contains("${{") || text.wholeMatch(of: /\$\{\{[^}]*\}\}/) != nil {
+            return written
+        }
+        var parts: [Node?] = [key, value]
+        for entry in value.entries ?? [] { parts.append(entry.value) }
+        let line = parts.compactMap { $0?.scalar?.text }.joined(separator: " ")
+        return written.isEmpty ? [] : written + [.partOfValue(line)]
+    }
+
+    /// The parts of an argument that are written in the playbook, as opposed to a file, a given input or the cluster.
+    private func texts(of node: Node) -> [ShownValues.Text] {
+        guard let text = node.scalar?.text else {
+            let parts = node.items ?? node.entries?.filter { $0.key != "file" }.map(\.value) ?? []
+            let isEncoded = node["base64"] != nil || node["hex"] != nil
+            return parts.flatMap(texts(of:)).map { isEncoded ? .indirect : $0 }
+        }
+        guard text.contains("${{") else { return text.isEmpty ? [] : [.new(Array(text.utf8))] }
+        guard let name = text.wholeMatch(of: /\$\{\{\s*(\w+)\.?([\w.\[\]]*)\s*\}\}/) else { return [.partOfValue()] }
+        switch name.1 {
+        case "steps", "run", "cluster", "member": return []
+        case "inputs":
+            guard let input = inputs.first(where: { $0.name == name.2 }) else { return [] }
+            if case .string(let text)? = input.byDefault, input.choices.isEmpty {
+                return text.isEmpty ? [] : [.indirect]
+            }
+            return input.choices.isEmpty && input.byDefault == nil ? [] : [.partOfValue()]
+        default:
+            let isWritten = allSteps.compactMap(\.loop?.node).flatMap { $0.items ?? [$0] }.contains { item in
+                // The item of an outer loop is judged with that loop.
+                item.scalar?.text.contains(/^\$\{\{\s*(?!inputs\.)[\w.\[\]]+\s*\}\}$/) != true
+                    && (item.scalar == nil || !texts(of: item).isEmpty)
+            }
+            return isWritten ? [.partOfValue()] : []
+        }
+    }
 }
 
 extension SourceText {

@@ -158,9 +158,7 @@ private struct SessionOpening {
             }
             setting.context =
                 setting.context ?? (playbook.mentions(run: "context") ? request.saved?.plan.cluster?.context : nil)
-            // A playbook of version 1 may be rendered from a template with secrets, since its values were never shown.
-            if checked.scope.version.has(.writtenValues) { setting.shownValues = ShownValues(writtenIn: playbook) }
-            if request.showsValues { setting.shownValues = .all }
+            setting.shownValues = request.showsValues ? .all : ShownValues(writtenIn: playbook, checked.scope.version)
             setting.clusters =
                 request.rehearsal == nil
                 ? OtherClusters(secrets, redactor, isFixed: request.fixedCluster != nil) : NoOtherClusters()

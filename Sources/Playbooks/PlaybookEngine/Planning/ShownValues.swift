@@ -3,7 +3,7 @@ package import PlaybookLanguage
 package import PlaybookRecord
 import YAMLSyntax
 
-/// Which values of keys a plan shows.
+/// Which values of keys a plan shows, and what is therefore hidden.
 package enum ShownValues: Sendable {
     case none
     /// Only new values that are one of these texts.
@@ -11,12 +11,14 @@ package enum ShownValues: Sendable {
     case all
 
     /// Those that are written in a playbook, without an expression: its reader sees them anyway.
-    package init(writtenIn playbook: Playbook) {
+    /// A playbook of version 1 may be rendered from a template with secrets, since its values were never shown.
+    package init(writtenIn playbook: Playbook, _ version: LanguageVersion) {
         func texts(_ node: Node) -> [[UInt8]] {
             if let scalar = node.scalar { return scalar.text.contains("${{") ? [] : [Array(scalar.text.utf8)] }
             return (node.items ?? node.entries?.map(\.value) ?? []).flatMap(texts)
         }
-        self = .written(Set(playbook.allSteps.flatMap { texts($0.arguments) + ($0.loop.map { texts($0.node) } ?? []) }))
+        let written = playbook.allSteps.flatMap { texts($0.arguments) + ($0.loop.map { texts($0.node) } ?? []) }
+        self = version.has(.writtenValues) ? .written(Set(written)) : .none
     }
 
     /// The lines for an effect; nil if its values are not shown.
@@ -30,39 +32,92 @@ package enum ShownValues: Sendable {
                 return ["  \(KeyText(entry.key)):"] + (self.diff(of: one, redact) ?? [])
             }
         }
-        var (old, new) = (effect.contents.old, effect.contents.new)
-        switch self {
-        case .none: return nil
-        case .written(let texts): (old, new) = (nil, new.flatMap { texts.contains($0) ? $0 : nil })
-        case .all: break
-        }
-        let diff = ValueDiff.lines(from: old, to: new, isSecret: Self.isSecretOfKubernetes(effect.change), redact)
+        let (old, new) = (effect.contents.old, effect.contents.new)
+        let before = old.map { visibility(of: .stored($0, effect.change)) } ?? .hidden
+        let after = new.map { visibility(of: .new($0, effect.change)) } ?? .hidden
+        guard before != .hidden || after != .hidden else { return nil }
+        let diff = ValueDiff.lines(
+            from: before == .hidden ? nil : old, to: after == .hidden ? nil : new,
+            isSecret: [before, after].contains(.namesOfEntries), redact)
         return diff.isEmpty ? nil : diff
     }
+}
 
-    /// Whether a value must stay out of labels and saved plans. Text is written in a playbook or names a key, and bytes are
-    /// the value of a key.
-    package func hides(_ value: Value) -> Bool {
-        switch value {
-        case .string(let text): Self.isSecret(Array(text.utf8))
-        case .bytes(let bytes): if case .all = self { Self.isSecret(bytes) } else { true }
-        case .list(let items): items.contains(where: hides)
-        case .record(let fields): fields.values.contains(where: hides)
+extension ShownValues {
+    /// Something that a plan, the label of a loop or the copy of a playbook could reveal.
+    package enum Text {
+        /// A value from the cluster, and its key if that is known.
+        case stored([UInt8], Change? = nil)
+        /// A value that a step writes.
+        case new([UInt8], Change? = nil)
+        /// Text from which a value is put together, or with which one is compared, with the words that describe it.
+        case partOfValue(String = "")
+        /// A value that no step spells out: it is in base64 or hex, or is the default of an input.
+        case indirect
+        /// A part of a webhook's URL or body.
+        case webhook
+        /// The command that prints a secret.
+        case command([String])
+        /// The name of a key, or any other text of a playbook.
+        case plain(String)
+    }
+
+    private enum Visibility { case shown, namesOfEntries, hidden }
+
+    /// Whether any of it must stay out of plans, labels and the copy in a saved plan.
+    package func hides(_ text: Text) -> Bool { visibility(of: text) != .shown }
+
+    /// The same for the item of a loop, in which bytes are the value of a key.
+    func hides(item: Value) -> Bool {
+        switch item {
+        case .string(let text): hides(.plain(text))
+        case .bytes(let bytes): hides(.stored(bytes))
+        case .list(let items): items.contains(where: hides(item:))
+        case .record(let fields): fields.values.contains(where: hides(item:))
         default: false
         }
     }
 
-    /// Whether it is a Kubernetes Secret, under whatever key.
-    static func isSecret(_ value: [UInt8]) -> Bool {
-        value.firstRange(of: "Secret".utf8) != nil && ObjectFields(value)?.kind == "Secret"
+    /// Whether every value of this key is hidden, even with the flag.
+    package static func isSecretOfKubernetes(_ change: Change) -> Bool { all.hides(.stored([], change)) }
+
+    /// The one rule of what is hidden.
+    private func visibility(of text: Text) -> Visibility {
+        switch (text, self) {
+        case (.plain(let text), _): Self.visibility(ofValue: Array(text.utf8), at: nil)
+        case (.stored(let value, let key), .all), (.new(let value, let key), .all):
+            Self.visibility(ofValue: value, at: key)
+        case (.new(let value, let key), .written(let texts)) where texts.contains(value):
+            Self.visibility(ofValue: value, at: key)
+        case (.partOfValue(let text), .written), (.partOfValue(let text), .all):
+            Self.namesCredential(text.lowercased()) ? .hidden : .shown
+        case (.command(let words), _):
+            Self.passesCredential(words.joined(separator: " ").lowercased()) ? .hidden : .shown
+        default: .hidden
+        }
     }
 
-    /// Whether it concerns a value that not even the flag shows.
-    package static func isSecretOfKubernetes(_ change: Change) -> Bool {
+    /// Not even the flag shows a Kubernetes Secret, which its key or its content gives away.
+    private static func visibility(ofValue value: [UInt8], at change: Change?) -> Visibility {
         switch change {
-        case .key(let key), .keys(let key, _):
-            ["/registry/secrets/", "/kubernetes.io/secrets/"].contains { key.bytes.starts(with: $0.utf8) }
-        default: false
+        case .key(let key)?, .keys(let key, _)?:
+            let folders = ["/registry/secrets/", "/kubernetes.io/secrets/"]
+            if folders.contains(where: { key.bytes.starts(with: $0.utf8) }) { return .namesOfEntries }
+        default: break
         }
+        return value.firstRange(of: "Secret".utf8) != nil && ObjectFields(value)?.kind == "Secret"
+            ? .namesOfEntries : .shown
+    }
+
+    /// A plan shows neither a value that is put together nor a compared one, so its reviewer would miss a password there.
+    private static func namesCredential(_ text: String) -> Bool {
+        text.contains(/passw|passphrase|pwd|secret|token|credential|bearer |(api|access|private).?key|:\/\/[^\/]*@/)
+    }
+
+    /// A secret's command usually only says where the secret is, as `vault kv get -field=password secret/etcd` does.
+    private static func passesCredential(_ line: String) -> Bool {
+        line.contains(/(^|[ \/])(echo|printf) |:\/\/|bearer |(token|pass[a-z]*|secret|key)=|(token|pass):/)
+            || line.contains(/\s--?(u|p|user|[a-z-]*token|pass[a-z]*|session)[ =]/)
+            || line.matches(of: /[a-z0-9]{16,}/).contains { $0.0.contains(where: \.isNumber) }
     }
 }

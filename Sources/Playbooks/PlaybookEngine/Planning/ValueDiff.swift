@@ -23,7 +23,7 @@ package enum ValueDiff {
                 $0.json != nil ? text.flatMap { ObjectFields(Array($0.utf8)) } : $0
             }
         }
-        if isSecret || values.contains(where: { $0.map(ShownValues.isSecret) == true }) {
+        if isSecret || values.contains(where: { ShownValues.all.hides(.stored($0 ?? [])) }) {
             let sides = objects.map { Dictionary(grouping: $0?.all ?? [], by: \.path).mapValues { $0.map(\.value) } }
             return Set(sides.flatMap(\.keys)).filter { $0.hasPrefix("data.") && sides[0][$0] != sides[1][$0] }.sorted()
                 .map {

@@ -118,7 +118,7 @@ extension [Value] {
     func labels(_ shown: ShownValues) -> [String] {
         var used: Set<String> = []
         return enumerated().map { index, value in
-            var label = shown.hides(value) ? "item \(index + 1)" : value.label
+            var label = shown.hides(item: value) ? "item \(index + 1)" : value.label
             while !used.insert(label).inserted { label += " (\(index + 1))" }
             return label
         }

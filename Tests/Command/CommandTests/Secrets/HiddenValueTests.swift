@@ -20,6 +20,7 @@ extension Command {
                 (2, input, "action: put, with: {key: i, value: 'postgres://app:${{ inputs.x }}@db'}"),
                 (2, "", "action: put, with: {key: j, value: 'port=${{ 1 + 1 }} password=\(hidden)'}"),
                 (2, input, "action: put, with: {key: c, value: '${{ inputs.x }}'}"),
+                (2, "", "action: put, with: {key: k, value: {base64: \(Data(hidden.utf8).base64EncodedString())}}"),
                 (1, "", "action: put, with: {key: d, value: '\(hidden)${{ 1 + 1 }}'}"),
                 (2, "", #"action: put, with: {key: s, value: '{"kind": "Secret", "data": {"a": "\#(hidden)"}}'}"#),
                 (
