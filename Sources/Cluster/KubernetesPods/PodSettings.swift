@@ -10,8 +10,8 @@ package struct PodSettings: Sendable {
     private let mounts: [(path: String, storage: Storage)]
     /// Whether no entry script can change the settings.
     package let runsEtcdDirectly: Bool
-    /// The name and version of its Helm chart, such as `etcd-8.12.0`.
-    private let chart: String
+    /// Whether its Helm chart is older than version 11, and no newer image of Bitnami has been put into it.
+    private let isOlderChart: Bool
 
     /// What keeps the data directory.
     package enum Storage: Sendable, Equatable {
@@ -25,7 +25,9 @@ package struct PodSettings: Sendable {
     init(of pod: String, in set: StatefulSet, configMaps: [String: [String: String]] = [:]) {
         let container = set.container
         let words = (container.command ?? []) + (container.args ?? [])
-        chart = set.spec.template.metadata?.labels?["helm.sh/chart"] ?? ""
+        isOlderChart =
+            set.spec.template.metadata?.labels?["helm.sh/chart"]?.contains(/^etcd-(\d|10)\./) == true
+            && container.image?.contains(/bitnami\w*\/etcd:(latest|3\.[6-9]|3\.5\.(1[89]|[2-9]\d))/) != true
         commandLine = words.joined(separator: " ")
         runsEtcdDirectly =
             (container.command?.first).map { $0.split(separator: "/").last == "etcd" }
@@ -97,7 +99,7 @@ package struct PodSettings: Sendable {
     /// the chart. Later, it asks the other members.
     package var obeysClusterState: Bool {
         runsEtcdDirectly
-            || commandLine.isEmpty && variables["ETCD_ON_K8S"] == "yes" && chart.contains(/^etcd-(\d|10)\./)
+            || commandLine.isEmpty && variables["ETCD_ON_K8S"] == "yes" && isOlderChart
     }
 
     /// The value with the references that cannot be resolved.

@@ -237,6 +237,9 @@ def failing_pod():
         {"name": "ETCD_ON_K8S", "value": "yes"}, {"name": "ETCD_INITIAL_CLUSTER_STATE", "value": "new"}]
     template["metadata"] = {"labels": {"helm.sh/chart": "etcd-8.12.0"}}
     tool(replace, 3, "could not join")
+    container["image"] = "bitnami/etcd:3.6.4"
+    tool(replace + " --dry-run", 0, "may not join")
+    container["image"] = "bitnami/etcd:3.5.17"
     template["metadata"] = {"labels": {"helm.sh/chart": "etcd-12.0.20"}}
     tool(replace, 0, "added itself")
     stateful_set.update(manifest())

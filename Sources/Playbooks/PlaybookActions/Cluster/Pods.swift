@@ -97,7 +97,7 @@ extension ClusterReader {
         let cause = "with an empty volume, because the StatefulSet starts etcd with --initial-cluster-state new"
         let help =
             "first set the initial cluster state to existing, and the update strategy to OnDelete so that no healthy pod "
-            + "restarts. Use the chart's values, or: "
+            + "restarts; switch the strategy back afterwards. Use the chart's values, or: "
             + pods.kubectl.line("edit", "statefulset", pods.name.name)
         guard settings.obeysClusterState, words.first?.contains(/(^|\/)(kubectl|oc)$/) == true, words.contains("delete")
         else {
