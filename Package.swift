@@ -224,7 +224,7 @@ for (layer, targets) in layers {
 // Shared by the tests: clusters as suite traits and in memory, runs of playbooks, temporary folders, the built command.
 let support = [
     "PlaybookEngine", "ClusterObservation", "PlaybookRecord", "PlaybookLanguage", "EtcdSandbox", "EtcdClient",
-    "EtcdProtos", "BackupPlaces", "ObjectStorage", "Digests", "SystemTools", "SwiftProtobuf",
+    "EtcdProtos", "BackupPlaces", "ObjectStorage", "CurlHTTP", "Digests", "SystemTools", "SwiftProtobuf",
 ]
 package.targets.append(.target(name: "TestSupport", dependencies: support.map(dependency), path: "Tests/TestSupport"))
 // ETCD_PLAYBOOK_TEST_TARGETS=CommandTests,DiagnosisTests saves the time that the other tests take to compile.
