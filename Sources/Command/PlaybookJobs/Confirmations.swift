@@ -79,7 +79,11 @@ extension Plan {
 }
 
 extension FailureRecord {
-    fileprivate static let declined = FailureRecord(kind: "refused", message: "not confirmed; nothing was changed")
+    fileprivate static var declined: FailureRecord {
+        var failure = FailureRecord(kind: "refused", message: "not confirmed; nothing was changed")
+        failure.remedy = Remedy(command: [])
+        return failure
+    }
 
     fileprivate static func unconfirmed(_ name: String, _ plan: Plan) -> FailureRecord {
         let what =

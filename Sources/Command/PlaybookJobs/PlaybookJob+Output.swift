@@ -96,7 +96,9 @@ extension PlaybookJob {
             ContinuousIntegration(options.ci, output).tell(record)
             try await kept.write { try await $0.render(record, output.redactor) }
             for line in outcome.next?.lines ?? [] { output.console.say(line) }
-            if let offer { output.console.show(MessageText.offer(offer, style: output.messageStyle)) }
+            if let offer {
+                output.console.show(MessageText.advice(Remedy(override: offer), style: output.messageStyle))
+            }
             if let saves = outcome.saves {
                 var flags = ConnectionFlags(request)
                 // A playbook's own cluster wins over the default context, but conflicts with the flag.
@@ -195,6 +197,8 @@ extension PlaybookJob {
             outcome.notice = notice
             return outcome
         } catch {
+            // A playbook or a journal may have named the cluster, so the typed flags could lead to another one.
+            if error.verdict == .unreachable, output.origin == nil { output.invocation.connection = nil }
             return Outcome(
                 record: Self.record(of: error, kind, request), failure: error, notice: notice ?? error.notice)
         }

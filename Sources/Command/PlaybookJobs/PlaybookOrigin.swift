@@ -17,6 +17,9 @@ package struct PlaybookOrigin: Sendable {
 
     package init(name: String) { self.name = name }
 
+    /// The name, if it is that of an action.
+    var action: String? { Catalog.all.action(named: name) == nil ? nil : name }
+
     private func worded(_ text: String) -> String {
         guard !settable.isEmpty, text.contains(": ") else { return text }
         return settable.reduce(text) { $0.replacing(" \($1.name): \($1.value)", with: " \($1.name)=\($1.value)") }

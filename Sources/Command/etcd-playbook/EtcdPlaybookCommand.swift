@@ -65,7 +65,10 @@ struct EtcdPlaybookCommand: AsyncParsableCommand {
             _ = write(STDERR_FILENO, words, words.count)
             exit(withError: ExitCode(Verdict.configuration.exitCode))
         }
-        if let failure = argumentWithoutText() { exit(withError: failure) }
+        if let failure = argumentWithoutText() {
+            Console(Redactor()).show(ProgramName.typed(usageError(failure)))
+            exit(withError: exitCode(for: failure))
+        }
         ChildLaunch.withhold { ContextFile.secretVariables(.current()).union([EtcdctlLine.passwordVariable]) }
         let arguments = arguments
         loadLibraries(for: arguments)
@@ -82,9 +85,7 @@ struct EtcdPlaybookCommand: AsyncParsableCommand {
             print(CompletionScript.corrected(fullMessage(for: failure)))
         } else if !(failure is ExitCode) {
             let code = exitCode(for: failure)
-            let footer = code == .success && ShortHelp.isRequested ? ShortHelp.footer : ""
-            let message = Redactor().redact(fullMessage(for: failure))
-            let text = ProgramName.typed(ShortHelp.fitted(message) + footer) + "\n"
+            let text = ProgramName.typed(code == .success ? requestedText(failure) : usageError(failure))
             let stream = code == .success ? STDOUT_FILENO : STDERR_FILENO
             _ = Console(Redactor(), output: stream).writeRedacted(text, as: .prose)
             if code != .success { showAsJSON(failure, arguments) }
@@ -92,6 +93,23 @@ struct EtcdPlaybookCommand: AsyncParsableCommand {
         } else {
             exit(withError: failure)
         }
+    }
+
+    /// The help or the version, which the parser throws like an error.
+    private static func requestedText(_ request: any Error) -> String {
+        let text = ShortHelp.fitted(Redactor().redact(fullMessage(for: request)))
+        return text + (ShortHelp.isRequested ? ShortHelp.footer : "") + "\n"
+    }
+
+    /// An error of the parser, in the shape of every other failure.
+    private static func usageError(_ error: any Error) -> String {
+        let redactor = Redactor()
+        let help = fullMessage(for: error).firstMatch(of: /\nHelp: +(.*)/).map { redactor.redact(String($0.1)) }
+        let failure = FailureRecord(
+            kind: Verdict.usage.rawValue, message: redactor.redact(message(for: error)), help: help)
+        var style = ReportStyle(width: Console(redactor).columns ?? .max)
+        style.invocation = Invocation(subcommand(in: arguments).words.dropFirst() + ["--help"])
+        return MessageText.error(failure, style: style)
     }
 
     /// Loads the network libraries, if the command needs them, before there is a second thread. Otherwise the system

@@ -41,7 +41,7 @@ extension CommandOutput {
             origin: origin,
             words: ProgramName.typed)
         isVerbose = options.isVerbose
-        invocation = Invocation(EtcdPlaybookCommand.arguments)
+        invocation = .typed
         invocation.isSingleStep = origin != nil
     }
 
@@ -73,7 +73,7 @@ extension CommandOutput {
 
     init(_ colours: ColourChoice, format: ReportFormat = .text) {
         self.init(colours, format: format, isQuiet: false, hasReader: false, origin: nil, words: ProgramName.typed)
-        invocation = Invocation(EtcdPlaybookCommand.arguments)
+        invocation = .typed
     }
 
     /// Shows a generated text, and ends the command if that fails.
@@ -88,5 +88,15 @@ extension CommandOutput {
             throw ExitCode(code == 0 ? own : code)
         }
         if code != 0 { throw ExitCode(code) }
+    }
+}
+
+extension Invocation {
+    fileprivate static var typed: Invocation {
+        let arguments = EtcdPlaybookCommand.arguments
+        var invocation = Invocation(arguments)
+        // The commands of etcdctl stay behind their flags.
+        if invocation.help == ["--help"] { invocation.help = EtcdctlLine.firstWord(of: arguments) + ["--help"] }
+        return invocation
     }
 }

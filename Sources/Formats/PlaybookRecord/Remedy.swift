@@ -8,7 +8,7 @@ package struct Remedy: Sendable, Hashable, Codable {
     package var meaning: String?
     /// The safe thing to do.
     package var help: String?
-    /// The arguments of the next command, without the connection flags.
+    /// The arguments of the next command, without the connection flags; empty if none is needed.
     package var command: [String]?
     package var override: Override?
 
@@ -63,6 +63,9 @@ extension Remedy {
     package static let corrupt = Remedy(
         meaning: "The members may hold different data.", help: "find the member that differs, and then replace it",
         command: ["do", "check-hash"])
+
+    package static let currentRevision = Remedy(
+        help: "use a revision that the cluster has reached", command: ["do", "status"])
 
     /// For a learner, by its name or another selector.
     package static func promote(_ member: String, help: String) -> Remedy {

@@ -32,7 +32,7 @@ extension Command {
             let shown = try await lines("history last --report html=run.html")
             #expect(shown.contains { $0.contains("+ key narrow") })
             #expect(try folder.read("run.html").contains(name))
-            #expect(try await lines("do defragmnt").contains { $0.hasPrefix("Error: ") })
+            #expect(try await lines("do defragmnt").contains { $0.hasPrefix("error: ") })
         }
 
         @Test("A long command in an instruction stays one line, so that it can be pasted")

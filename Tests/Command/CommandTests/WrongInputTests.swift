@@ -105,7 +105,7 @@ extension Command {
                 (["snapshot", "save", "a.db", "overwrit=true"], 64, "did you mean \"overwrite\"?"),
                 (["restore", "a.db"], 64, "did you mean snapshot restore?"),
                 (["put.yaml"], 64, "unknown command \"put.yaml\"; did you mean run put.yaml?"),
-                (["lock", "status"], 64, "unknown command \"status\"; --help lists them all."),
+                (["lock", "status"], 64, "unknown command \"status\" next: etcd-playbook lock --help"),
                 (["lock", "brek"], 64, "unknown command \"brek\"; did you mean break?"),
                 (["run", "put.yaml", "--cluster", "nowhere.conf"], 78, "nowhere.conf has no endpoints"),
                 (["run", "nowhere.yaml"], 78, "nowhere.conf has no endpoints"),

@@ -35,6 +35,15 @@ import Testing
         #expect(!text.contains("s3cr") && text.hasSuffix("help: add --confirm\n"), "\(text)")
     }
 
+    @Test("A command that could reach another cluster gives way to the help, without the words that introduce it")
+    func withheld() {
+        var (style, failure) = (style("resume last"), FailureRecord(kind: "unreachable", message: "m", help: "log in"))
+        style.invocation.connection = nil
+        failure.remedy = Remedy(help: "run the command below", command: ["health"])
+        #expect(
+            MessageText.error(failure, style: style) == "error: m\nhelp: log in\nnext: etcd-playbook resume --help\n")
+    }
+
     @Test("A remedy is redacted in text, and is no part of JSON")
     func remedy() throws {
         var failure = FailureRecord(kind: "refused", message: "m")

@@ -33,8 +33,10 @@ def everyday(terminal):
     terminal.scene("txn", "do txn 'then=[{put: {key: /t, value: a}}]'", lines=3)
     terminal.scene("snapshot", "snapshot save backup.db", lines=2)
     terminal.scene("snapshot-exists", "snapshot save backup.db", 1)
+    terminal.paste("overwrite")
     terminal.write("mode.json", '{"/app/mode": "red"}')
     terminal.scene("import-exists", "do import from=mode.json existing=fail", 1)
+    terminal.paste("existing")
     terminal.shell(f"etcd-playbook role add reader {terminal.flags}")
     terminal.scene("unknown-role", "role grant-permission raeder read /app/mode", 1)
     terminal.paste("reader")
@@ -77,6 +79,30 @@ def everyday(terminal):
     eventually("the other run has the lock", lambda: terminal.get("/began"))
     terminal.scene("held-lock", "run mode.yaml", 75)
     terminal.paste("nightly")
+
+
+@situation
+def mistakes(terminal):
+    terminal.start(names=["m1"])
+    terminal.scene("future-revision", "compaction 999", 1)
+    terminal.paste("revision: ")
+    terminal.scene("no-root", "auth enable", 1)
+    terminal.environment["ROOT_PASSWORD"] = PASSWORD
+    terminal.paste("Plan of auth-enable")
+    terminal.scene("unknown-flag", "health --quick", 64)
+    terminal.paste("USAGE: etcd-playbook health")
+    terminal.scene("missing-argument", "do put key=/app/mode", 65)
+    terminal.paste("ignore-value")
+    terminal.scene("missing-playbook", "run weekly.yaml", 66)
+    terminal.paste("USAGE: etcd-playbook run")
+    playbook(terminal, "weekly", "action: defragmnt")
+    terminal.scene("invalid-playbook", "run weekly.yaml", 65)
+    terminal.paste("action")
+    terminal.scene("failed-forward", "health --forward 'false {local}'", 69)
+    terminal.paste("no endpoint can be reached", 69)
+    terminal.flags = terminal.flags.replace("http:", "https:")
+    terminal.scene("wrong-scheme", "health", 69)
+    terminal.paste("Health: OK", URLS=terminal.members[0].client)
 
 
 @situation

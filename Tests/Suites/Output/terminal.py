@@ -77,6 +77,7 @@ class Terminal(Stage):
         self.expect(fits, f"{name}: a line is too wide", text)
         self.expect(self.last.replace("\n", "").isprintable(), f"{name}: a control character", repr(text))
         self.expect(PASSWORD not in text, f"{name}: the password is shown", text)
+        self.expect(code == 0 or len(COMMAND.findall(text)) == 1, f"{name}: not exactly one next command", text)
         self.compare(EXPECTED / f"{name}.txt", f"$ {self.shown(command)}{text}")
 
     def compare(self, path, text):

@@ -228,7 +228,8 @@ extension ConnectionSettings {
             throw StepFailure(
                 .unreachable,
                 "no endpoint can be reached, so the state of the cluster is unknown. For the first one, \(reason)",
-                help: help)
+                help: help
+            ).explained(by: Remedy(help: help + ". Then test the connection", command: ["health"]))
         }
         configuration.forwards = forwards
     }

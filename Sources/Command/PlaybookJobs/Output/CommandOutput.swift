@@ -164,7 +164,14 @@ package struct CommandOutput: Sendable {
     /// Explains why nothing was done.
     package func show(_ failure: SessionFailure) {
         show(failure.findings, failure.sources)
-        if origin == nil || failure.verdict != .invalid || failure.findings.isEmpty { show(failure.failure) }
+        guard let finding = failure.findings.first(where: \.isError), failure.verdict == .invalid else {
+            return show(failure.failure)
+        }
+        let remedy = Remedy(help: failure.failure.help, command: ["explain", origin?.action ?? "\(finding.code)"])
+        guard origin == nil else { return console.show(MessageText.advice(remedy, style: messageStyle)) }
+        var summary = failure.failure
+        summary.remedy = remedy
+        show(summary)
     }
 
     /// The same at the end of a command. With JSON, the error is its result, unless it has shown one.

@@ -10,7 +10,14 @@ package struct Invocation: Sendable, Hashable {
     /// The names of the playbook's inputs.
     package var inputs: [String] = []
 
-    package init(_ arguments: [String] = []) { self.arguments = arguments }
+    /// The command that shows the help of the typed one; nil if nothing was typed.
+    package var help: [String]?
+
+    package init(_ arguments: [String] = []) {
+        self.arguments = arguments
+        let depth = ["snapshot", "context", "lock"].contains(arguments.first) ? 2 : 1
+        help = arguments.isEmpty ? nil : Array(arguments.prefix(depth).prefix { !$0.hasPrefix("-") }) + ["--help"]
+    }
 
     /// All arguments; nil if one of them may be a secret, or cannot be used twice.
     var repeatable: [String]? {
@@ -34,7 +41,12 @@ package struct Invocation: Sendable, Hashable {
 
     /// A command in the parts that belong on one line. Its own flags replace the operator's.
     func parts(of command: [String]) -> [String]? {
+        if command.first == "explain" || command.last == "--help" {
+            return [CommandWords.line(["etcd-playbook"] + command)]
+        }
         guard let connection else { return nil }
+        let sources = ["--statefulset", "--context", "--cluster", "--discovery-srv"]
+        if command.contains("--endpoints"), connection.contains(where: { sources.contains($0[0]) }) { return nil }
         let flags = connection.filter { flag in !command.contains { $0 == flag[0] || $0.hasPrefix(flag[0] + "=") } }
         var parts = ["etcd-playbook"]
         for word in (command + flags.joined()).map(CommandWords.quoted) {

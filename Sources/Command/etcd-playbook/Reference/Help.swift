@@ -1,10 +1,8 @@
 import ArgumentParser
 import PlaybookActions
 import PlaybookEngine
-import PlaybookHost
 import PlaybookLanguage
 import PlaybookRecord
-import PlaybookReports
 
 /// `--help` omits rare flags and deprecated commands; `--help-hidden` has them.
 ///
@@ -18,14 +16,12 @@ enum ShortHelp {
 
     /// A text of the parser, without the long lines that a terminal would break inside a word.
     static func fitted(_ text: String) -> String {
-        let columns = Console(Redactor()).columns
-        return text.split(separator: "\n", omittingEmptySubsequences: false).map { line in
+        text.split(separator: "\n", omittingEmptySubsequences: false).map { line in
             if line.lowercased().hasPrefix("usage: "), line.count > 80 {
                 let flag = /\s\[--[^\]]*\]/
                 return String(line.replacing(flag, with: " [<options>]", maxReplacements: 1).replacing(flag, with: ""))
             }
-            guard let columns, line.hasPrefix("Error: ") || line.hasPrefix("Help: ") else { return String(line) }
-            return MessageText.wrapped(String(line), width: columns)
+            return String(line)
         }.joined(separator: "\n")
     }
 
@@ -63,7 +59,7 @@ enum UnknownCommand {
         let advice =
             (isRoot ? advice(name, arguments) : action)
             ?? NearMiss.of(name, among: names).map { "did you mean \($0)?" }
-        throw ValidationError("unknown command \"\(name)\"; \(advice ?? "--help lists them all.")")
+        throw ValidationError("unknown command \"\(name)\"" + (advice.map { "; " + $0 } ?? ""))
     }
 
     private static func advice(_ name: String, _ arguments: [String]) -> String? {

@@ -104,5 +104,9 @@ struct AuthEnable: Action, SetsPasswords {
 extension StepFailure {
     fileprivate static let noRootThere = StepFailure(
         .failed, "there is no user root with the role root",
-        help: "set root-password so that the step creates the user root")
+        help: "set root-password so that the step creates the user root"
+    ).explained(
+        by: Remedy(
+            help: "put a password for root into the variable ROOT_PASSWORD, and the step creates that user",
+            command: ["do", "auth-enable", "root-password={env: ROOT_PASSWORD}", "--dry-run"]))
 }

@@ -101,8 +101,9 @@ struct CheckHash: Action, HasMomentaryOutputs {
         of member: MemberView, _ revision: Int64, _ cluster: ClusterReader
     ) async throws(StepFailure) -> MemberHash {
         guard member.endpoint != nil else {
+            let elsewhere = Remedy(help: "run the check from a host that reaches every member", command: ["health"])
             throw StepFailure(.failed, "cannot read the hash of \(member.reference): \(member.healthProblem)")
-                .explained(by: .repair([member.reference.shortName]))
+                .explained(by: member.isWorking ? elsewhere : .repair([member.reference.shortName]))
         }
         let response = try await response(of: member, revision, cluster)
         let hashed = response.hashRevision > 0 ? response.hashRevision : revision

@@ -250,7 +250,8 @@ struct Compact: Action, AcceptsStandIns {
 
 extension StepFailure {
     fileprivate static func inTheFuture(_ revision: Int64, _ newest: Int64) -> StepFailure {
-        StepFailure(.failed, "revision \(revision) does not exist yet: the newest is \(newest)")
+        StepFailure(.failed, "revision \(revision) does not exist yet: the newest is \(newest)").explained(
+            by: .currentRevision)
     }
 
     fileprivate static func mayNotLook(_ failure: StepFailure) -> StepFailure {

@@ -85,8 +85,16 @@ extension StepFailure {
                 cause: cause, help: "pass a client certificate that the members trust, and its key",
                 command: ["health", "--cert", "CERT_FILE", "--key", "KEY_FILE"])
         }
+        if cause.contains("if it serves plaintext") {
+            // The operator must choose the scheme, because a plaintext connection would expose a password.
+            return Remedy(
+                cause: cause, help: "correct the scheme of the endpoints, then test them",
+                command: ["health", "--endpoints", "URLS"])
+        }
         if errors.contains(where: { $0.code == .tls }) {
-            return Remedy(cause: cause, help: "check the endpoints and the members' certificates")
+            return Remedy(
+                cause: cause, help: "check the endpoints and the members' certificates, then test them",
+                command: ["health"])
         }
         return Remedy(
             cause: "no member responds: " + cause,
@@ -114,7 +122,8 @@ extension StepFailure {
             if errors.contains(where: \.isFromServer) {
                 return StepFailure(
                     .unreachable, "no member returns its status, and the response is an error: \(details)",
-                    help: ClusterView.respondingWithErrors)
+                    help: ClusterView.respondingWithErrors
+                ).explained(by: Remedy(help: ClusterView.respondingWithErrors, command: ["diagnose"]))
             }
             if errors.contains(where: \.isSilent) {
                 return StepFailure(

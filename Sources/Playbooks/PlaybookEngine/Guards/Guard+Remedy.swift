@@ -52,7 +52,8 @@ extension Guard {
         case .removable(let member) where lift == .removalOfUnproven:
             return Remedy(
                 cause: "\(member) does not respond to this host, and no peer's /metrics shows whether it is down",
-                help: "check on its host that it is down. The replace-member playbook then needs confirmed_down=true")
+                help: "check on its host that it is down. The replace-member playbook then needs confirmed_down=true",
+                command: ["diagnose"])
         case .removable where lift != nil:
             return Remedy(
                 meaning: "A removal is irreversible: the member cannot rejoin with its data.",

@@ -197,6 +197,11 @@ extension EtcdError {
         case .deadlineExceeded:
             Remedy(help: "check whether a majority of the members is running and reachable", command: ["health"])
         case .noSpace: Remedy(cause: message, help: Remedy.noSpace.help, command: Remedy.noSpace.command)
+        case .futureRevision: .currentRevision
+        case .userNotFound: Remedy(command: ["user", "list"])
+        case .roleNotFound: Remedy(command: ["role", "list"])
+        case .corrupt: .corrupt
+        case _ where failureKind == nil || code == .noLeader || code == .unhealthyCluster: Remedy(command: ["health"])
         default: nil
         }
     }

@@ -2,7 +2,9 @@ import PlaybookRecord
 
 extension TextPage {
     /// Every refusal and failure: the cause, what it means, what was changed, the safe next step, and an override.
-    mutating func add(_ failure: FailureRecord, changes: String? = nil, indent: Int = 0) {
+    ///
+    /// - Parameter reference: the command that explains what failed, for a failure that knows no better next command.
+    mutating func add(_ failure: FailureRecord, changes: String? = nil, reference: [String]? = nil, indent: Int = 0) {
         var remedy = failure.remedy ?? Remedy(lifting: failure.help, style)
         var cause = failure.message
         if style.isVerbose {
@@ -13,6 +15,16 @@ extension TextPage {
             if style.isBrief { cause = Self.withoutGuard(cause) }
             if style.invocation.isSingleStep { cause.replace(#/^step 1, "[^"]*": /#, with: "") }
         }
+        if let command = remedy.command, style.invocation.parts(of: command) == nil {
+            // The plainer help leads up to that command.
+            (remedy.command, remedy.help) = (nil, failure.help ?? remedy.help)
+        }
+        let mention = /etcd-playbook (resume|history|snapshot|context|explain|init|lock|usage|health|diagnose|run|do)\b/
+        if remedy.command == nil, failure.needsCommand,
+            !(cause + (remedy.help ?? "")).contains(mention)
+        {
+            remedy.command = reference
+        }
         let label = failure.kind == "refused" ? "refused: " : "error: "
         prose(cause, head: label, tone: .badHead, indent: indent)
         for case let sentence? in [remedy.meaning, changes] { prose(sentence, indent: indent + label.count) }
@@ -21,7 +33,7 @@ extension TextPage {
 
     mutating func add(_ remedy: Remedy, label: String = "help: ", indent: Int = 0) {
         if let help = remedy.help { prose(help, head: label, tone: .quoted, indent: indent) }
-        if let parts = remedy.command.flatMap(style.invocation.parts) {
+        if remedy.command != [], let parts = remedy.command.flatMap(style.invocation.parts) {
             var rows: [String] = []
             for part in parts.map(VisibleText.line) {
                 // In a log, a command stays on one line, because each line may get a prefix.
@@ -45,6 +57,13 @@ extension TextPage {
     }
 }
 
+extension FailureRecord {
+    /// False if the operator has stopped the command, or only has to repeat it with a flag that the help names.
+    fileprivate var needsCommand: Bool {
+        next != .confirm && !["cancelled", "interrupted", "terminated"].contains(kind)
+    }
+}
+
 extension Remedy {
     /// Moves the command that a help mentions to its own line, where it gets the connection flags.
     init(lifting help: String?, _ style: ReportStyle) {
@@ -54,6 +73,7 @@ extension Remedy {
             #/
             :?\ etcd-playbook\ (
                 health | diagnose(?:\ --for\ \w+)? | lock\ show | run\ space-recovery | usage(?=,)
+                | snapshot\ save\ backup\.db
                 | do\ (?:check-hash | lease-list | move-leader\ to=[\w-]+$)
             )(?!\w|\ --)
             /#

@@ -117,7 +117,9 @@ extension TextPage {
         case .gap: line()
         case .picture, .details: break
         case .prose(let prose) where prose.failure != nil:
-            if let failure = prose.failure, prose.text == failure.message { add(failure) }
+            if let failure = prose.failure, prose.text == failure.message {
+                add(failure, reference: style.invocation.help)
+            }
         case .lines(let lines): for text in lines { addShellLine(text) }
         case .prose(let prose) where prose.label == "now: ":
             addAdvice(prose.text, label: prose.label, indent: prose.indent)
@@ -138,6 +140,7 @@ extension TextPage {
             // It is the report of one cluster among several.
             var style = style
             (style.isBrief, style.invocation) = (false, Invocation())
+            style.invocation.help = self.style.invocation.help
             style.invocation.connection = record.cluster?.context.map { [["--context", $0]] }
             add(TextReport.render(record, style: style))
         }
@@ -151,15 +154,15 @@ package enum MessageText {
         var page = TextPage(record.map { style.knowing(MemberNames($0)) } ?? style)
         var record = failure.next == .confirm ? nil : record
         record?.error = failure
-        let advised = record.flatMap { TextReport(record: $0, style: style, page: page, plan: nil).failure }
-        page.add(advised ?? failure)
+        let report = record.map { TextReport(record: $0, style: style, page: page, plan: nil) }
+        page.add(report?.failure ?? failure, reference: report.map(\.reference) ?? style.invocation.help)
         return page.text
     }
 
-    /// The override of a failure alone, for when other lines come between them.
-    package static func offer(_ override: Remedy.Override, style: ReportStyle) -> String {
+    /// The last lines of a failure alone, for when other lines come before them.
+    package static func advice(_ remedy: Remedy, style: ReportStyle) -> String {
         var page = TextPage(style)
-        page.add(Remedy(override: override))
+        page.add(remedy)
         return page.text
     }
 
@@ -171,13 +174,6 @@ package enum MessageText {
             page.prose(words, head: name + TextPage.spaces(width - name.count + 2), tone: .strong)
         }
         return page.text
-    }
-
-    /// The words in lines of this width, without a final line break.
-    package static func wrapped(_ words: String, width: Int) -> String {
-        var page = TextPage(ReportStyle(width: width))
-        page.prose(words)
-        return String(page.text.dropLast())
     }
 
     package static func warning(_ message: String, style: ReportStyle) -> String {

@@ -44,7 +44,7 @@ extension TextReport {
             }
             addWarnings()
             if record.kind == .run { addSteps() }
-            page.add(failure, changes: changes)
+            page.add(failure, changes: changes, reference: reference)
         } else if let shown = StepTree(record).steps.first, shown.step.action == "get" {
             if case .command(let lines)? = ShownOutput(pairsOf: shown.step, isWhole: true)?.content {
                 for line in lines { page.line(line) }
@@ -99,6 +99,16 @@ extension TextReport {
                 command: canRepeat ? style.invocation.repeatable : nil)
         }
         return failure
+    }
+
+    /// The command that explains the failed action. A run that can be resumed ends with that command instead.
+    var reference: [String]? {
+        guard style.invocation.help != nil, record.resume == nil else { return nil }
+        let failed = record.steps.first { step in
+            step.action != StepRecord.groupAction
+                && step.error.map { record.error?.message.hasSuffix($0.message) } == true
+        }
+        return failed.map { ["explain", $0.action] } ?? (style.isBrief || style.isVerbose ? style.invocation.help : nil)
     }
 
     /// What a failed run has changed.

@@ -81,8 +81,8 @@ package struct TextReport {
                 page.prose(quorum.briefSentence)
             }
         }
-        if style.isBrief, let failure { return page.add(failure, changes: changes) }
-        if let failure { page.add(failure) }
+        if style.isBrief, let failure { return page.add(failure, changes: changes, reference: reference) }
+        if let failure { page.add(failure, reference: reference) }
         // A plan that has joined its members in one line has stated their downtime already.
         let downtime = PlanSummary.downtime(record, record.steps.flatMap(\.effects)).flatMap {
             page.text.contains($0) ? $0 : nil
