@@ -96,7 +96,9 @@ struct SingleStepTests {
         let ended = try await folder.shell("$ETCD_PLAYBOOK do \(words) --state-dir state 2>&1")
         ended.expect(65)
         #expect(ended.output.hasPrefix(start), "\(ended.output)")
-        #expect(!ended.output.contains(".yaml") && !ended.output.contains("playbook"), "\(ended.output)")
+        let next = "next: etcd-playbook explain \(words.prefix(3))\n"
+        #expect(ended.output.hasSuffix(next), "\(ended.output)")
+        #expect(!ended.output.dropLast(next.count).contains(/\.yaml|playbook/), "\(ended.output)")
         try await folder.run("history", "--state-dir", "state").expect(0, " \(words.prefix(3)) ", "invalid")
     }
 

@@ -107,6 +107,7 @@ extension StepFailure {
         help: "set root-password so that the step creates the user root"
     ).explained(
         by: Remedy(
-            help: "put a password for root into the variable ROOT_PASSWORD, and the step creates that user",
+            help:
+                "set root-password so that the step creates the user root. The command below reads it from a variable",
             command: ["do", "auth-enable", "root-password={env: ROOT_PASSWORD}", "--dry-run"]))
 }
