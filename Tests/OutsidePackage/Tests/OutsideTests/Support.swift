@@ -51,3 +51,8 @@ extension Trait where Self == ConditionTrait {
     /// Only our own tests run against releases without the v2 API.
     static var servesV2: ConditionTrait { .enabled(if: true) }
 }
+
+extension Duration {
+    /// A time limit that no test reaches.
+    static let manyHours = Duration.seconds(10 * 3600)
+}
