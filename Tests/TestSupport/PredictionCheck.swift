@@ -93,6 +93,10 @@ private struct EffectsCheck {
             }
             before = effect.before.map(Self.settled)
             after = effect.after.map(Self.settled)
+            // The follower with the smallest lag sends a snapshot, and taking the run lock can change which one that is.
+            if case .file = effect.change {
+                after = after?.replacing(#/, from \w+ \([0-9a-f]+\)/#, with: ", from MEMBER")
+            }
             // Who is the healthiest voter by then is open.
             if case .leader = effect.change, effect.certainty != .will { after = nil }
         }
