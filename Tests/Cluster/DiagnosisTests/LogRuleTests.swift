@@ -140,6 +140,16 @@ struct LogRuleTests {
             ])
     }
 
+    @Test("Damaged data on a TLS connection is not blamed on a certificate", arguments: ["local", "remote"])
+    func damagedRecord(side: String) {
+        let log = Log(1).with { log in
+            let fields = ["remote-peer-id": Log.id(2), "error": "\(side) error: tls: bad record MAC"]
+            log.add(900, "lost TCP streaming connection with remote peer", fields)
+        }
+        #expect(Self.found(log) == [])
+        #expect(Self.record([log]).unexplained?.contains { $0.line.contains("bad record MAC") } == true)
+    }
+
     @Test(
         "A certificate is blamed if the others reject it, and a clock if only one member rejects all",
         arguments: ["after 2026-12-23", "before 2026-12-25"])
@@ -272,6 +282,27 @@ struct LogRuleTests {
         #expect(Self.found(log) == ["note no-quorum m1"])
         #expect(
             Self.found(log.with { $0.add(901, "raft.node: \(Log.id(1)) elected leader \(Log.id(2)) at term 3") }) == [])
+    }
+
+    @Test(
+        "Elections are no lost quorum if another member has a leader meanwhile",
+        arguments: [
+            ([906, 915], "no-link m1"), ([], "no-quorum m1"),
+            // The other member missed the leader a moment later; or the leader was frozen, and answers when it wakes.
+            ([900, 901], "no-quorum m1"), ([920, 920], "no-quorum m1"),
+        ])
+    func cutOff(ignoredAt: [Int], expected: String) {
+        func campaigning(_ number: Int) -> Log {
+            Log(number).with { log in
+                for second in 900...920 { log.add(second, "\(Log.id(number)) is starting a new election at term 2") }
+            }
+        }
+        func ignore(in log: inout Log) {
+            let text = "\(Log.id(2)) ignored MsgPreVote from \(Log.id(1)) at term 2: lease is not expired"
+            for second in ignoredAt { log.add(second, text, level: "info") }
+        }
+        #expect(Self.found(campaigning(1), Log(2).with(ignore)) == [expected])
+        #expect(Self.found(campaigning(1), campaigning(2).with(ignore)) == ["no-quorum m1 m2"])
     }
 
     @Test("Writes that are rejected as corrupt are a problem, and the quote has the error but not the request")

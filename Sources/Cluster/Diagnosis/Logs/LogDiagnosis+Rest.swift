@@ -86,7 +86,7 @@ extension LogDiagnosis {
         // These are no warnings, or their lines are counted with another sign.
         case .leaderTransfer, .disarmed, .defragmentation, .compaction, .peer(_, .reached), .slowApply, .largeWrite:
             return true
-        case .noSpace, .corrupt: return true
+        case .noSpace, .corrupt, .keptLeader: return true
         case .campaign where !isWon(episode):
             // The last members of a cluster that is shut down call elections.
             if members.flatMap(\.runs).contains(where: { $0.end != nil && abs($0.endTime - episode.last) < 10_000 }) {

@@ -24,6 +24,19 @@ extension LogDiagnosis {
         }
     }
 
+    /// Whether another member had a leader during these elections, so that the cluster had a quorum.
+    ///
+    /// Their start proves nothing, because members miss a leader one after the other. Neither does their end: a leader
+    /// that was frozen or restarted answers all the requests then.
+    private func hadLeader(during campaign: Episode) -> Bool {
+        let late = max(campaign.first + 3000, campaign.last - Sign.campaign.gap)
+        return members.contains { member in
+            member.episodes[.keptLeader].contains { $0.last > late && $0.first < campaign.last - 1000 }
+                && member.runs.contains { $0.first <= campaign.first && $0.last > late }
+                && !leaderless(member).contains { $0.isNear(campaign, within: 0) }
+        }
+    }
+
     /// The elections that were no part of a start, in the order of time.
     func readElections() -> [Election] {
         var earliest: [[UInt64]: Election] = [:]
@@ -73,6 +86,13 @@ extension LogDiagnosis {
                 troubles[index].covers(episode) && !problems.contains { $0.covers(episode) } && !isDuringStart(episode)
             }
             if isFelt { troubles[index].finding.severity = .problem }
+        }
+        for member in members {
+            add(
+                .noLink, [member.name], leaderless(member).filter { !isExplained($0) && hadLeader(during: $0) },
+                "\(member.name) did not hear from the leader",
+                figures: "It called elections, which the other members ignored because they had a leader.",
+                now: "check the network between \(member.name) and the leader for packet loss, with ping or mtr")
         }
         let alone = members.map { ($0.name, leaderless($0).filter { !isExplained($0) }) }.filter { !$0.1.isEmpty }
         add(

@@ -9,6 +9,8 @@ package enum Sign: Hashable, Sendable {
     case rejectedClient(CertificateFault)
     // The cluster.
     case campaign, leaderTransfer, disarmed
+    /// The member has ignored a request for its vote, because it is the leader or has just heard from the leader.
+    case keptLeader
     /// The alarms, with the member that they name.
     case noSpace(UInt64?), corrupt(UInt64?)
     /// A line about another member.
@@ -22,7 +24,7 @@ package enum Sign: Hashable, Sendable {
     package var gap: Int64 {
         switch self {
         // While these last, etcd logs them every five seconds or more often.
-        case .campaign, .leaderTransfer, .peer(_, .refused): 12_000
+        case .campaign, .keptLeader, .leaderTransfer, .peer(_, .refused): 12_000
         default: Episode.gap
         }
     }
@@ -52,7 +54,10 @@ package enum PeerFault: Hashable, Sendable {
 
     /// The fault in an error of Go's network library; nil if it only says that a connection has ended.
     init?(error: Bytes) {
-        if error.contains("remote error: tls:") {
+        if error.contains("tls: bad record MAC") {
+            // The data of a connection was damaged, which says nothing about a certificate.
+            return nil
+        } else if error.contains("remote error: tls:") {
             self = .ownCertificate
         } else if let fault = CertificateFault(error: error) {
             self = .itsCertificate(fault)

@@ -68,6 +68,7 @@ extension Stretch {
             addElection(line, at: time)
         } else if message.memberID != nil {
             if message.contains(" is starting a new election") { add(.campaign) }
+            if message.contains(": lease is not expired") { add(.keptLeader) }
             if message.contains("MsgTimeoutNow") || message.contains(" starts leadership transfer") {
                 add(.leaderTransfer)
             }

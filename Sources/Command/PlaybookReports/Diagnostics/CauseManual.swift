@@ -56,7 +56,7 @@ extension Cause {
         case .slowLink:
             "A round trip between the leader and a follower, or its majority, takes over 30 ms. Up to 150 ms it is a note."
         case .noLink:
-            "Two followers do not reach each other, or a member does not reach the leader. In logs: connections to a member time out, or are refused while it runs."
+            "Two followers do not reach each other, or a member does not reach the leader. In logs: connections to a member time out, or are refused while it runs; or it calls elections while the others have a leader."
         case .quota:
             "NOSPACE is raised, a database has 95% of its quota, or its file grows so fast that it is full within four hours. Below half of the quota, that growth must last for 30 s."
         case .corrupt: "The alarm CORRUPT is raised. In logs: hashes differ, or writes are rejected as corrupt."
