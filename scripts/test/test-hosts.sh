@@ -5,8 +5,8 @@
 #   scripts/test/test-hosts.sh kubeadm [TRIAL]…    on three control plane nodes with real kubelets
 #   scripts/test/test-hosts.sh pods [TRIAL]…       a StatefulSet on those nodes
 #   scripts/test/test-hosts.sh reports [--keep FOLDER] [writing | counting | calm | TRIAL]…
-#       rebuilds thirty public reports, and counts how often `diagnose` names the cause. ETCD_SANDBOX_ETCD_36 is etcd 3.6
-#       for its trials, and the calm trial needs KUBE_APISERVER.
+#       rebuilds thirty public reports, and counts how often `diagnose` names the cause. Some use etcd 3.6, which is
+#       downloaded unless ETCD_SANDBOX_ETCD_36 has its path. The calm trial needs KUBE_APISERVER.
 #
 # The package has the command of the tests' build, or the one in ETCD_PLAYBOOK.
 #
@@ -47,7 +47,11 @@ if [ "${1:-}" = reports ]; then
     trials=Diagnosis/reports
     cp "$ETCD_PLAYBOOK" "$FILES/etcd-playbook"
     cp Tests/Suites/Diagnosis/report_clients.py "$FILES"
-    cp "${ETCD_SANDBOX_ETCD_36:-$etcd}" "$FILES/etcd-3.6"
+    if ! newer=${ETCD_SANDBOX_ETCD_36:-$(scripts/setup/download-etcd.sh 3.6)}; then
+        echo "test-hosts: the trials of etcd 3.6 use 3.5 instead" >&2
+        newer=$etcd
+    fi
+    cp "$newer" "$FILES/etcd-3.6"
     if [ -n "${KUBE_APISERVER:-}" ]; then cp "$KUBE_APISERVER" "$FILES/kube-apiserver"; fi
 fi
 # Only the optimised command has Swift's runtime linked in.
