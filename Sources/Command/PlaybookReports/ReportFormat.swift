@@ -52,9 +52,12 @@ package enum ReportFormat: String, Sendable, Hashable, CaseIterable {
         guard self != .json else { return try JSONReport.render(record, redactor) }
         var record = record
         // Before the secrets are removed, because not every part of a secret is recognised in hexadecimal.
-        for index in record.steps.indices where self == .text && !record.steps[index].outputs.isEmpty {
-            record.steps[index].outputs = record.steps[index].outputs.map {
-                RecordedOutput(name: $0.name, value: $0.value.readable(as: $0.name))
+        // The steps are replaced together, because each assignment to one of them would copy them all.
+        if self == .text {
+            record.steps = record.steps.map { step in
+                var step = step
+                step.outputs = step.outputs.map { RecordedOutput(name: $0.name, value: $0.value.readable(as: $0.name)) }
+                return step
             }
         }
         let clean = try redactor.redact(record)
