@@ -55,6 +55,21 @@ struct LogRuleTests {
             return log
         }
 
+        func campaigning(_ seconds: ClosedRange<Int>) -> Log {
+            with { log in
+                for second in seconds { log.add(second, "\(Self.id(number)) is starting a new election at term 2") }
+            }
+        }
+
+        func ignoringVotes(at seconds: [Int], _ remaining: [Int]) -> Log {
+            let text = "\(Self.id(number)) ignored MsgPreVote from \(Self.id(1)) at term 2: lease is not expired"
+            return with { log in
+                for (second, ticks) in zip(seconds, remaining) {
+                    log.add(second, "\(text) (remaining ticks: \(ticks))", level: "info")
+                }
+            }
+        }
+
         func with(_ change: (inout Log) -> Void) -> Log {
             var log = self
             change(&log)
@@ -287,22 +302,24 @@ struct LogRuleTests {
     @Test(
         "Elections are no lost quorum if another member has a leader meanwhile",
         arguments: [
-            ([906, 915], "no-link m1"), ([], "no-quorum m1"),
-            // The other member missed the leader a moment later; or the leader was frozen, and answers when it wakes.
-            ([900, 901], "no-quorum m1"), ([920, 920], "no-quorum m1"),
+            ([902, 906, 915], [2, 8, 5], "no-link m1"), ([], [], "no-quorum m1"),
+            // The other member missed the leader a moment later.
+            ([900, 901], [8, 2], "no-quorum m1"),
+            // The leader was frozen, and answers when it wakes.
+            ([920, 920], [4, 3], "no-quorum m1"),
+            // The disk of the other member hangs, and so does its timer.
+            ([902, 906, 915], [10, 10, 10], "no-quorum m1"),
         ])
-    func cutOff(ignoredAt: [Int], expected: String) {
-        func campaigning(_ number: Int) -> Log {
-            Log(number).with { log in
-                for second in 900...920 { log.add(second, "\(Log.id(number)) is starting a new election at term 2") }
-            }
-        }
-        func ignore(in log: inout Log) {
-            let text = "\(Log.id(2)) ignored MsgPreVote from \(Log.id(1)) at term 2: lease is not expired"
-            for second in ignoredAt { log.add(second, text, level: "info") }
-        }
-        #expect(Self.found(campaigning(1), Log(2).with(ignore)) == [expected])
-        #expect(Self.found(campaigning(1), campaigning(2).with(ignore)) == ["no-quorum m1 m2"])
+    func cutOff(seconds: [Int], ticks: [Int], expected: String) {
+        let one = Log(1).campaigning(900...920)
+        #expect(Self.found(one, Log(2).ignoringVotes(at: seconds, ticks)) == [expected])
+        #expect(Self.found(one, Log(2).campaigning(900...920).ignoringVotes(at: seconds, ticks)) == ["no-quorum m1 m2"])
+    }
+
+    @Test("A member that was cut off does not hide a loss of quorum right afterwards")
+    func cutOffAndLost() {
+        let two = Log(2).ignoringVotes(at: [902, 906, 915], [2, 8, 5]).campaigning(925...990)
+        #expect(Self.found(Log(1).campaigning(900...920), two) == ["no-quorum m2", "no-link m1"])
     }
 
     @Test("Writes that are rejected as corrupt are a problem, and the quote has the error but not the request")

@@ -87,19 +87,7 @@ extension LogDiagnosis {
             }
             if isFelt { troubles[index].finding.severity = .problem }
         }
-        for member in members {
-            add(
-                .noLink, [member.name], leaderless(member).filter { !isExplained($0) && hadLeader(during: $0) },
-                "\(member.name) did not hear from the leader",
-                figures: "It called elections, which the other members ignored because they had a leader.",
-                now: "check the network between \(member.name) and the leader for packet loss, with ping or mtr")
-        }
-        let alone = members.map { ($0.name, leaderless($0).filter { !isExplained($0) }) }.filter { !$0.1.isEmpty }
-        add(
-            .noQuorum, alone.map(\.0), alone.flatMap(\.1),
-            "\(HumanValue.list(alone.map(\.0))) called elections that nobody won",
-            figures: "A leader needs the votes of a majority.", now: Advice.checkMajority, later: Finding.ifQuorumIsLost
-        )
+        addLeaderless()
         let changes = elections.filter { !isPlanned($0) }.map { election in
             Episode(first: election.time, last: election.time, line: election.line)
         }.joined().filter { $0.count >= 3 }
@@ -123,6 +111,24 @@ extension LogDiagnosis {
             troubles[index].finding.symptoms = symptoms { episode in
                 trouble.covers(episode) && !earlier.contains { $0.covers(episode) }
             }
+        }
+    }
+
+    /// Elections that nobody won, and that no other finding explains: a member was cut off, or the quorum was lost.
+    private mutating func addLeaderless() {
+        let open = members.map { ($0.name, leaderless($0).filter { !isExplained($0) }) }
+        let alone = open.map { ($0, $1.filter { !hadLeader(during: $0) }) }.filter { !$0.1.isEmpty }
+        add(
+            .noQuorum, alone.map(\.0), alone.flatMap(\.1),
+            "\(HumanValue.list(alone.map(\.0))) called elections that nobody won",
+            figures: "A leader needs the votes of a majority.", now: Advice.checkMajority, later: Finding.ifQuorumIsLost
+        )
+        for (name, campaigns) in open {
+            add(
+                .noLink, [name], campaigns.filter(hadLeader), "\(name) did not hear from the leader",
+                figures: "It called elections while another member had a leader, so the cluster kept its quorum.",
+                now: "check the network between \(name) and the other members for packet loss, with ping or mtr",
+                later: "monitor the packet loss between the members' hosts")
         }
     }
 

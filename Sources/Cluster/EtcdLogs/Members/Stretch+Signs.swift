@@ -68,7 +68,11 @@ extension Stretch {
             addElection(line, at: time)
         } else if message.memberID != nil {
             if message.contains(" is starting a new election") { add(.campaign) }
-            if message.contains(": lease is not expired") { add(.keptLeader) }
+            if let ticks = message.after("lease is not expired (remaining ticks: ")?.number {
+                // While a member's disk hangs, its timer stands still, and it never misses its leader.
+                if ticks != leaseTicks ?? ticks { add(.keptLeader) }
+                leaseTicks = ticks
+            }
             if message.contains("MsgTimeoutNow") || message.contains(" starts leadership transfer") {
                 add(.leaderTransfer)
             }

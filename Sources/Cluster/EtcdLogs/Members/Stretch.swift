@@ -58,6 +58,8 @@ struct Stretch: Sendable {
     var name: String?
     var episodes = Episodes()
     var elections: [Election] = []
+    /// What was left of the election timeout when the member last ignored a request for its vote.
+    var leaseTicks: Int?
     /// The peer URLs of the members, and the names that `--initial-cluster` gives to URLs.
     var urls: [UInt64: String] = [:]
     var namesOfURLs: [String: String] = [:]
