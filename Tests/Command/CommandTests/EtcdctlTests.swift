@@ -12,7 +12,7 @@ struct EtcdctlTests {
     /// Runs a trial of `Tests/Suites/Etcdctl`, which the real etcdctl judges.
     private func trial(_ words: String) async throws {
         let suites = "\(DocumentedPage.root)/Tests/Suites"
-        let variables = "PYTHONPATH='\(suites)' ETCD_SANDBOX_ETCD='\(try EtcdBinary.system.resolve())'"
+        let variables = "PYTHONPATH='\(suites)' ETCD_SANDBOX_ETCD='\(try EtcdRelease.v35.binary.resolve())'"
         try await folder.shell("\(variables) python3 -B '\(suites)/Etcdctl/main.py' \(words)", within: .seconds(1100))
             .expect(0, ": passed")
     }

@@ -51,7 +51,7 @@ extension Command {
             try playbook("hash", .lane, steps)
             let run = try await folder.run("run", "hash.yaml", "--yes")
             if EtcdRelease.lane.version >= "3.5.10" { return run.expect(0, "✓ 2. check-hash") }
-            run.expect(1, "does not support HashKV", "the cluster is unchanged")
+            run.expect(1, "does not support HashKV", "Nothing was changed")
         }
     }
 }

@@ -18,10 +18,10 @@ extension OnRealClusters {
             }
         }
 
-        /// Writes a key once a lease would have ended twice.
+        /// Writes a key once a lease of 10 s would have ended twice. A shorter lease can expire while a busy machine stalls.
         private static func answer(_ key: String, on release: EtcdRelease) async throws {
             try await withEtcdClient(TestCluster.of(release).clientConfiguration) { client in
-                try await Task.sleep(for: .seconds(8))
+                try await Task.sleep(for: .seconds(22))
                 try await client.put(PutRequest(key: key, value: "go"))
             }
         }
@@ -31,7 +31,7 @@ extension OnRealClusters {
             let steps = """
                 - id: mark
                   action: lease-grant
-                  with: {ttl: 3s}
+                  with: {ttl: 10s}
                 - keep-alive: ${{ steps.mark.outputs.id }}
                   block:
                     - action: put
@@ -64,7 +64,7 @@ extension OnRealClusters {
         func step() async throws {
             let steps = """
                 - action: lease-grant
-                  with: {ttl: 3s, id: 7001}
+                  with: {ttl: 10s, id: 7001}
                 - action: put
                   with: {key: kept/step, value: a, lease: 7001}
                 - action: watch

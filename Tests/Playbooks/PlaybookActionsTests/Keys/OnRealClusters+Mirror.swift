@@ -105,7 +105,10 @@ extension OnRealClusters {
                         try await Task.sleep(for: .milliseconds(10))
                     }
                 }
-                let run = try await session.run("- action: mirror\n  with: {\(from), prefix: m2/, follow: 2s}")
+                try await eventually("the writer deletes keys") {
+                    try await old.get("m2/a").flatMap { Int($0.valueText) } ?? 0 > 5
+                }
+                let run = try await session.run("- action: mirror\n  with: {\(from), prefix: m2/, follow: 6s}")
                 writing.cancel()
                 _ = await writing.result
                 #expect(run.verdict == .done, "\(run.problems)")
