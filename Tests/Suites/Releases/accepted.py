@@ -37,16 +37,6 @@ ACCEPTED = [
         "the copy of the playbook has no comments, because they can contain secrets",
     ),
     Accepted(
-        r"^4cebb05 .*`etcd-playbook undelete[`;]",
-        r"^JSON of undelete \.states\[[01]\]\.(keys: was [23], is [23]|revision: was [45], is [45])$",
-        "the list proposes one incident, without the unrelated deletion before it, which remains a candidate",
-    ),
-    Accepted(
-        r"^4cebb05 protection: a saved plan hides",
-        r"^file job\.plan \.content\.files \(length\): was 1, is 0$",
-        "the copy of the playbook revealed in base64 what the plan hides, so such a plan no longer carries it",
-    ),
-    Accepted(
         r"--out|a saved plan hides",
         r"\.savedPlan: was [123], is 4",
         "version 4 of saved plans is bound to the keys and values that were reviewed; the earlier versions still run",
