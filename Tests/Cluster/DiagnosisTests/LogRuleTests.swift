@@ -160,6 +160,8 @@ struct LogRuleTests {
         let log = Log(1).with { log in
             let fields = ["remote-peer-id": Log.id(2), "error": "\(side) error: tls: bad record MAC"]
             log.add(900, "lost TCP streaming connection with remote peer", fields)
+            let handshake = ["remote-addr": "10.0.0.2:40000", "error": "\(side) error: tls: bad record MAC"]
+            log.add(901, "rejected connection on peer endpoint", handshake)
         }
         #expect(Self.found(log) == [])
         #expect(Self.record([log]).unexplained?.contains { $0.line.contains("bad record MAC") } == true)

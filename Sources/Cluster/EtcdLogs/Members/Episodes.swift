@@ -54,13 +54,8 @@ package enum PeerFault: Hashable, Sendable {
 
     /// The fault in an error of Go's network library; nil if it only says that a connection has ended.
     init?(error: Bytes) {
-        if error.contains("tls: bad record MAC") {
-            // The data of a connection was damaged, which says nothing about a certificate.
-            return nil
-        } else if error.contains("remote error: tls:") {
-            self = .ownCertificate
-        } else if let fault = CertificateFault(error: error) {
-            self = .itsCertificate(fault)
+        if let fault = CertificateFault(error: error) {
+            self = error.contains("remote error: tls:") ? .ownCertificate : .itsCertificate(fault)
         } else if error.contains("lookup ") || error.contains("no such host") {
             self = .unknownHost
         } else if error.contains("connection refused") {
@@ -84,6 +79,8 @@ package enum CertificateFault: Hashable, Sendable, Comparable {
 
     /// Nil if the error is not about TLS.
     init?(error: Bytes) {
+        // The data of a connection was damaged, which says nothing about a certificate.
+        guard !error.contains("tls: bad record MAC") else { return nil }
         if error.contains("has expired or is not yet valid") {
             self = error.contains(" is before ") ? .notYetValid : .expired
         } else if error.contains("is valid for") || error.contains("does not match any of")
