@@ -86,7 +86,7 @@ extension OnRealClusters {
             let naps = (1...600).map(String.init).joined(separator: ", ")
             let steps = """
                 - action: lease-grant
-                  with: {ttl: 3s, id: 7002}
+                  with: {ttl: 10s, id: 7002}
                 - keep-alive: 7002
                   block:
                     - action: lease-revoke
@@ -119,7 +119,7 @@ extension OnRealClusters {
         func lostInStep() async throws {
             let steps = """
                 - action: lease-grant
-                  with: {ttl: 3s, id: 7003}
+                  with: {ttl: 10s, id: 7003}
                 - action: watch
                   with: {key: kept/then}
                   keep-alive: 7003
@@ -128,7 +128,7 @@ extension OnRealClusters {
             async let answered: Void = withEtcdClient(TestCluster.of(.lane).clientConfiguration) { client in
                 try await eventually("the lease is granted") { try await client.leaseTimeToLive(0x7003).ttl > 0 }
                 try await client.leaseRevoke(0x7003)
-                try await Task.sleep(for: .seconds(8))
+                try await Task.sleep(for: .seconds(15))
                 try await client.put(PutRequest(key: "kept/then", value: "go"))
             }
             let record = try await Self.run(steps, on: .lane)
