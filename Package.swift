@@ -146,7 +146,8 @@ let tests: KeyValuePairs<String, [String]> = [
         "SystemTools", "TestSupport",
     ],
     "ClusterObservationTests": [
-        "PlaybookEngine", "ClusterObservation", "PlaybookRecord", "EtcdSandbox", "EtcdClient", "TestSupport",
+        "PlaybookEngine", "ClusterObservation", "PlaybookRecord", "EtcdSandbox", "EtcdClient", "SystemTools",
+        "TestSupport",
     ],
     "KubernetesPodsTests": ["KubernetesPods", "PlaybookRecord", "SystemTools"],
     "YAMLSyntaxTests": ["YAMLSyntax", "TestSupport"],

@@ -1,4 +1,5 @@
 import EtcdClient
+import SystemTools
 
 /// The links between followers, and the speed of the disks, at one time.
 package struct MeasuredLinks: Sendable {
@@ -7,6 +8,8 @@ package struct MeasuredLinks: Sendable {
     var members: Set<UInt64>
     /// For each member, those that it may not reach.
     var missing: [UInt64: Set<UInt64>] = [:]
+    /// The followers whose heartbeats could not be counted.
+    var untested: Set<UInt64> = []
     var disks: [UInt64: DiskSpeed] = [:]
 }
 
@@ -46,12 +49,11 @@ extension ClusterObserver {
             links.time + .seconds(10) > .now && links.members == Set(working.map(\.id))
                 && working.allSatisfy { $0.missingLinks.isSubset(of: links.missing[$0.id] ?? []) } ? links : nil
         }
-        var links = if let known { known } else { await measure(working, leader: view.leader?.id) }
-        // A link can miss heartbeats for a moment, such as that of a member that has just started.
-        if known == nil, !links.missing.isEmpty { links = await measure(working, leader: view.leader?.id) }
+        let links = if let known { known } else { await measure(working, leader: view.leader?.id) }
         guard !Task.isCancelled else { throw .stopped }
         for (index, member) in view.members.enumerated() {
             view.members[index].missingLinks = links.missing[member.id] ?? []
+            view.members[index].hasUntestedLinks = links.untested.contains(member.id)
             view.members[index].disk = links.disks[member.id]
         }
         return links
@@ -60,13 +62,74 @@ extension ClusterObserver {
     private func measure(_ working: [MemberView], leader: UInt64?) async -> MeasuredLinks {
         let followers = working.filter { $0.id != leader }
         let hasPairs = followers.count { !$0.isLearner } > 1
+        let tested = hasPairs ? followers : []
+        var links = MeasuredLinks(time: .now, members: Set(working.map(\.id)))
+        // Whether each follower has all its links. Only a count replaces what is known, a failed reading does not.
+        var isLinked: [UInt64: Bool] = [:]
+        var wasShort = false
+        for _ in 0..<3 where !Task.isCancelled {
+            let traffic = await traffic(of: working, leader: leader, countingLinks: hasPairs)
+            for (id, traffic) in traffic { links.disks[id] = traffic.disk }
+            var isShort = false
+            for member in tested {
+                guard let hasLinks = traffic[member.id]?.hasLinks(to: working.count - 1) else { continue }
+                if !hasLinks { isShort = true }
+                isLinked[member.id] = hasLinks && Self.overcounts(member, among: working) ? nil : hasLinks
+            }
+            let open = tested.filter { isLinked[$0.id] != true }
+            let isInterrupted = open.contains {
+                traffic[$0.id] == nil && $0.metricsGap == nil && (open.count > 1 || isLinked[$0.id] == false)
+            }
+            // A link can miss heartbeats for a moment, such as that of a member that has just started.
+            let isDoubtful = isShort ? !wasShort : tested.contains { traffic[$0.id]?.hasPause == true }
+            guard isInterrupted || isDoubtful else { break }
+            wasShort = wasShort || isShort
+        }
+        links.time = .now
+        links.untested = Set(tested.map(\.id).filter { isLinked[$0] == nil })
+        for member in tested where isLinked[member.id] == nil {
+            links.missing[member.id] = member.missingLinks.intersection(links.untested)
+        }
+        // Link heartbeats do not say who sent them, so all members that miss some count as separated.
+        let short = tested.map(\.id).filter { isLinked[$0] == false }
+        // If only one end shows it, the other one can be any follower.
+        let ends = short.count == 1 ? followers.map(\.id) : short
+        for id in short {
+            for other in ends where other != id {
+                links.missing[id, default: []].insert(other)
+                links.missing[other, default: []].insert(id)
+            }
+        }
+        return links
+    }
+
+    /// Whether the heartbeats of an older member can hide a missing link. They became smaller in 3.6, and again in 3.7.
+    private static func overcounts(_ member: MemberView, among members: [MemberView]) -> Bool {
+        ["3.6.0", "3.7.0"].contains { release in
+            let isOlder = { (member: MemberView) in member.version.map { ServerVersion.isOlder($0, release) } }
+            return isOlder(member) == false && members.contains { isOlder($0) == true }
+        }
+    }
+
+    /// Reads the members' metrics until they show the links and the disks. A member is left out if one reading fails.
+    private func traffic(
+        of working: [MemberView], leader: UInt64?, countingLinks hasPairs: Bool
+    ) async -> [UInt64: PeerTraffic] {
+        // After a pause, several heartbeats are late.
+        if hasPairs { await waitForLateHeartbeats(of: leader, at: working) }
+        // If its read times out, the reading is not prompt.
+        let hasty = ClusterObserver(client, patience: PeerTraffic.interval * 2)
         var traffic = working.map { (member: $0, traffic: PeerTraffic()) }
         var next = ContinuousClock.now
-        let end = next + PeerTraffic.period * (PeerTraffic.periods(for: working.count - 1) + 2)
+        var end = next + PeerTraffic.period * (PeerTraffic.periods(for: working.count - 1) + 2)
         for round in 0... {
             let time = ContinuousClock.now
+            if hasPairs, traffic.allSatisfy(\.traffic.isPrompt) {
+                await hasty.waitForLateHeartbeats(of: leader, at: traffic.map(\.member))
+            }
             let pages = await metrics(of: traffic.map(\.member))
             let delay = time.duration(to: .now)
+            if round == 0 { end += delay }
             traffic = zip(traffic, pages).compactMap { old, page in
                 page.map { (old.member, PeerTraffic(old.traffic.readings + [.init($0, at: time, taking: delay)])) }
             }
@@ -85,64 +148,13 @@ extension ClusterObserver {
             next = max(next + PeerTraffic.interval, time + PeerTraffic.interval / 2)
             do { try await Task.sleep(until: next, clock: .continuous) } catch { break }
         }
-        var links = MeasuredLinks(time: .now, members: Set(working.map(\.id)))
-        for (member, traffic) in traffic { links.disks[member.id] = traffic.disk }
-        // Link heartbeats do not say who sent them, so all members that miss some count as separated.
-        let short = traffic.filter { $0.member.id != leader && $0.traffic.hasLinks(to: working.count - 1) == false }
-            .map(\.member.id)
-        // If only one end shows it, the other one can be any follower.
-        let ends = short.count == 1 ? followers.map(\.id) : short
-        for id in short where hasPairs {
-            for other in ends where other != id {
-                links.missing[id, default: []].insert(other)
-                links.missing[other, default: []].insert(id)
-            }
-        }
-        return links
-    }
-}
-
-extension ClusterView {
-    /// How many voters work and can reach each other.
-    ///
-    /// - Parameters:
-    ///   - member: the id of a member that does not count.
-    ///   - required: the majority in question. Up to it, it is enough that the voters reach the leader, if that stays.
-    package func availableVoters(without member: String? = nil, required: Int) -> Int {
-        let working = voters.filter { $0.isWorking && $0.hexID != member }
-        let linked = Self.mostLinked(among: working)
-        guard linked < working.count, let leader, working.contains(where: { $0.id == leader.id }) else { return linked }
-        return max(linked, min(working.count, required))
+        return Dictionary(traffic.map { ($0.member.id, $0.traffic) }) { first, _ in first }
     }
 
-    private static func mostLinked(among members: [MemberView]) -> Int {
-        for member in members {
-            guard let other = members.first(where: { member.missingLinks.contains($0.id) }) else { continue }
-            return [member, other].map { left in mostLinked(among: members.filter { $0.id != left.id }) }.max() ?? 0
-        }
-        return members.count
-    }
-
-    /// The working voters that a member cannot reach.
-    package func unlinked(from member: MemberView) -> [MemberView] {
-        voters.filter { $0.isWorking && member.missingLinks.contains($0.id) }
-    }
-
-    /// Each missing link between two voters, in words.
-    package var missingLinks: [String] {
-        voters.flatMap { member in
-            unlinked(from: member).filter { (member.name, member.id) < ($0.name, $0.id) }
-                .map { "\(member.reference) and \($0.reference) cannot reach each other" }
-        }
-    }
-
-    /// Why the disk of a member makes it a worse leader than the present one; nil if it does not.
-    package func slowerDisk(of member: MemberView) -> String? {
-        guard let disk = member.disk, let own = leader?.disk, disk.isMuchSlower(than: own) else { return nil }
-        func words(_ disk: DiskSpeed) -> String { "\(Int((disk.mean / .milliseconds(1)).rounded(.up)))ms" }
-        return """
-            the disk of \(member.reference) takes \(words(disk)) per fsync, while the leader's disk takes \
-            \(words(own))
-            """
+    /// A late heartbeat of the leader and its next heartbeat would count as two members. The leader's response to a
+    /// linearizable read arrives on the same connection, so after that read, no earlier heartbeat is still on its way.
+    private func waitForLateHeartbeats(of leader: UInt64?, at members: [MemberView]) async {
+        let followers = members.filter { $0.id != leader && !$0.isLearner }
+        _ = await concurrently(followers.compactMap(\.endpoint)) { await errorOfRead(through: $0) }
     }
 }

@@ -291,7 +291,7 @@ package struct ClusterObserver: Sendable {
     }
 
     // "Permission denied" also proves a read: the member asks the leader before it checks the permission.
-    private func errorOfRead(through endpoint: EtcdEndpoint) async -> EtcdError? {
+    func errorOfRead(through endpoint: EtcdEndpoint) async -> EtcdError? {
         var request = GetRequest(key: "health")
         request.countOnly = true
         do {

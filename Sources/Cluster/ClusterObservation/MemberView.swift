@@ -42,6 +42,8 @@ package struct MemberView: Sendable, Equatable {
     package var peerReport: PeerReport?
     /// The members that it may not reach, although they work. Empty if this was not requested.
     package var missingLinks: Set<UInt64> = []
+    /// Whether the test of its links had no result. A link is unknown if this is true at both ends.
+    package var hasUntestedLinks = false
     /// How fast it syncs its log; nil if unknown, or if this was not requested.
     package var disk: DiskSpeed?
     /// The same since its process was started.

@@ -16,6 +16,7 @@ package struct PeerTraffic: Sendable {
         var received: [String: Double]
         var sent: [String: Double]
         var syncs: Histogram?
+        var raftBytes: Double { received.filter { $0.key != PeerTraffic.links }.values.reduce(0, +) }
 
         package init(_ metrics: ServerMetrics, at time: ContinuousClock.Instant, taking delay: Duration = .zero) {
             func values(_ name: String, by label: String) -> [String: Double] {
@@ -65,10 +66,14 @@ package struct PeerTraffic: Sendable {
         return counts.first { count in counts.count { $0 == count } >= 3 }
     }
 
+    /// On a busy host or network, readings are late and heartbeats arrive in bursts. Only a long time evens that out.
+    var isPrompt: Bool { readings.allSatisfy { $0.arrival <= $0.time + Self.interval } }
+
+    /// Whether the member may have skipped heartbeats of its own. It then seems to have more links than it has.
+    var hasPause: Bool { readings.contains { $0.arrival > $0.time + Self.period } }
+
     /// Whether this follower gets link heartbeats from so many members; nil if the readings do not show it yet.
     package func hasLinks(to members: Int) -> Bool? {
-        // On a busy host, readings are late and heartbeats arrive in bursts. Only a long time evens that out.
-        let isPrompt = readings.allSatisfy { $0.arrival <= $0.time + Self.interval / 2 }
         // In less than a period, no member sends twice. So a full count there is a proof.
         for (index, start) in readings.enumerated() where isPrompt {
             let early = readings[(index + 1)...].prefix { $0.arrival < start.time + Self.period - Self.interval / 4 }
@@ -110,6 +115,8 @@ package struct PeerTraffic: Sendable {
         guard let end = readings[index...].first(where: { $0.time >= due - Self.interval / 2 }),
             end.time <= due + Self.interval / 2
         else { return nil }
+        // If the leader's messages were held up, its late heartbeat would count as another member.
+        if index > 1, readings[index - 2].raftBytes == start.raftBytes, end.raftBytes > start.raftBytes { return nil }
         return Self.senders(from: start, to: end).flatMap { Int(exactly: $0.rounded(.down)) }
     }
 

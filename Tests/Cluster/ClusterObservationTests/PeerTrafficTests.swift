@@ -75,6 +75,25 @@ struct PeerTrafficTests {
         }
     }
 
+    @Test("A heartbeat of the leader that was held up is not taken for another member", arguments: 1...4, 1...6)
+    func heldUp(from: Int, length: Int) {
+        let start = ContinuousClock.now
+        for phase in 0..<4 {
+            var traffic = PeerTraffic()
+            for number in 0..<20 {
+                let delivered = (from..<from + length).contains(number) ? from - 1 : number
+                let page = """
+                    etcd_network_peer_received_bytes_total{From="0"} \((delivered + phase) / 4 * 60)
+                    etcd_network_peer_received_bytes_total{From="a"} \(delivered * 200)
+                    etcd_network_peer_sent_bytes_total{To="b"} \(number / 4 * 60)
+                    """
+                traffic.readings.append(.init(ServerMetrics(text: page), at: start + PeerTraffic.interval * number))
+                #expect(traffic.liveLinks ?? 1 == 1, "phase \(phase), reading \(number)")
+            }
+            #expect(traffic.liveLinks == 1)
+        }
+    }
+
     @Test("A disk is much slower only if most of several syncs are slow")
     func disks() {
         let fast = DiskSpeed(syncs: 4, slow: 0, mean: .milliseconds(2))

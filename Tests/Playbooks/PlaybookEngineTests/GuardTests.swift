@@ -183,6 +183,23 @@ struct GuardTests {
         #expect(verdict.ruling == .warns)
     }
 
+    @Test(
+        "An unknown link gets a warning only if the majority depends on it",
+        arguments: [
+            (3, [2, 3], 1, true), (3, [2, 3], 3, false), (3, [3], 1, false), (5, [2, 3], 1, false),
+            (5, [2, 3, 4], 1, true),
+        ] as [(Int, [Int], UInt64, Bool)])
+    func untestedLinks(voters: Int, untested: [Int], leaving: UInt64, warns: Bool) {
+        var view = Fixture.cluster(voters: voters)
+        for id in untested { view.members[id - 1].hasUntestedLinks = true }
+        let member = Fixture.member(leaving)
+        var effect = Effect("e", .memberRemove(member))
+        effect.overrides = [.removalOfHealthy]
+        for rule in [Guard.removable(member), .othersHaveQuorum(member)] {
+            #expect(rule.rule(on: effect, seeing: view).ruling == (warns ? .warns : .holds), "\(rule)")
+        }
+    }
+
     /// Members that do not show their Status; those of these ids serve no reads.
     private static func withholding(deaf: Set<UInt64>) -> ClusterView {
         var view = Fixture.cluster(voters: 3)

@@ -179,11 +179,20 @@ extension Guard {
         let detail =
             "\(others) of \(view.voters.count) voters available without \(member), \(view.quorum) required"
             + view.linkRemarks
-        guard others < view.quorum, view.find(member)?.isLearner != true else { return (.holds, detail) }
+        guard view.find(member)?.isLearner != true else { return (.holds, detail) }
+        guard others < view.quorum else { return holding(detail, without: member, view.quorum, view) }
         guard !overrides.contains(.downtime) else {
             return (.warns, detail + "; allowed because allow-downtime is set")
         }
         return (.refuses, detail + "; set allow-downtime: true to accept the outage")
+    }
+
+    /// The ruling for a majority that holds as far as the links are known.
+    private static func holding(
+        _ detail: String, without member: MemberReference, _ quorum: Int, _ view: ClusterView
+    ) -> (GuardVerdict.Ruling, String) {
+        view.untestedLinks(without: member.id, required: quorum).map { (.warns, "\(detail); \($0)") }
+            ?? (.holds, detail)
     }
 
     private static func safeToDefragment(
@@ -235,7 +244,7 @@ extension Guard {
                     """
             )
         }
-        return (.holds, detail + "; even-if-healthy is set")
+        return holding(detail + "; even-if-healthy is set", without: member, quorum, view)
     }
 
     // A member that responds is known to be unhealthy from its own status.
