@@ -35,6 +35,13 @@ import Testing
         #expect(!text.contains("s3cr") && text.hasSuffix("help: add --confirm\n"), "\(text)")
     }
 
+    @Test("Whoever is asked for --confirm sees the warnings of the guards")
+    func warnedBeforeConfirmation() {
+        var record = refusal(FailureRecord(kind: "refused", message: "m", help: "add --confirm", next: .confirm))
+        record.steps[0].guards = [GuardVerdict("removable", .warns, "a link is unknown")]
+        #expect(TextReport.render(record, style: style()).contains("warning: a link is unknown"))
+    }
+
     @Test("A command that could reach another cluster gives way to the help, without the words that introduce it")
     func withheld() {
         var (style, failure) = (style("resume last"), FailureRecord(kind: "unreachable", message: "m", help: "log in"))

@@ -117,6 +117,7 @@ extension TextReport {
             if record.verdict == .refused { addEffects(of: step, withRemarks: false) }
             // Whoever confirms it needs to know, for example, what a rebuild would lose.
             if record.error?.next == .confirm, plan == nil {
+                addObjections(to: step)
                 for output in shown.outputs where output.title == "sources" { add(output) }
                 addNotes(shown)
             }
