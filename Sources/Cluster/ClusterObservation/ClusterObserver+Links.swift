@@ -71,18 +71,22 @@ extension ClusterObserver {
             let traffic = await traffic(of: working, leader: leader, countingLinks: hasPairs)
             for (id, traffic) in traffic { links.disks[id] = traffic.disk }
             var isShort = false
+            var interrupted = tested.filter { traffic[$0.id] == nil && $0.metricsGap == nil }
             for member in tested {
-                guard let hasLinks = traffic[member.id]?.hasLinks(to: working.count - 1) else { continue }
-                if !hasLinks { isShort = true }
-                isLinked[member.id] = hasLinks && Self.overcounts(member, among: working) ? nil : hasLinks
+                guard let traffic = traffic[member.id] else { continue }
+                let hasLinks = traffic.hasLinks(to: working.count - 1)
+                if hasLinks == false {
+                    (isLinked[member.id], isShort) = (false, true)
+                } else if traffic.hasPause {
+                    interrupted.append(member)
+                } else if hasLinks == true {
+                    isLinked[member.id] = Self.overcounts(member, among: working) ? nil : true
+                }
             }
-            let open = tested.filter { isLinked[$0.id] != true }
-            let isInterrupted = open.contains {
-                traffic[$0.id] == nil && $0.metricsGap == nil && (open.count > 1 || isLinked[$0.id] == false)
-            }
+            // A full count at one end is enough for a link, unless the other end has missed heartbeats.
+            let isOpen = isLinked.values.contains(false) || tested.count - isLinked.count > 1
             // A link can miss heartbeats for a moment, such as that of a member that has just started.
-            let isDoubtful = isShort ? !wasShort : tested.contains { traffic[$0.id]?.hasPause == true }
-            guard isInterrupted || isDoubtful else { break }
+            guard isOpen && !interrupted.isEmpty || isShort && !wasShort else { break }
             wasShort = wasShort || isShort
         }
         links.time = .now
@@ -104,7 +108,7 @@ extension ClusterObserver {
     }
 
     /// Whether the heartbeats of an older member can hide a missing link. They became smaller in 3.6, and again in 3.7.
-    private static func overcounts(_ member: MemberView, among members: [MemberView]) -> Bool {
+    static func overcounts(_ member: MemberView, among members: [MemberView]) -> Bool {
         ["3.6.0", "3.7.0"].contains { release in
             let isOlder = { (member: MemberView) in member.version.map { ServerVersion.isOlder($0, release) } }
             return isOlder(member) == false && members.contains { isOlder($0) == true }

@@ -22,9 +22,13 @@ extension ClusterView {
         guard untested.count > 1, worst.availableVoters(without: member, required: required) < required else {
             return nil
         }
+        let names = untested.map { "\($0.reference)" }.sorted().joined(separator: ", ")
+        let cause =
+            untested.allSatisfy { ClusterObserver.overcounts($0, among: members) }
+            ? "while another member runs an older etcd" : "because their /metrics were unavailable or inconclusive"
         return """
-            it is unknown whether the other voters can reach each other, because the heartbeats in the /metrics of \
-            \(untested.map { "\($0.reference)" }.joined(separator: ", ")) could not be counted: use move-leader first
+            the cluster keeps its quorum only if the other voters can reach each other, which could not be tested for \
+            \(names) \(cause): check the network between their peer URLs, or use move-leader first
             """
     }
 

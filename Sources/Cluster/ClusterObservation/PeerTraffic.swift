@@ -70,7 +70,10 @@ package struct PeerTraffic: Sendable {
     var isPrompt: Bool { readings.allSatisfy { $0.arrival <= $0.time + Self.interval } }
 
     /// Whether the member may have skipped heartbeats of its own. It then seems to have more links than it has.
-    var hasPause: Bool { readings.contains { $0.arrival > $0.time + Self.period } }
+    var hasPause: Bool {
+        let delays = readings.map { $0.time.duration(to: $0.arrival) }
+        return (delays.max() ?? .zero) - (delays.min() ?? .zero) > Self.period
+    }
 
     /// Whether this follower gets link heartbeats from so many members; nil if the readings do not show it yet.
     package func hasLinks(to members: Int) -> Bool? {

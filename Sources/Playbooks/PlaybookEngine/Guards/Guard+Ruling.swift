@@ -191,8 +191,7 @@ extension Guard {
     private static func holding(
         _ detail: String, without member: MemberReference, _ quorum: Int, _ view: ClusterView
     ) -> (GuardVerdict.Ruling, String) {
-        view.untestedLinks(without: member.id, required: quorum).map { (.warns, "\(detail); \($0)") }
-            ?? (.holds, detail)
+        view.untestedLinks(without: member.id, required: quorum).map { (.warns, $0) } ?? (.holds, detail)
     }
 
     private static func safeToDefragment(
