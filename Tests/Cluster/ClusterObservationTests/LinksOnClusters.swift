@@ -44,9 +44,8 @@ struct LinksOnClusters {
                 for _ in 0..<6 {
                     try await Task.sleep(for: .milliseconds(random.number(1_000...2_000)))
                     try scene.cluster.delayPeers(by: .milliseconds(1_200))
-                    try await Task.sleep(for: .milliseconds(100))
+                    try await Task.sleep(for: .milliseconds(random.number(900...1_200)))
                     try scene.cluster.delayPeers(by: .zero)
-                    try await Task.sleep(for: .milliseconds(random.number(700...1_000)))
                     group.addTask { try await scene.measured() }
                 }
                 for try await view in group { #expect(view.missingLinks.count == (isBroken ? 1 : 0)) }
