@@ -235,10 +235,21 @@ class Trial:
             for name, key, new in reviewed.writes() - wanted.writes()
         )
         is_reviewed = wanted.course() <= reviewed.course() and not any(unreviewed(wanted, reviewed))
-        if refusal and is_same_result and is_reviewed:
+        if refusal and is_same_result and is_reviewed and not prunes_unforeseen(plan, made):
             # After a compaction, nobody can know that a key was given the value that it had.
             if not (self.is_compacted and any(key in self.written for _, key, _, _ in wanted.changes)):
                 yield f"NEEDLESS: {refusal}"
+
+
+def prunes_unforeseen(plan, run):
+    """Whether a mirror was refused a deletion after an unknown step had deleted a key. No reviewer has seen that."""
+    unknown = {one["number"] for one in plan["steps"] if one["status"] == "undetermined" and one["action"] == "delete"}
+    steps = run.record["steps"]
+    return any(one["number"] in unknown and one["changed"] for one in steps) and any(
+        (one["action"], effect["id"], effect["outcome"]) == ("mirror", "prune", "refused")
+        for one in steps
+        for effect in one["effects"]
+    )
 
 
 def unreviewed(run, reviewed, is_known=True):
