@@ -68,6 +68,7 @@ extension ClusterObserver {
         var isLinked: [UInt64: Bool] = [:]
         var wasShort = false
         for _ in 0..<3 where !Task.isCancelled {
+            let start = ContinuousClock.now
             let traffic = await traffic(of: working, leader: leader, countingLinks: hasPairs)
             for (id, traffic) in traffic { links.disks[id] = traffic.disk }
             var isShort = false
@@ -77,7 +78,7 @@ extension ClusterObserver {
                 let hasLinks = traffic.hasLinks(to: working.count - 1)
                 if hasLinks == false {
                     (isLinked[member.id], isShort) = (false, true)
-                } else if traffic.hasPause {
+                } else if traffic.hasPause(since: start) {
                     interrupted.append(member)
                 } else if hasLinks == true {
                     isLinked[member.id] = Self.overcounts(member, among: working) ? nil : true

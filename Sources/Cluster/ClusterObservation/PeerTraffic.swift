@@ -69,10 +69,12 @@ package struct PeerTraffic: Sendable {
     /// On a busy host or network, readings are late and heartbeats arrive in bursts. Only a long time evens that out.
     var isPrompt: Bool { readings.allSatisfy { $0.arrival <= $0.time + Self.interval } }
 
-    /// Whether the member may have skipped heartbeats of its own. It then seems to have more links than it has.
-    var hasPause: Bool {
-        let delays = readings.map { $0.time.duration(to: $0.arrival) }
-        return (delays.max() ?? .zero) - (delays.min() ?? .zero) > Self.period
+    /// Whether one reading was a whole period later than usual. A member that pauses skips its own heartbeats, and then
+    /// receives several at once, so it seems to have more links than it has.
+    package func hasPause(since start: ContinuousClock.Instant) -> Bool {
+        let arrivals = readings.map(\.arrival)
+        let gaps = zip([start] + arrivals, arrivals).map { $0.duration(to: $1) }
+        return (gaps.max() ?? .zero) - (gaps.min() ?? .zero) > Self.period
     }
 
     /// Whether this follower gets link heartbeats from so many members; nil if the readings do not show it yet.

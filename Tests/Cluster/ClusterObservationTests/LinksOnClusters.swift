@@ -53,13 +53,15 @@ struct LinksOnClusters {
         }
     }
 
-    // The shorter pause makes the followers skip heartbeats. The longer pause also makes a reading fail.
-    @Test("If the followers pause, the link is tested again", arguments: [(true, 5), (true, 7), (false, 7)])
-    func pause(isBroken: Bool, seconds: Int) async throws {
+    // The shorter pause makes the followers skip heartbeats. The longer pauses also make a call time out.
+    @Test(
+        "If the followers pause, the link is tested again",
+        arguments: [(true, 300, 5), (true, 0, 6), (true, 300, 7), (false, 300, 7)])
+    func pause(isBroken: Bool, afterMilliseconds: Int, seconds: Int) async throws {
         try await withScene(isBroken: isBroken) { scene in
             let scene = scene
             async let measured = scene.measured()
-            try await Task.sleep(for: .milliseconds(300))
+            if afterMilliseconds > 0 { try await Task.sleep(for: .milliseconds(afterMilliseconds)) }
             for member in scene.followers { try member.pause() }
             try await Task.sleep(for: .seconds(seconds))
             for member in scene.followers { try member.resume() }

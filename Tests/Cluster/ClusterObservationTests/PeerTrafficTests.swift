@@ -94,6 +94,18 @@ struct PeerTrafficTests {
         }
     }
 
+    @Test(
+        "A pause is noticed before the first reading and between readings, but steadily slow readings are no pause",
+        arguments: [
+            ([50, 470, 890], false), ([2_000, 4_100, 6_000], false), ([6_700, 6_830, 7_030], true),
+            ([1_800, 8_040, 8_110], true),
+        ])
+    func pauses(arrivals: [Int], isPause: Bool) {
+        let start = ContinuousClock.now
+        let traffic = PeerTraffic(arrivals.map { .init(ServerMetrics(text: ""), at: start + .milliseconds($0)) })
+        #expect(traffic.hasPause(since: start) == isPause)
+    }
+
     @Test("A disk is much slower only if most of several syncs are slow")
     func disks() {
         let fast = DiskSpeed(syncs: 4, slow: 0, mean: .milliseconds(2))
