@@ -86,7 +86,7 @@ extension ClusterObserver {
             }
             // A full count at one end is enough for a link, unless the other end has missed heartbeats.
             let isOpen = isLinked.values.contains(false) || tested.count - isLinked.count > 1
-            // A link can miss heartbeats for a moment, such as that of a member that has just started.
+            // A link can miss heartbeats for a moment, for example just after a member has started.
             guard isOpen && !interrupted.isEmpty || isShort && !wasShort else { break }
             wasShort = wasShort || isShort
         }

@@ -198,6 +198,8 @@ struct GuardTests {
         for rule in [Guard.removable(member), .othersHaveQuorum(member)] {
             #expect(rule.rule(on: effect, seeing: view).ruling == (warns ? .warns : .holds), "\(rule)")
         }
+        view.alarms = [AlarmView(.corrupt, member: leaving)]
+        #expect(Guard.removable(member).rule(on: effect, seeing: view).ruling == (warns ? .warns : .holds))
     }
 
     /// Members that do not show their Status; those of these ids serve no reads.

@@ -217,7 +217,7 @@ extension Guard {
         let detail =
             "\(healthy) of the \(remaining.count) remaining voters healthy, \(quorum) required" + view.linkRemarks
         guard !remaining.isEmpty, healthy >= quorum else { return (.refuses, detail) }
-        guard !view.hasAlarm(.corrupt, target.id) else { return (.holds, detail) }
+        guard !view.hasAlarm(.corrupt, target.id) else { return holding(detail, without: member, quorum, view) }
         guard target.isWorking else { return (Self.isKnownToBeDown(target, overrides), detail + Self.proof(target)) }
         guard overrides.contains(.removalOfHealthy) else {
             let why =
