@@ -122,7 +122,7 @@ package struct BackupReader: Sendable {
         _ take: ([UInt8]) async throws(BackupProblem) -> Void
     ) async throws(BackupProblem) -> Timestamp? {
         var (decryption, first): (AgeDecryption?, StoredFacts?) = (nil, nil)
-        func add(_ piece: [UInt8], _ facts: StoredFacts) async throws(BackupProblem) {
+        nonisolated(nonsending) func add(_ piece: [UInt8], _ facts: StoredFacts) async throws(BackupProblem) {
             if first == nil {
                 first = facts
                 progress?.expect(Int(facts.bytes))

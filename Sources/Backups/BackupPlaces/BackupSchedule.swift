@@ -1,7 +1,7 @@
 /// When the next backup is due, judging by the earlier ones.
 package enum BackupSchedule {
     /// How old a weekly backup may be, in seconds.
-    package static let longestWeeklyAge = longestAge(after: [0, 7 * 24 * 3_600_000])
+    package static let longestWeeklyAge = longestAge(after: [0, Int64(7 * 24 * 3_600_000)])
 
     /// How old the newest backup may be, in seconds: the usual time between backups, but at least a day, and two hours
     /// to take the next one.

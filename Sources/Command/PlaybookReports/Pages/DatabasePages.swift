@@ -68,7 +68,7 @@ extension Page {
         let hash = String(record.hash, radix: 16)
         let rewritten = "about \(HumanValue.size(record.sizeAfterRewrite)) after a restore or a defragmentation"
         let users = "\(HumanValue.count(record.users, "user")), \(HumanValue.count(record.roles, "role"))"
-        return [
+        var facts = [
             digest(record),
             Fact("written", "\(record.written), \(HumanValue.age(record.age))"),
             Fact("version", versions(record)),
@@ -76,12 +76,17 @@ extension Page {
             Fact("keys", "\(record.keys); \(HumanValue.count(record.items, "item")) in all buckets"),
             Fact("size", "\(HumanValue.size(record.size)); \(rewritten)"),
             Fact("hash", String(repeating: "0", count: 8 - hash.count) + hash),
-        ] + record.members.map { Fact("member", words($0)) } + [
-            Fact("auth", "\(record.isAuthEnabled ? "enabled" : "disabled"); \(users)"),
-            Fact("leases", "\(record.leases)"),
-        ] + (record.alarms.isEmpty ? [Fact("alarms", "none")] : record.alarms.map { Fact("alarm", $0, .badHead) })
-            + log(record) + (record.notes ?? []).map { Fact("note", $0, .doubtfulHead) }
-            + (record.downgradeTarget.map { [Fact("downgrade", "to \($0) in progress", .doubtfulHead)] } ?? [])
+        ]
+        facts += record.members.map { Fact("member", words($0)) }
+        facts.append(Fact("auth", "\(record.isAuthEnabled ? "enabled" : "disabled"); \(users)"))
+        facts.append(Fact("leases", "\(record.leases)"))
+        facts += record.alarms.isEmpty ? [Fact("alarms", "none")] : record.alarms.map { Fact("alarm", $0, .badHead) }
+        facts += log(record)
+        facts += (record.notes ?? []).map { Fact("note", $0, .doubtfulHead) }
+        if let target = record.downgradeTarget {
+            facts.append(Fact("downgrade", "to \(target) in progress", .doubtfulHead))
+        }
+        return facts
     }
 
     private static func log(_ record: SnapshotRecord) -> [Fact] {

@@ -109,7 +109,8 @@ struct RecordState: Action {
                 .failed, "the keys and users cannot be read without a quorum", help: view.helpWithoutQuorum)
         }
         try await addKeys(to: &state, cluster)
-        func allowed<Part>(_ what: String, _ read: () async throws(StepFailure) -> Part) async throws(StepFailure)
+        nonisolated(nonsending) func allowed<Part>(_ what: String, _ read: () async throws(StepFailure) -> Part)
+            async throws(StepFailure)
             -> Part?
         {
             do { return try await read() } catch {
@@ -145,7 +146,7 @@ struct RecordState: Action {
             guard !state.prefixes.contains(where: { prefix.starts(with: $0) }) else { continue }
             state.prefixes.append(prefix)
             var pages = RangeReader(.prefix(prefix), revision: state.revision)
-            func next() async throws(StepFailure) -> [KeyValue]? {
+            nonisolated(nonsending) func next() async throws(StepFailure) -> [KeyValue]? {
                 do { return try await pages.next(cluster) } catch {
                     guard error.code == .permissionDenied else { throw error }
                     throw StepFailure(

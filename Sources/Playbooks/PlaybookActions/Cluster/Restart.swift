@@ -158,7 +158,7 @@ struct Restart: Action {
         var (view, rest, names) = (seen.view, seen.targets, [String]())
         var leadership = LeaderStability()
         let awaitsPods = await performer.podsCanBeReady(view)
-        func passGate(after member: MemberView) async throws(StepFailure) {
+        nonisolated(nonsending) func passGate(after member: MemberView) async throws(StepFailure) {
             let member = try await watch(member, view, performer).current()
             let back = ContinuousClock.now
             if awaitsPods { try await awaitReadiness(of: [member], performer) }

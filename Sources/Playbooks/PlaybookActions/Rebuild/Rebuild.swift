@@ -198,7 +198,7 @@ struct Rebuild: Action {
     private func inspecting<Value>(
         _ seen: Observation, _ cluster: ClusterReader, _ body: (Observation) async throws(StepFailure) -> Value
     ) async throws(StepFailure) -> Value {
-        func inspect() async throws(StepFailure) -> Value {
+        nonisolated(nonsending) func inspect() async throws(StepFailure) -> Value {
             var found = seen
             found.layout.hosts = await concurrently(seen.layout.hosts) { await $0.located(seen.script, cluster) }
             found.facts = try await RebuildInspection(step: self, seen: found, reader: cluster).run()

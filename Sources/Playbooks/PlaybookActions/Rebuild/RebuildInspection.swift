@@ -126,7 +126,7 @@ final class RebuildInspection: Sendable {
         var layout = seen.layout
         let stored = zip(layout.hosts, checks).filter { $1.hasData }
         var surviving: SurvivingDisks?
-        func read() async throws(StepFailure) -> SurvivingDisks {
+        nonisolated(nonsending) func read() async throws(StepFailure) -> SurvivingDisks {
             let found = if let surviving { surviving } else { try await fetch(stored) }
             surviving = found
             return found

@@ -426,8 +426,9 @@ extension StepRecord.Status {
 
 extension Plan {
     fileprivate func warnings(_ setting: RunSetting) -> [String] {
-        setting.warnings + (view?.missingLinks ?? []) + faultWarnings + lockWarnings + versionWarnings(setting)
-            + (setting.approval?.result.omissions ?? [])
+        let links: [String] = view?.missingLinks ?? []
+        let omissions: [String] = setting.approval?.result.omissions ?? []
+        return setting.warnings + links + faultWarnings + lockWarnings + versionWarnings(setting) + omissions
     }
 
     /// The known bugs of the members' releases that a step of the plan can trigger.
