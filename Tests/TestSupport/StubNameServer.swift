@@ -93,7 +93,8 @@ package final class StubNameServer: Sendable {
         let question = query[12..<(index + 5)]
         let flags: [UInt8] = [0x81, found == nil ? 0x83 : 0x80]
         let counts = [1, UInt16(found?.count ?? 0), 0, 0].flatMap(Self.bytes)
-        return query[..<2] + flags + counts + question + (found ?? []).flatMap(Self.bytes)
+        let answers: [UInt8] = (found ?? []).flatMap(Self.bytes)
+        return Array(query[..<2]) + flags + counts + Array(question) + answers
     }
 
     private static func bytes(_ record: Record) -> [UInt8] {

@@ -88,7 +88,7 @@ public struct MirrorPages: AsyncSequence, Sendable {
         /// The next page; nil after the last.
         public mutating func next() async throws(EtcdError) -> MirrorPage? {
             guard let page = try await pages?.next() else { return nil }
-            let next = page.more ? page.keyValues.last.map { $0.key + [0] } ?? [] : []
+            let next: [UInt8] = if page.more, let last = page.keyValues.last { last.key + [0] } else { [] }
             let position = MirrorPosition(revision: page.header.revision, next: next)
             return MirrorPage(keyValues: page.keyValues, position: position, more: page.more)
         }
