@@ -121,11 +121,16 @@ extension OnRealClusters.Space {
         }
     }
 
-    // A server without space may refuse the transaction that compares the lock, and a plain deletion compares nothing.
     @Test("F4: Without space, too, a deletion comes only while the lock is held")
-    func deletionBehindLostLock() async throws {
+    func deletionBehindLostLock() async throws { try await deletionBehindLostLock(on: .lane) }
+
+    // Before 3.5.7, a server without space refuses the transaction that compares the lock. A plain deletion follows.
+    @Test("A deletion without a transaction comes only while the lock is held", .needs(.v351))
+    func plainDeletionBehindLostLock() async throws { try await deletionBehindLostLock(on: .v351) }
+
+    private func deletionBehindLostLock(on release: EtcdRelease) async throws {
         var options = ClusterOptions.one
-        options.etcd = EtcdRelease.lane.binary
+        options.etcd = release.binary
         options.quotaBackendBytes = 1 << 20
         try await withEtcdCluster(options) { cluster in
             try await OnRealClusters.withSession(cluster) { session in
