@@ -89,7 +89,8 @@ missed=()
 for name in "${names[@]}"; do
     tests=$(tests_of "$name")
     touch "$switches/$name"
-    if run --filter "$tests"; then
+    # After its first failure, a test may wait many minutes for a cluster that the fault has broken.
+    if run --filter "$tests" --until-failure; then
         missed+=("$name")
         echo "$name: NOT noticed by $tests"
     else

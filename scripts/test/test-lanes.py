@@ -94,7 +94,7 @@ class Run:
         self.running = collections.Counter()
         self.seconds = collections.Counter()
 
-    def perform(self):
+    def perform(self, until_failure):
         limit = float(os.environ.get("ETCD_PLAYBOOK_TEST_LIMIT") or TIME_LIMITS[self.lane])
         with tempfile.NamedTemporaryFile("rb") as events, tempfile.NamedTemporaryFile("rb") as waits:
             with open(self.log, "wb") as log:
@@ -102,17 +102,18 @@ class Run:
                     self.command + reporting_to(events), stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                     env=self.environment(waits.name))
             try:
-                status = self.follow(process, events, limit)
+                status = self.follow(process, events, limit, until_failure)
             finally:
                 process.kill()
                 process.wait()
             for line in whole_lines(waits):
                 event, instant, test = line.split(" ", 2)
                 self.count(name_of(test), float(instant), -1 if event == "waits" else 1)
-        self.judge(status, limit)
+        if not (until_failure and self.failed):
+            self.judge(status, limit)
         return self
 
-    def follow(self, process, events, limit):
+    def follow(self, process, events, limit, until_failure):
         """Reads the events until the process ends. Returns its exit status; None if it is silent for `limit` seconds."""
         since = time.monotonic()
         while time.monotonic() - since < limit:
@@ -121,7 +122,7 @@ class Run:
             for line in whole_lines(events):
                 self.read_event(json.loads(line))
                 since = time.monotonic()
-            if process.returncode is not None:
+            if process.returncode is not None or until_failure and self.failed:
                 break
         return process.returncode
 
@@ -237,11 +238,11 @@ def runs_of(lane, tests, program, everything):
         run(name, targets[name], "--no-parallel") for name in sorted(targets, key=lambda name: -len(targets[name]))]
 
 
-def run_lane(lane, tests, program, everything):
+def run_lane(lane, tests, program, everything, until_failure):
     """Runs a lane, shows its progress, and returns its runs."""
     start, runs = time.monotonic(), runs_of(lane, tests, program, everything)
     with concurrent.futures.ThreadPoolExecutor(3 * len(os.sched_getaffinity(0))) as pool:
-        futures = [pool.submit(run.perform) for run in runs]
+        futures = [pool.submit(run.perform, until_failure) for run in runs]
         while True:
             running = concurrent.futures.wait(futures, timeout=PROGRESS).not_done
             ended = sum(len(run.tests & (run.ended | run.skipped)) for run in runs)
@@ -290,6 +291,7 @@ def main():
     parser.add_argument("--repetitions", metavar="COUNT", help="runs each test so many times")
     parser.add_argument("--list", action="store_true", help="prints the lane of each test, and runs none")
     parser.add_argument("--without", metavar="LANE", choices=LANES, help="not the tests of a lane that has already run")
+    parser.add_argument("--until-failure", action="store_true", help="ends each process of tests at its first failure")
     options = parser.parse_args()
     for lane in set(options.lanes) - set(LANES):
         parser.error(f"there is no lane {lane}")
@@ -314,7 +316,9 @@ def main():
     shutil.rmtree(LOGS, ignore_errors=True)
     os.makedirs(LOGS)
     start = time.monotonic()
-    runs = [run for lane, tests in chosen.items() if tests for run in run_lane(lane, tests, program, everything)]
+    runs = [
+        run for lane, tests in chosen.items() if tests
+        for run in run_lane(lane, tests, program, everything, options.until_failure)]
     report(runs, time.monotonic() - start)
     if "smoke" in lanes:
         rest = sum(bool(re.match(LANES["servers"], test)) for test in everything - chosen["smoke"])
