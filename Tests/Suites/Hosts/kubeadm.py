@@ -159,7 +159,7 @@ def weekly():
             ldd /usr/bin/{etcd-playbook,curl} | grep -o '\\s/\\S*' |
             sort -u) -C /usr/share/etcd-playbook playbooks"""
         subprocess.run(["bash", "-ec", """mkdir -p root/tmp; "$1" exec m1 bash -c "$2" 2>/dev/null | tar -x -C root
-            "$3/scripts/package/image.py" root image.tar lab none 0
+            "$3/scripts/package/image.py" root image.tar lab none 0 "$(dpkg --print-architecture)"
             for host in m1 m2 m3; do
                 "$1" exec $host ctr -n k8s.io images import --index-name lab.test/tool:lab - <image.tar
             done >/dev/null
