@@ -144,7 +144,7 @@ class Kubectl(socketserver.StreamRequestHandler):
 
     def forward(self, pod, port):
         """Ends when the pod refuses a connection, as kubectl does."""
-        if pod not in running:
+        if pod not in running or "forward" in denied:
             return
         with socket.create_server(("127.0.0.1", port)) as server:
             while near := server.accept()[0]:
@@ -253,6 +253,14 @@ def failing_pod():
     template["metadata"] = {"labels": {"helm.sh/chart": "etcd-12.0.20"}}
     tool(replace, 0, "added itself")
     stateful_set.update(manifest())
+
+
+def late_pods():
+    """The pods start after their forwards have failed, and before the tool reads their state."""
+    denied.add("forward")
+    tool("member list", 69, "no endpoint can be reached")
+    hooks["get pod"] = lambda _: denied.clear()
+    tool("member list", 0, "etcd-2")
 
 
 def only_copy():

@@ -204,7 +204,7 @@ extension ConnectionSettings {
                 help: "use {host} and {port} in it")
         }
         let environment = secrets.commandEnvironment.variables
-        let forwards: Forwards
+        let start: () -> Forwards
         var help =
             "run the forwarding command by hand. It cannot ask questions here, so first accept the host key, "
             + "load your key with ssh-add, or log in"
@@ -215,22 +215,28 @@ extension ConnectionSettings {
                 forward ?? found.kubectl.words + [
                     "port-forward", "--address", "127.0.0.1", "pod/{name}", "{local}:{port}",
                 ]
-            forwards = Forwards(command, to: endpoints, pods: found, environment: environment)
+            start = { Forwards(command, to: endpoints, pods: found, environment: environment) }
             configuration.endpoints = endpoints.map(\.description)
             help =
                 "check the pods with kubectl, and that you may get pods and create pods/portforward in \(statefulSet.namespace)"
         } else {
-            forwards = Forwards(
-                forward ?? [], to: configuration.endpoints.compactMap { try? EtcdEndpoint($0) },
-                environment: environment)
+            let endpoints = configuration.endpoints.compactMap { try? EtcdEndpoint($0) }
+            start = { Forwards(forward ?? [], to: endpoints, environment: environment) }
         }
-        if let reason = await forwards.settle(), await forwards.statefulSet?.hasNoRunningPod() != true {
-            throw StepFailure(
-                .unreachable,
-                "no endpoint can be reached, so the state of the cluster is unknown. For the first one, \(reason)",
-                help: help
-            ).explained(by: Remedy(help: help + ". Then test the connection", command: ["health"]))
+        var reason = ""
+        // A pod may have started only after its forward has failed.
+        for _ in 0..<(statefulSet == nil ? 1 : 2) {
+            let forwards = start()
+            guard let failure = await forwards.settle(), await forwards.statefulSet?.hasNoRunningPod() != true else {
+                configuration.forwards = forwards
+                return
+            }
+            reason = failure
         }
-        configuration.forwards = forwards
+        throw StepFailure(
+            .unreachable,
+            "no endpoint can be reached, so the state of the cluster is unknown. For the first one, \(reason)",
+            help: help
+        ).explained(by: Remedy(help: help + ". Then test the connection", command: ["health"]))
     }
 }

@@ -25,6 +25,11 @@ extension RebuildTests {
         (try await suite("stand_in_pods.py", "only_copy failing_pod")).expect(0, "failing_pod passed")
     }
 
+    @Test("Pods that start just after their forwards have failed are reached")
+    func latePods() async throws {
+        (try await suite("stand_in_pods.py", "late_pods")).expect(0, "late_pods passed")
+    }
+
     private func suite(_ file: String, _ arguments: String = "") async throws -> Ended {
         let suites = "\(DocumentedPage.root)/Tests/Suites"
         let variables = "PYTHONPATH='\(suites)' ETCD_SANDBOX_ETCD='\(try EtcdBinary.system.resolve())'"
