@@ -1,4 +1,4 @@
-# The first two commands on a clean Debian 12 machine with Swift 6.2 or newer: `make demo`, `make test`.
+# The first two commands on a clean Debian 12 machine with Swift 6.3 or newer: `make demo`, `make test`.
 
 PREFIX ?= /usr/local
 DESTDIR ?=

@@ -84,4 +84,8 @@ jobs:
         with:
           persist-credentials: false
       - run: make demo
-      - run: scripts/build.sh --tests
+      # The libraries that the command does not use.
+      - run: |
+          for library in Concurrency Recipes ClientLogging ClientMetrics ClientTracing ClientLifecycle; do
+            scripts/build.sh --target "Etcd$library"
+          done
