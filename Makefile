@@ -2,7 +2,7 @@
 
 PREFIX ?= /usr/local
 DESTDIR ?=
-# How long `make soak` works, and the random numbers it works with.
+# How long `make soak` works, and the random numbers it works with. `make fuzz` takes SECONDS too, for each reader.
 SECONDS ?= 60
 SEED ?=
 # Which tests to run, for example: make test TEST='--filter EtcdClientTests'
@@ -59,7 +59,7 @@ help:
 	@echo 'make lint      check how the files are written'
 	@echo 'make docs      check the pages of the library'\''s documentation, every link in them'
 	@echo 'make examples  run the documented examples in a package without our compiler settings'
-	@echo 'make fuzz      feed the readers of outside text with random input, ten minutes each'
+	@echo 'make fuzz      feed the readers of outside text with random input, ten minutes each (SECONDS=…)'
 	@echo 'make planted-faults  plant faults into a copy of the sources; the tests must notice each'
 	@echo 'make sanitize  run tests with the sanitizers of addresses and of threads'
 	@echo 'make bench     compare with the tools of etcd; ETCD_FOLDER=PATH has other programs'
@@ -127,7 +127,7 @@ examples: tools
 	@scripts/test/outside-package.sh
 
 fuzz: tools
-	@scripts/test/fuzz.sh
+	@scripts/test/fuzz.sh $(if $(filter command line,$(origin SECONDS)),$(SECONDS))
 
 planted-faults: tools
 	@scripts/test/planted-faults.sh
