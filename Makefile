@@ -50,7 +50,7 @@ help:
 	@echo 'make test-all  the slow tests before a release; continues with the parts that have not passed'
 	@echo '               (PARTS="long examples": only these parts; SINCE=COMMIT: accept earlier passes)'
 	@echo 'make test-hosts  run the documented commands on five test hosts with systemd (needs root)'
-	@echo 'make soak      random work under faults for a minute, and 100 restarts (SECONDS=$(SECONDS), SEED=…)'
+	@echo 'make soak      the long random tests with a new seed, and 100 restarts (slow; SECONDS=$(SECONDS), SEED=…)'
 	@echo 'make build     build the command, optimised, into .build/release'
 	@echo 'make install   build it if necessary, and copy it to $$DESTDIR$$PREFIX/bin (PREFIX=$(PREFIX))'
 	@echo 'make package   write a Debian package and a portable archive to .build/packages'
