@@ -224,14 +224,18 @@ extension ConnectionSettings {
             start = { Forwards(forward ?? [], to: endpoints, environment: environment) }
         }
         var reason = ""
-        // A pod may have started only after its forward has failed.
-        for _ in 0..<(statefulSet == nil ? 1 : 2) {
-            let forwards = start()
-            guard let failure = await forwards.settle(), await forwards.statefulSet?.hasNoRunningPod() != true else {
+        for _ in 0..<2 {
+            let (forwards, began) = (start(), ContinuousClock.now)
+            let failure = await forwards.settle()
+            let hasHung = began.duration(to: .now) > .seconds(10)
+            let hasPod = failure == nil ? nil : await forwards.statefulSet?.hasRunningPod()
+            guard let failure, hasPod != false else {
                 configuration.forwards = forwards
                 return
             }
             reason = failure
+            // A pod may have started just after kubectl refused its forward. Nothing else is worth a second attempt.
+            if hasHung || hasPod == nil { break }
         }
         throw StepFailure(
             .unreachable,

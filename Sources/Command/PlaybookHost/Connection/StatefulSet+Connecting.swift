@@ -26,6 +26,6 @@ extension StatefulSet {
         return found
     }
 
-    /// Whether the pods explain why no forward opens. A diagnosis and a rebuild must still be able to begin then.
-    func hasNoRunningPod() async -> Bool { (try? await states())?.allSatisfy { $0.trouble != nil } == true }
+    /// Nil if the pods cannot be read. If none runs, no forward opens, but a diagnosis and a rebuild must still begin.
+    func hasRunningPod() async -> Bool? { (try? await states())?.contains { $0.trouble == nil } }
 }
