@@ -67,6 +67,7 @@ tests_of() { sed -n 's/^Tests: //p' "$copy/Tests/PlantedFaults/$1.patch"; }
 check
 if [ "${1:-}" = --check ]; then exit 0; fi
 scripts/setup/install-dependencies.sh rsync
+[ -x .tools/etcd-3.5.1/etcd ] || { echo "One fault shows only on etcd 3.5.1. Run make tools to install it." >&2; exit 1; }
 
 names=("$@")
 if [ "${#names[@]}" = 0 ]; then
