@@ -53,7 +53,7 @@ def settings():
     """The settings of the Dockerfile's last stage, and the labels of this build."""
     labels = {"version": version, "revision": commit, "created": created}
     found = {"Env": [], "Labels": {f"org.opencontainers.image.{name}": value for name, value in labels.items()}}
-    with open("Dockerfile") as file:
+    with open(os.path.join(os.path.dirname(__file__), "../../Dockerfile")) as file:
         lines = file.read().split("\nFROM ")[-1].splitlines()[1:]
     for instruction, _, rest in (line.partition(" ") for line in lines):
         if instruction in ("USER", "WORKDIR"):
