@@ -225,7 +225,8 @@ extension ConnectionSettings {
         }
         var reason = ""
         for _ in 0..<2 {
-            let (forwards, began) = (start(), ContinuousClock.now)
+            let forwards = start()
+            let began = ContinuousClock.now
             let failure = await forwards.settle()
             let hasHung = began.duration(to: .now) > .seconds(10)
             let hasPod = failure == nil ? nil : await forwards.statefulSet?.hasRunningPod()
