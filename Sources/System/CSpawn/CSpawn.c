@@ -51,20 +51,37 @@ __attribute__((noinline)) static int become(const spawn_request *request, pid_t 
     return reason;
 }
 
+// The child reports its failure through a pipe, which a successful exec closes. A variable would not do: under
+// qemu-user, valgrind and the thread sanitizer, vfork is a plain fork.
+static bool open_report(int ends[2]) {
+    if (pipe2(ends, O_CLOEXEC) != 0) return false;
+    if (ends[1] > STDERR_FILENO) return true;
+    // The parent has closed its standard streams, and the child would put its own in this place.
+    const int moved = fcntl(ends[1], F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
+    close(ends[1]);
+    ends[1] = moved;
+    if (moved < 0) close(ends[0]);
+    return moved >= 0;
+}
+
 int spawn_child(const spawn_request *request, pid_t *child) {
-    // No handler of the parent may run in the child.
+    int report[2];
+    if (!open_report(report)) return errno;
+    // No handler of the parent may run in the child, and none interrupts the reading of the report.
     sigset_t all, before;
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &before);
     const pid_t parent = getpid();
-    volatile int failure = 0;
     const pid_t started = vfork();
     if (started == 0) {
-        failure = become(request, parent);
+        const int reason = become(request, parent);
+        syscall(SYS_write, report[1], &reason, sizeof reason);
         _exit(127);
     }
-    if (started < 0) failure = errno;
-    if (started > 0 && failure) waitpid(started, NULL, 0);
+    int failure = started < 0 ? errno : 0;
+    close(report[1]);
+    if (started > 0 && read(report[0], &failure, sizeof failure) > 0) waitpid(started, NULL, 0);
+    close(report[0]);
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     *child = started;
     return failure;
