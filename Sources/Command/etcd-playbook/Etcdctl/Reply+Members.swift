@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClusterObservation
 import EtcdClient
 import PlaybookHost
 import PlaybookJobs
@@ -12,7 +13,7 @@ extension Reply {
             let urls = line.sortedPeerURLs
             let isLearner = line.has("learner")
             guard !list.members.flatMap(\.peerURLs).contains(where: urls.contains) else {
-                throw repeatedAddition(to: list.members, asLearner: isLearner)
+                throw repeatedAddition(to: list.members, asLearner: isLearner, version: await version(of: cluster))
             }
             return Prepared(json: { run in
                 var new = Member(id: UInt64(run.newMember, radix: 16) ?? 0, name: "", peerURLs: urls, clientURLs: [])
@@ -67,14 +68,26 @@ extension Reply {
     private static let takenURL = rejection("Peer URLs already exists")
 
     /// etcd looks at the voters before it looks at the URL, and a voter that was just added has not started.
-    private static func repeatedAddition(to members: [Member], asLearner: Bool) -> ScriptForm.Failure {
+    private static func repeatedAddition(to members: [Member], asLearner: Bool, version: String?) -> ScriptForm.Failure
+    {
         let voters = members.filter { !$0.isLearner }
         let started = voters.count { !$0.name.isEmpty }
         guard started < voters.count else { return takenURL }
-        let quorum = (voters.count + 1) / 2 + 1
+        let keepsQuorum = started >= (voters.count + 1) / 2 + 1
+        if keepsQuorum, let version, ServerVersion.addsBesideDeadVoter(version) { return takenURL }
         return rejection(
-            asLearner || started >= quorum
-                ? "unhealthy cluster" : "re-configuration failed due to not enough started members")
+            asLearner || keepsQuorum ? "unhealthy cluster" : "re-configuration failed due to not enough started members"
+        )
+    }
+
+    /// The version of the first endpoint that responds. The request fails in any case, so no response is no error.
+    private static func version(of cluster: DirectRead) async -> String? {
+        for endpoint in cluster.client.endpoints {
+            if let status = try? await cluster.client.status(of: endpoint, options: cluster.options) {
+                return status.version
+            }
+        }
+        return nil
     }
 
     /// A change of the member that the first operand names.
