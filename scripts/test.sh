@@ -10,7 +10,7 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 choose_etcd() {
-    local etcd version
+    local etcd version usual
     case "${ETCD_PLAYBOOK_TEST_ETCD:-}" in
         '') etcd=$(scripts/setup/install-etcd.sh) ;;
         */* | etcd) etcd=$(realpath -e "$ETCD_PLAYBOOK_TEST_ETCD") ;;
@@ -20,12 +20,10 @@ choose_etcd() {
     if [ "$(uname -m)" = aarch64 ]; then export ETCD_UNSUPPORTED_ARCH=arm64; fi
     version=$("$etcd" --version | sed -n 's/^etcd Version: //p')
     echo "The servers are etcd $version." >&2
-    if [[ $version == 3.4.* && -n ${ETCD_PLAYBOOK_TEST_ETCD:-} ]]; then
-        ETCD_SANDBOX_ETCD_35=$(scripts/setup/install-etcd.sh)
-    else
-        ETCD_SANDBOX_ETCD_35=$etcd
-    fi
-    export ETCD_SANDBOX_ETCD=$etcd ETCD_SANDBOX_ETCD_35
+    usual=$etcd
+    if [[ $version != 3.5.* && -n ${ETCD_PLAYBOOK_TEST_ETCD:-} ]]; then usual=$(scripts/setup/install-etcd.sh); fi
+    if [[ $version == 3.4.* ]]; then ETCD_SANDBOX_ETCD_35=$usual; else ETCD_SANDBOX_ETCD_35=$etcd; fi
+    export ETCD_SANDBOX_ETCD=$etcd ETCD_SANDBOX_ETCD_35 ETCD_PLAYBOOK_TEST_ETCDCTL_35=${usual%/*}/etcdctl
     # For the documented commands that call etcd or etcdctl.
     PATH=$(dirname "$etcd"):$PATH
 }

@@ -4,9 +4,9 @@ import random
 import re
 import subprocess
 
-from launcher import ETCDCTL, eventually, free_port, kill
+from launcher import eventually, free_port, kill
 from twins import ROLES, ROOT, TENANT, USERS, Twins
-from world import TOOL, Cluster
+from world import ETCDCTL_35, TOOL, Cluster
 
 # What differs between two clusters, or between two moments.
 VARYING = [
@@ -39,17 +39,17 @@ def compare(expected, found, is_ordered=True):
 
 
 def read(cluster, *words):
-    expected, found = cluster.run(ETCDCTL, *words), cluster.run(TOOL, "etcdctl", *words)
+    expected, found = cluster.run(ETCDCTL_35, *words), cluster.run(TOOL, "etcdctl", *words)
     # Sizes and raft indexes can change by themselves.
-    if words[:2] == ("endpoint", "status") and cluster.run(ETCDCTL, *words).stdout != expected.stdout:
-        expected, found = cluster.run(ETCDCTL, *words), cluster.run(TOOL, "etcdctl", *words)
+    if words[:2] == ("endpoint", "status") and cluster.run(ETCDCTL_35, *words).stdout != expected.stdout:
+        expected, found = cluster.run(ETCDCTL_35, *words), cluster.run(TOOL, "etcdctl", *words)
     compare(expected, found, is_ordered="health" not in words)
 
 
 class ScriptTwins(Twins):
     def both(self, *words, given=b"", confirm=None, is_ordered=True):
         left, right = ([word[side] if isinstance(word, tuple) else word for word in words] for side in (0, 1))
-        expected = self.theirs.run(ETCDCTL, *left, given=given)
+        expected = self.theirs.run(ETCDCTL_35, *left, given=given)
         found = self.ours.run(TOOL, "etcdctl", *right, given=given)
         compare(expected, found, is_ordered)
         return expected, found
@@ -97,7 +97,7 @@ class ScriptTwins(Twins):
             self.both(*line.split())
         url = f"--peer-urls=http://127.0.0.1:{free_port()}"
         # etcd accepts a new member only after its peers have been connected for five seconds.
-        eventually("etcd adds members", lambda: not self.theirs.run(ETCDCTL, "member", "add", "m3", url).returncode)
+        eventually("etcd adds members", lambda: not self.theirs.run(ETCDCTL_35, "member", "add", "m3", url).returncode)
         self.ours.tool("etcdctl", "member", "add", "m3", url)
         self.both("member", "add", "m3", url)
         self.both("member", "list", is_ordered=False)
@@ -192,4 +192,6 @@ def single():
         cluster.env["HOME"] = "/proc/nowhere"
         for line in READS:
             found = cluster.tool(*line.split())
-            assert "status" in line or steady(found) == steady(cluster.ctl(*line.split())), (line, found)
+            expected = cluster.run(ETCDCTL_35, *line.split())
+            assert expected.returncode == 0, expected
+            assert "status" in line or steady(found) == steady(expected.stdout), (line, found)

@@ -9,6 +9,8 @@ from pathlib import Path
 from launcher import ETCDCTL, eventually, free_port, kill, launch, member_flags
 
 TOOL = os.environ["ETCD_PLAYBOOK"]
+# The tool prints the lines of etcdctl 3.5, whichever version the servers have. Later versions add words and columns.
+ETCDCTL_35 = os.environ.get("ETCD_PLAYBOOK_TEST_ETCDCTL_35", ETCDCTL)
 
 
 class Cluster:
@@ -45,7 +47,7 @@ class Cluster:
 
     def run(self, *words, given=b""):
         env = self.env
-        if words[0] == ETCDCTL and "--endpoints" in words:
+        if words[0] in (ETCDCTL, ETCDCTL_35) and "--endpoints" in words:
             # etcdctl rejects a flag beside its variable.
             env = {name: value for name, value in env.items() if name != "ETCDCTL_ENDPOINTS"}
         return subprocess.run(words, input=given, env=env, cwd=self.folder, capture_output=True, timeout=200)
