@@ -69,6 +69,8 @@ extension SandboxTests {
             var options = ClusterOptions.threeElecting
             options.etcd = release.binary
             options.proxiesPeers = true
+            // Without it, a member that comes back forces an election. etcd 3.4 has it off by default.
+            options.extraArguments.append("--pre-vote=true")
             try await withEtcdCluster(options, body)
         }
 
