@@ -138,9 +138,12 @@ extension OnRealClusters.Space {
                 var planned = try await session.plan("  - {action: delete, with: {prefix: kept/}}\n")
                 planned.setting.lock = RunLockOptions()
                 let key = planned.setting.playbook.lock.key
+                // Those servers refuse the transaction only if the file has reached the quota. A refused value that is
+                // smaller than a page proves that.
                 planned.setting.log = Meddler(
                     line: """
-                        value=$(head -c 100000 /dev/zero | tr '\\0' x)
+                        head -c 900000 /dev/zero | tr '\\0' x | etcdctl put fill
+                        value=$(head -c 3000 /dev/zero | tr '\\0' x)
                         while etcdctl put fill "$value"; do :; done
                         etcdctl alarm list | grep -q NOSPACE
                         etcdctl del \(key)
