@@ -27,11 +27,6 @@ ACCEPTED = [
         "this sentence for people also names the alarms, which a log need not show",
     ),
     Accepted(
-        r"^8c60ee0 .*`etcd-playbook undelete[`;]",
-        r"^JSON of undelete \.incidents \(length\): was 2, is 3$",
-        "two deletions that are close are also offered together",
-    ),
-    Accepted(
         r"--out",
         r"\.content\.files\[\d+\]\.base64: was",
         "the copy of the playbook has no comments, because they can contain secrets",
