@@ -138,7 +138,7 @@ HEALTH = ["endpoint health", "endpoint status", "member list", "alarm list"]
 
 
 def bench_large_defragmentation(table, options, folder):
-    """The time of each tool, and the slowest write of a client that knows all members."""
+    """The time of each tool, and the slow writes of a client that knows all members."""
     server = Server(folder, members=3)
     fill(server, options, folder, objects=9 * OBJECTS, times=1)
     tools = {
@@ -147,6 +147,7 @@ def bench_large_defragmentation(table, options, folder):
         "`etcdctl defrag --cluster`": ["etcdctl", "--command-timeout", "5m", "defrag", "--cluster"],
     }
     times, pauses = {name: [] for name in tools}, {name: [] for name in tools}
+    slow_writes = {name: [] for name in tools}
     for _ in range(options.rounds):
         for name, command in tools.items():
             os.sync()
@@ -154,10 +155,14 @@ def bench_large_defragmentation(table, options, folder):
                 seconds, memory, _ = measure(command, server.env)
             times[name].append((seconds, memory))
             pauses[name].append((writer.result["longest"], memory))
+            slow_writes[name].append(writer.result["slow"])
     size = os.path.getsize(f"{server.folder}/m0/member/snap/db")
     for name in list(tools)[1:]:
         table.add(f"`rolling-defragmentation` of 3 members with {size / 1e9:.1f} GB", "s", times["ours"], times[name], theirs=name)
         table.add("the slowest write of another client meanwhile", "s", pauses["ours"], pauses[name], theirs=name)
+    # etcd's request timeout limits the slowest write, so that figure alone may not tell the tools apart.
+    for name, counts in slow_writes.items():
+        table.note(f"With {name}, {statistics.median(counts):.0f} writes failed or took over a second.")
     server.stop()
 
 
