@@ -26,7 +26,7 @@ struct EtcdctlTests {
 
     @Test(
         "They work on real servers", .needs(.v35),
-        arguments: ["keys", "empty", "watch", "members", "shortcuts", "single", "unlocked"])
+        arguments: ["keys", "empty", "watch", "members", "shortcuts", "single", "unlocked", "lease_errors"])
     func trials(name: String) async throws { try await EtcdctlTrial.run(name) }
 
     @Test(

@@ -17,7 +17,7 @@ import sys
 from access import access
 from certificates import certificates, other_causes
 from launcher import ETCDCTL, eventually, free_port, kill
-from script_form import scripts, single, unlocked
+from script_form import lease_errors, scripts, single, unlocked
 from twins import twins
 from verdicts import advice, backups, pods, runs
 from world import TOOL, Cluster
@@ -232,7 +232,7 @@ def shortcuts():
 TRIALS = {
     trial.__name__: trial
     for trial in (
-        keys, empty, watch, members, shortcuts, single, unlocked, twins, scripts, access, certificates,
+        keys, empty, watch, members, shortcuts, single, unlocked, lease_errors, twins, scripts, access, certificates,
         runs, backups, advice, pods, other_causes
     )
 }

@@ -147,6 +147,20 @@ def scripts(first=0, seeds=10, count=100):
             twins.lose_members()
 
 
+def lease_errors():
+    """etcdctl adds its own words to some errors of leases, but not to a failed login."""
+    with Cluster() as cluster:
+        for line in "revoke 1234", "grant 9000000001", "keep-alive --once 1234", "timetolive 1234":
+            read(cluster, "lease", *line.split())
+        for line in f"user add {ROOT}", "user grant-role root root", "auth enable":
+            cluster.ctl(*line.split())
+        for line in "revoke 1234", "grant 60":
+            read(cluster, "lease", *line.split(), "--user", "root:Wn5cJy3hTe8u")
+        kill(cluster.members[0])
+        for line in "revoke 1234", "grant 60":
+            read(cluster, "lease", *line.split(), "--command-timeout=1s")
+
+
 def unlocked():
     """A user who could not take the run lock does not wait for it, although that user can see it."""
     with Cluster() as cluster:

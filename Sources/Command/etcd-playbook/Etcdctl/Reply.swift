@@ -25,6 +25,8 @@ struct Reply: Sendable {
     var lines: @Sendable (EtcdctlLine, RunRecord) -> [String]?
     /// The error in that case.
     var unchanged = "nothing was left to change"
+    /// The words before the error of a request, which then follows in parentheses; nil if the error stands alone.
+    var errorPrefix: String?
 
     /// One line, which is made of the operands.
     static func saying(_ line: @escaping @Sendable ([String]) -> String) -> Reply {
@@ -39,14 +41,20 @@ struct Reply: Sendable {
         if case .integer(let count)? = run.result("deleted") { ["\(count)"] } else { ["0"] }
     })
 
-    static let leaseGranted = Reply(lines: { _, run in
-        guard case .text(let id)? = run.result("id"), case .duration(let ttl)? = run.result("ttl") else { return nil }
-        return ["lease \(EtcdctlText.padded(id, with: "0")) granted with TTL(\(Int64(ttl))s)"]
-    })
+    static let leaseGranted = Reply(
+        lines: { _, run in
+            guard case .text(let id)? = run.result("id"), case .duration(let ttl)? = run.result("ttl") else {
+                return nil
+            }
+            return ["lease \(EtcdctlText.padded(id, with: "0")) granted with TTL(\(Int64(ttl))s)"]
+        },
+        errorPrefix: "failed to grant lease")
 
-    static let leaseRevoked = Reply(lines: { line, run in
-        run.madeChanges.isEmpty ? nil : ["lease \(EtcdctlText.padded(line.operands[0], with: "0")) revoked"]
-    })
+    static let leaseRevoked = Reply(
+        lines: { line, run in
+            run.madeChanges.isEmpty ? nil : ["lease \(EtcdctlText.padded(line.operands[0], with: "0")) revoked"]
+        },
+        errorPrefix: "failed to revoke lease")
 
     // MARK: Maintenance
 

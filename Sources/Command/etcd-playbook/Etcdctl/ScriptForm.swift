@@ -169,7 +169,11 @@ extension EtcdctlLine {
             guard let failure = error as? EtcdError else { throw error }
             // etcdctl logs the cause before its last line, too.
             if failure.asInEtcdctl != failure.message { output.console.say("\(failure)") }
-            throw ScriptForm.Failure(message: failure.asInEtcdctl)
+            // etcdctl logs in before it starts the command.
+            guard let prefix = spelling.reply?.errorPrefix, failure.code != .authFailed else {
+                throw ScriptForm.Failure(message: failure.asInEtcdctl)
+            }
+            throw ScriptForm.Failure(message: "\(prefix) (\(failure.asInEtcdctl))")
         }
     }
 }
