@@ -122,8 +122,12 @@ struct ForetoldStepTests {
                 for value in ["1", "2", "3"] { try await client.put(PutRequest(key: "old", value: value)) }
                 _ = try await client.leaseGrant(ttl: 3600, id: 0x77)
             }
+            let sizeBefore = try await databaseSize(of: cluster)
             let plan = try await report("plan", test, folder, cluster)
             let run = try await report("run", test, folder, cluster)
+            let sizeAfter = try await databaseSize(of: cluster)
+            // etcd commits its writes with a delay, so the database can grow by some pages after the plan.
+            let sizes = Array(stride(from: sizeBefore, through: sizeAfter, by: 4096))
             #expect(run.verdict == test.verdict, "\(run.error?.message ?? "")")
             #expect((plan.error != nil) == test.isObstructed)
             guard !test.isObstructed else { return #expect(run.steps.allSatisfy { $0.started == nil }) }
@@ -133,7 +137,8 @@ struct ForetoldStepTests {
                 let fails = test.failing.contains(planned.name)
                 #expect(planned.status == (fails ? .failed : .planned))
                 #expect(step.status == (fails ? .failed : .succeeded), "\(step.name): \(step.error?.message ?? "")")
-                #expect(planned.effects.map(Foretold.init) == step.effects.map(Foretold.init), "\(step.name)")
+                let foretold = planned.effects.map { Foretold($0, databaseSizes: sizes) }
+                #expect(foretold == step.effects.map { Foretold($0, databaseSizes: sizes) }, "\(step.name)")
                 let told = planned.outputs.filter { $0.name != "members" && $0.name != "db_size" }
                 #expect(told.filter { !step.outputs.contains($0) } == [], "\(step.name)")
             }
@@ -190,6 +195,10 @@ struct ForetoldStepTests {
         }
     }
 
+    private func databaseSize(of cluster: EtcdCluster) async throws -> Int64 {
+        try await withEtcdClient(cluster.clientConfiguration) { try await $0.status(of: $0.endpoints[0]).dbSize }
+    }
+
     private func report(
         _ command: String, _ test: Case, _ folder: TemporaryFolder, _ cluster: EtcdCluster, _ more: [String] = []
     ) async throws -> RunRecord {
@@ -209,10 +218,11 @@ private struct Foretold: Hashable {
     var before: String?
     var after: String?
 
-    init(_ effect: EffectRecord) {
+    init(_ effect: EffectRecord, databaseSizes: [Int64]) {
         id = effect.id
         change = effect.change.settled
         before = effect.before
         after = effect.after?.replacing(/revision \d+ of \d+|a revision known after the run/, with: "REVISION")
+        for size in databaseSizes { after = after?.replacing("about \(size / 1024)KiB", with: "about SIZE") }
     }
 }
