@@ -56,6 +56,8 @@ struct RebuildRun: Sendable {
         var (layout, script) = (seen.layout, seen.script)
         let proof = if let proof = layout.proof { proof } else { try await prepare() }
         (layout.proof, script.cluster) = (proof, proof.cluster)
+        // Hosts know a rebuild by its stamp. A run that began in the same second would take this data for its own.
+        while Timestamp.now().stamp == script.stamp { try await performer.reader.sleep(.milliseconds(50)) }
         // Pods that an interrupted run has started with the new data keep running.
         let hasNewData = seen.layout.proof != nil && seen.facts?.checks.allSatisfy { $0.isSwitched(by: script) } == true
         let isStarted = seen.pods?.set.isInRebuild == false && (hasNewData || layout.hasSwitched)
