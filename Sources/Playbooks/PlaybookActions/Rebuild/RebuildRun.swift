@@ -19,7 +19,11 @@ struct RebuildRun: Sendable {
 
     /// A failure also says what runs on each host.
     func run() async throws(StepFailure) -> RebuildWork.Proof {
-        do { return try await switchAll() } catch {
+        do {
+            let proof = try await switchAll()
+            await outlastStamp()
+            return proof
+        } catch {
             guard !Task.isCancelled else { throw error }
             // Once the pods run again, no temporary pod reads their volumes.
             let started =
@@ -40,7 +44,16 @@ struct RebuildRun: Sendable {
                     "to start the pods without finishing the rebuild: "
                         + CommandWords.line(set.kubectl.words + set.scaling(down: false)))
             }
+            await outlastStamp()
             throw error
+        }
+    }
+
+    /// Hosts know a rebuild by its stamp, so a later run that began in the same second would take this run's data for
+    /// its own. The wait comes last, where it adds no downtime and an interruption changes no result.
+    private func outlastStamp() async {
+        while Timestamp.now().stamp == seen.script.stamp, !Task.isCancelled {
+            try? await Task.sleep(for: .milliseconds(50))
         }
     }
 
@@ -56,8 +69,6 @@ struct RebuildRun: Sendable {
         var (layout, script) = (seen.layout, seen.script)
         let proof = if let proof = layout.proof { proof } else { try await prepare() }
         (layout.proof, script.cluster) = (proof, proof.cluster)
-        // Hosts know a rebuild by its stamp. A run that began in the same second would take this data for its own.
-        while Timestamp.now().stamp == script.stamp { try await performer.reader.sleep(.milliseconds(50)) }
         // Pods that an interrupted run has started with the new data keep running.
         let hasNewData = seen.layout.proof != nil && seen.facts?.checks.allSatisfy { $0.isSwitched(by: script) } == true
         let isStarted = seen.pods?.set.isInRebuild == false && (hasNewData || layout.hasSwitched)
