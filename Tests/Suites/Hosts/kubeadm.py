@@ -182,6 +182,8 @@ def lost_quorum():
     create("afterwards")
     for host in "m2", "m3":
         on(host, "ip link set eth0 up")
+    # An ARP lookup that began in the outage can still fail with "No route to host".
+    eventually("m1", "ssh 10.0.0.2 true && ssh 10.0.0.3 true")
     on("m1", command().replace("from=", f"initial-cluster={INITIAL_CLUSTER} from="))
     for host in MEMBERS:
         eventually(host, f"{KUBECTL} get secret saved")
