@@ -78,10 +78,14 @@ struct DistributionTests {
     @Test("The weekly playbook sends a message before the quota is reached, and fails only if asked", .startsProcesses)
     func quota() async throws {
         let hook = try WebhookStub()
+        // A node has its own /var, so it would not find a checkout there.
+        let folder = try PlaybookFolder()
+        try FileManager.default.copyItem(
+            atPath: "\(DocumentedPage.root)/playbooks/kubeadm-weekly.yaml", toPath: folder.file("weekly.yaml"))
         try await ControlPlane.with(.k3s, nodes: 1, flags: ["quota-backend-bytes": "\(8 << 20)"]) { plane in
             let node = plane.nodes[0]
             let weekly =
-                "etcd-playbook run \(DocumentedPage.root)/playbooks/kubeadm-weekly.yaml --context this-node "
+                "etcd-playbook run \(folder.file("weekly.yaml")) --context this-node "
                 + "--set notify=\(hook.url) --set backups=/var/"
             (try await plane.run(weekly + "a --set max_quota_usage=80%", on: node)).expect(0)
             #expect(hook.calls.isEmpty)
