@@ -141,11 +141,14 @@ final class DataFolder {
     /// Creates a folder, and those above it that are missing.
     private func makeFolder(_ path: String) throws(SnapshotError) {
         if isFolder(path) { return }
-        let parent = parentFolder(of: path)
-        if parent != path, !parent.isEmpty { try makeFolder(parent) }
-        guard mkdir(path, 0o700) == 0 else { throw .cannotWrite(path, errno) }
-        giveToOwnerOfFolder(path, orOf: path == folder.data || path == folder.wal ? model : nil)
-        created.append(path)
+        // `data/` and `data/.` are not inside `data`.
+        var name = path[...]
+        while name.hasSuffix("/") || name.hasSuffix("/.") { name.removeLast() }
+        let parent = parentFolder(of: String(name))
+        if parent != name, !parent.isEmpty { try makeFolder(parent) }
+        guard mkdir(String(name), 0o700) == 0 else { throw .cannotWrite(path, errno) }
+        giveToOwnerOfFolder(String(name), orOf: path == folder.data || path == folder.wal ? model : nil)
+        created.append(String(name))
     }
 
     private func write(_ bytes: [UInt8], to path: String) throws(SnapshotError) {
