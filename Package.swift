@@ -7,11 +7,17 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [String]>> = [
     // From the command line to an exit code.
     "Command": [
         "etcd-playbook": [
+            "EtcdctlDialect",
             "PlaybookJobs", "PlaybookHost", "PlaybookReports", "PlaybookActions", "ClusterBackup", "PlaybookEngine",
             "MemberHost", "ClusterObservation", "KubernetesPods", "BackupPlaces", "EtcdSnapshot", "PlaybookRecord",
             "PlaybookLanguage", "Diagnosis",
             "EtcdSandbox", "EtcdClientYAML", "EtcdClient", "YAMLSyntax", "SystemTools", "CProgramImage",
             "ArgumentParser",
+        ],
+        "EtcdctlDialect": [
+            "PlaybookJobs", "PlaybookHost", "PlaybookReports", "PlaybookActions", "ClusterBackup", "PlaybookEngine",
+            "ClusterObservation", "KubernetesPods", "BackupPlaces", "EtcdSnapshot", "PlaybookRecord",
+            "PlaybookLanguage", "EtcdClient", "YAMLSyntax", "SystemTools",
         ],
         "PlaybookJobs": [
             "PlaybookHost", "PlaybookReports", "PlaybookActions", "ClusterBackup", "PlaybookEngine", "Diagnosis",
@@ -168,7 +174,8 @@ let tests: KeyValuePairs<String, [String]> = [
         "YAMLSyntax", "NameService", "EtcdClient", "EtcdConcurrency", "EtcdSandbox", "SystemTools", "TestSupport",
     ],
     "CommandTests": [
-        "etcd-playbook", "SystemTools", "PlaybookRecord", "PlaybookLanguage", "YAMLSyntax", "EtcdSandbox",
+        "etcd-playbook", "EtcdctlDialect", "SystemTools", "PlaybookRecord", "PlaybookLanguage", "YAMLSyntax",
+        "EtcdSandbox",
         "EtcdV2Client", "EtcdClient", "TestSupport",
     ],
 ]

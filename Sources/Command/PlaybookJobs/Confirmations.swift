@@ -6,9 +6,9 @@ import PlaybookReports
 /// What the operator has confirmed for a run, with flags or at the terminal.
 package struct Confirmations: Sendable {
     /// `--yes`.
-    var yes: Bool
+    package var yes: Bool
     /// `--confirm NAME`.
-    var name: String?
+    package var name: String?
 
     package init(yes: Bool, name: String?) { (self.yes, self.name) = (yes, name) }
 

@@ -85,7 +85,7 @@ package struct FolderPlan: Sendable {
                     '\(output.format.rawValue)=\(Self.placeholder).xml'
                     """)
         }
-        guard request.inputsPath != "-" else {
+        guard !request.inputsPaths.contains("-") else {
             throw SessionFailure(.usage, "standard input can be read only once", help: "put the inputs into a file")
         }
     }
@@ -94,8 +94,7 @@ package struct FolderPlan: Sendable {
 
     /// The requests for the playbooks to plan, and why others are skipped.
     private func chosen() async throws(SessionFailure) -> ([SessionRequest], [PlansRecord.Skipped]) {
-        var inputs: YAMLDocument?
-        if let path = request.inputsPath { inputs = YAMLDocument.parse(try await PlaybookFiles.read(path), name: path) }
+        let inputs = try await InputFiles(request.inputsPaths)
         let found = try await playbooks()
         if found.allSatisfy({ $0.playbook != nil }) { try checkNames(in: found.compactMap(\.playbook), inputs) }
         var (requests, skipped) = ([SessionRequest](), [PlansRecord.Skipped]())
@@ -137,9 +136,9 @@ package struct FolderPlan: Sendable {
     }
 
     /// Each playbook takes the names that it has, so a misspelt one would go unnoticed.
-    private func checkNames(in playbooks: [Playbook], _ inputs: YAMLDocument?) throws(SessionFailure) {
+    private func checkNames(in playbooks: [Playbook], _ inputs: InputFiles) throws(SessionFailure) {
         let declared = Set(playbooks.flatMap(\.inputs).map(\.name))
-        let given = request.settings.map(\.name) + (inputs?.root?.entries?.map(\.key) ?? [])
+        let given = request.settings.map(\.name) + inputs.names
         if let name = given.first(where: { !declared.contains($0) }) {
             throw SessionFailure(
                 .invalid, "no playbook in \(request.path) has the input \"\(name)\"",
@@ -154,8 +153,8 @@ package struct FolderPlan: Sendable {
     }
 
     /// A folder also has playbooks for emergencies, whose inputs nobody knows yet.
-    private func missingInputs(of playbook: Playbook, _ inputs: YAMLDocument?) -> String? {
-        let given = Set(request.settings.map(\.name) + (inputs?.root?.entries?.map(\.key) ?? []))
+    private func missingInputs(of playbook: Playbook, _ inputs: InputFiles) -> String? {
+        let given = Set(request.settings.map(\.name) + inputs.names)
         let missing = playbook.inputs.filter {
             $0.isRequired && !given.contains($0.name) && output.environment.variables[$0.variable] == nil
         }

@@ -74,6 +74,10 @@ extension PlaybookJob {
             },
             { await attempt(kind, events, body) })
         var record = outcome.record.ended(by: signal)
+        if await isTakenOver?(record) == true {
+            collect?(record)
+            return 0
+        }
         var claims = outcome.claims
         defer { withExtendedLifetime(claims) {} }
         if kind == .run, outcome.failure != nil, claims.isEmpty, let folder = folder(forAttempt: record) {
@@ -146,8 +150,8 @@ extension PlaybookJob {
         var outcome = await attempt(kind, request, events, body)
         guard kind == .run, outcome.needsOtherStamp, request.history == nil, events == nil else { return outcome }
         // A pipe cannot be read twice.
-        let files = [request.builtIn == nil ? request.path : nil, request.inputsPath, request.clusterFile]
-        guard files.compactMap(\.self).allSatisfy(isRegularFile) else { return outcome }
+        let files = [request.builtIn == nil ? request.path : nil, request.clusterFile].compactMap(\.self)
+        guard (files + request.inputsPaths).allSatisfy(isRegularFile) else { return outcome }
         for _ in 0..<5 where outcome.needsOtherStamp {
             output.announce("Another run has taken the backup's name in the same second; starting again.")
             guard (try? await Task.sleep(for: .milliseconds(Int.random(in: 1_000...3_000)))) != nil else { break }

@@ -10,10 +10,10 @@ import SystemTools
 package struct PlaybookJob: Sendable {
     /// What a job writes beside its result.
     package struct Outputs: Sendable {
-        var reports: [ReportTarget]
+        package var reports: [ReportTarget]
         /// The path of the event stream.
-        var events: String?
-        var ci: CIChoice
+        package var events: String?
+        package var ci: CIChoice
         var progress: ProgressMode
 
         package init(reports: [ReportTarget], events: String?, ci: CIChoice, progress: ProgressMode) {
@@ -35,6 +35,9 @@ package struct PlaybookJob: Sendable {
     var shortcoming: (@Sendable () async -> FailureRecord?)?
     /// Gets the result of a job that is one of several, or that a read follows.
     package var collect: (@Sendable (RunRecord) -> Void)?
+    /// Whether the caller deals with a run that has ended like this. The job then neither reports nor records it,
+    /// and its exit code is 0.
+    var isTakenOver: (@Sendable (RunRecord) async -> Bool)?
     /// False if standard output gets one document for several jobs.
     var showsResult = true
 
@@ -50,7 +53,7 @@ package struct PlaybookJob: Sendable {
         self.state = state
         self.options = options
         self.output = output
-        let mode = output.isQuiet && options.progress == .auto ? ProgressMode.none : options.progress
+        let mode = !output.showsNotes && options.progress == .auto ? ProgressMode.none : options.progress
         progress = ProgressDisplay(output.console, mode.resolved(in: output.environment))
     }
 
@@ -293,7 +296,7 @@ package struct PlaybookJob: Sendable {
     ///
     /// If standard input was used for a playbook or its inputs, replies are read from the controlling terminal.
     private func operatorTerminal() -> Console? {
-        guard request.path == "-" || request.inputsPath == "-" else {
+        guard request.path == "-" || request.inputsPaths.contains("-") else {
             return output.environment.inputIsTerminal ? output.console : nil
         }
         guard ControllingTerminal.replaceInput() else { return nil }

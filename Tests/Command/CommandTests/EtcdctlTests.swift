@@ -24,6 +24,22 @@ struct EtcdctlTests {
         try await EtcdctlTrial.run("access \(EtcdctlTrial.seed) \(Repetitions.first(2, of: 0..<20).count)")
     }
 
+    @Test("A script that ignores every failure keeps its quorum wherever it does with etcdctl", .needs(.v35))
+    func randomCareless() async throws {
+        let seeds = Repetitions.first(1, of: 0..<4).count
+        try await EtcdctlTrial.run("careless \(EtcdctlTrial.seed) \(seeds) \(seeds > 1 ? 5 : 3)")
+    }
+
+    @Test("A connection flag reaches the same cluster in each position, once or twice", .needs(.v35))
+    func randomPositions() async throws {
+        try await EtcdctlTrial.run("positions \(EtcdctlTrial.seed) \(Repetitions.first(100, of: 0..<1_000).count)")
+    }
+
+    @Test(
+        "The command line means what was typed, and the link is a gate", .needs(.v35),
+        arguments: ["one_cluster", "inputs", "contexts", "silence", "handover", "risks"])
+    func commandLine(name: String) async throws { try await EtcdctlTrial.run(name) }
+
     @Test(
         "They work on real servers", .needs(.v35),
         arguments: ["keys", "empty", "watch", "members", "shortcuts", "single", "unlocked", "lease_errors"])

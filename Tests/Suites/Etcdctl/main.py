@@ -1,7 +1,8 @@
 """Trials on real servers that etcdctl judges: of the commands that take its arguments, and of verdicts.
 
 scripts/test/suite.sh etcdctl [TRIAL]
-scripts/test/suite.sh etcdctl twins|scripts|access|certificates FIRST-SEED SEEDS
+scripts/test/suite.sh etcdctl twins|scripts|access|certificates|careless FIRST-SEED SEEDS
+scripts/test/suite.sh etcdctl positions SEED [LINES]
 """
 
 import contextlib
@@ -16,7 +17,9 @@ import sys
 
 from access import access
 from certificates import certificates, other_causes
+from command_line import contexts, inputs, one_cluster, positions, silence
 from launcher import ETCDCTL, eventually, free_port, kill
+from link import careless, handover, risks
 from script_form import lease_errors, scripts, single, unlocked
 from twins import twins
 from verdicts import advice, backups, pods, runs
@@ -175,7 +178,7 @@ def members():
             "endpoint hashkv",
             "member list -wtable",
         ):
-            cluster.tool("--endpoints", cluster.urls[0], "--command-timeout=30s", *line.split(), says="m2")
+            cluster.tool("--endpoints", cluster.urls[0], "--command-timeout=30s", *line.split(), "-v", says="m2")
         assert cluster.tool("alarm", "list") == b""
         cluster.tool("alarm", "disarm")
         cluster.tool("member", "update", ids["m0"], "--peer-urls", cluster.peers["m0"], says="already has")
@@ -192,7 +195,7 @@ def members():
             return [(cluster.folder / name / "member/snap/db").stat().st_ino for name in cluster.peers]
 
         before = files()
-        cluster.tool("--endpoints", cluster.urls[0], "defrag", "min-reclaim=0B", says="1 of 3 members")
+        cluster.tool("--endpoints", cluster.urls[0], "defrag", "min-reclaim=0B", "--verbose", says="1 of 3 members")
         assert [old != new for old, new in zip(before, files(), strict=True)] == [True, False, False]
         cluster.tool(
             "--endpoints", cluster.urls[0], "defrag", "--cluster", "min-reclaim=0B", "--dry-run", says="m2 unavailable"
@@ -233,7 +236,8 @@ TRIALS = {
     trial.__name__: trial
     for trial in (
         keys, empty, watch, members, shortcuts, single, unlocked, lease_errors, twins, scripts, access, certificates,
-        runs, backups, advice, pods, other_causes
+        runs, backups, advice, pods, other_causes, positions, one_cluster, inputs, contexts, silence, handover, risks,
+        careless,
     )
 }
 for chosen in sys.argv[1:2] or TRIALS:

@@ -106,7 +106,7 @@ class ScriptTwins(Twins):
         for _ in range(2):
             self.both("member", "add", "m3", url, "--learner", is_ordered=False)
         self.both("member", "remove", self.id(""))
-        self.ours.tool("etcdctl", "member", "remove", self.id("m2")[1], code=1, says="is healthy")
+        self.ours.tool("member", "remove", self.id("m2")[1], "--confirm", "member-remove", code=3, says="is healthy")
 
     def lose_members(self):
         quick = "--command-timeout=2s"

@@ -21,6 +21,8 @@ class Cluster:
         self.urls = [f"{scheme}://127.0.0.1:{free_port()}" for _ in range(members)]
         self.peers = {f"{prefix}{number}": f"{scheme}://127.0.0.1:{free_port()}" for number in range(members)}
         self.env = {"PATH": os.environ["PATH"], "HOME": str(self.folder), "ETCDCTL_ENDPOINTS": ",".join(self.urls)}
+        # Unless a trial says otherwise, the form for scripts does the work itself.
+        self.env["ETCD_PLAYBOOK_ETCDCTL"] = "none"
         self.members, self.followers = {}, []
 
     def __enter__(self):

@@ -79,6 +79,8 @@ package struct ConnectionSettings: Sendable {
     package enum SecretSource: Sendable, Hashable {
         case reference(SecretReference)
         case value(Secret)
+        /// A command in the operator's own contexts file, which needs no `--allow-command`.
+        case ownCommand([String])
     }
 
     /// These settings, completed by those of a weaker source.
@@ -112,16 +114,20 @@ package struct ConnectionSettings: Sendable {
 
     /// The same settings, with another path for each file.
     package func mappingPaths(_ path: (String) -> String) -> ConnectionSettings {
-        func secret(_ source: SecretSource) -> SecretSource {
+        var settings = mappingSecrets { source in
             guard case .reference(.file(let name)) = source else { return source }
             return .reference(.file(path(name)))
         }
-        var settings = self
         settings.trustedCAFile = trustedCAFile.map(path)
-        settings.certificate = certificate.map {
-            Certificate(
-                certFile: $0.certFile.map(path), keyFile: $0.keyFile.map(path), keyPassword: $0.keyPassword.map(secret))
-        }
+        settings.certificate?.certFile = certificate?.certFile.map(path)
+        settings.certificate?.keyFile = certificate?.keyFile.map(path)
+        return settings
+    }
+
+    /// The same settings, with another source for each secret.
+    func mappingSecrets(_ secret: (SecretSource) -> SecretSource) -> ConnectionSettings {
+        var settings = self
+        settings.certificate?.keyPassword = certificate?.keyPassword.map(secret)
         switch login {
         case .user(let name, let password)?: settings.login = .user(name, password: password.map(secret))
         case .token(let token)?: settings.login = .token(secret(token))
@@ -320,6 +326,7 @@ extension ConnectionSettings {
         switch source {
         case .value(let value): secret = value
         case .reference(let reference): secret = try await secrets.resolve(reference)
+        case .ownCommand(let words): secret = try await secrets.resolve(ownCommand: words)
         }
         guard let text = secret.revealText() else {
             throw StepFailure(.configuration, "\(what) is not UTF-8 text", help: "etcd accepts only text")

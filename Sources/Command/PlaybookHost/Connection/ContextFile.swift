@@ -126,12 +126,24 @@ package struct ContextFile: Sendable {
     ) throws(SessionFailure) -> (settings: ConnectionSettings, warnings: [String]) {
         let cluster = try context(name)
         let way = try way(to: entries().first { $0.key == name })
-        guard let file = cluster.file?.value else { return (way.over(ConnectionSettings(cluster).below(folder)), []) }
+        guard let file = cluster.file?.value else {
+            return (way.over(ConnectionSettings(cluster).below(folder).mappingSecrets(trusted)), [])
+        }
         let path = file.hasPrefix("/") ? file : "\(folder)/\(file)"
         do throws(StepFailure) {
             let (settings, warnings) = try ConnectionSettings.file(path, redactor)
             return (way.over(settings.below(parentFolder(of: path))), warnings)
         } catch { throw SessionFailure(error) }
+    }
+
+    /// The operator has written this file, so its commands may run. A program at a relative path must be beside the
+    /// file: one in the working directory may come from a pull request, and still needs `--allow-command`.
+    private func trusted(_ source: ConnectionSettings.SecretSource) -> ConnectionSettings.SecretSource {
+        guard case .reference(.command(let words)) = source, let program = words.first else { return source }
+        guard program.contains("/"), !program.hasPrefix("/") else { return .ownCommand(words) }
+        let path = program.hasPrefix("~") ? try? HomeFolder(environment).expand(program) : "\(folder)/\(program)"
+        guard let path, isRegularFile(path) else { return source }
+        return .ownCommand([path] + words.dropFirst())
     }
 
     private func context(_ name: String) throws(SessionFailure) -> ClusterSettings {

@@ -96,6 +96,21 @@ package final class SecretStore: SecretResolving {
         }
     }
 
+    /// The output of a command from the operator's contexts file. A playbook that names the same command does not get it.
+    func resolve(ownCommand words: [String]) async throws(StepFailure) -> Secret {
+        if let known = Self.ownSecrets.withLock({ $0[words] }) {
+            redactor.register(known)
+            return known
+        }
+        let secret = Secret(try await output(of: words, in: commandEnvironment))
+        guard !secret.isEmpty else { throw .emptySecret(.command(words)) }
+        Self.ownSecrets.withLock { $0[words] = secret }
+        return secret
+    }
+
+    /// A command that connects twice runs the program once, because that may ask for a touch or a code.
+    private static let ownSecrets = Mutex<[[String]: Secret]>([:])
+
     /// Nil if the caller must resolve it.
     private func claim(_ reference: SecretReference) -> Entry? {
         entries.withLock { entries in
@@ -137,9 +152,8 @@ package final class SecretStore: SecretResolving {
         } catch { return .failure(error) }
     }
 
-    /// The output of a command. A part of a secret is secret too, and so is the output of a command that fails.
-    private func output(of words: [String]) async throws(StepFailure) -> [UInt8] {
-        let program = words.first ?? ""
+    /// The environment for a command of the playbook that prints a secret.
+    private func environmentOfCommand(_ program: String) -> HostEnvironment {
         var environment = commandEnvironment
         let keys = environment.variables.keys.filter(Self.isOfStore).sorted()
         let withholds = version.has(.storeKeysForCommands)
@@ -150,6 +164,12 @@ package final class SecretStore: SecretResolving {
             let warning = passedKeys(keys, to: program)
             notes.withLock { if !$0.contains(warning) { $0.append(warning) } }
         }
+        return environment
+    }
+
+    /// The output of a command. A part of a secret is secret too, and so is the output of a command that fails.
+    private func output(of words: [String], in environment: HostEnvironment) async throws(StepFailure) -> [UInt8] {
+        let program = words.first ?? ""
         let printed = try await SecretCommand.run(words, environment, within: commandTimeout)
         redactor.register(Secret(printed.secret))
         let said = redactor.redact(String(decoding: printed.errors, as: UTF8.self))
@@ -182,7 +202,7 @@ package final class SecretStore: SecretResolving {
             return Secret(content.bytes)
         case .command(let words):
             guard allowsCommands else { throw .commandNotAllowed(words) }
-            return Secret(try await output(of: words))
+            return Secret(try await output(of: words, in: environmentOfCommand(words.first ?? "")))
         case .literal(let literal): return Secret(Array(literal.revealed.utf8))
         }
     }

@@ -14,30 +14,36 @@ struct InputBinding {
     }
 
     private let request: SessionRequest
+    private let catalog: Catalog
     private let environment: HostEnvironment
 
-    init(_ request: SessionRequest, _ environment: HostEnvironment) {
+    init(_ request: SessionRequest, _ catalog: Catalog, _ environment: HostEnvironment) {
         self.request = request
+        self.catalog = catalog
         self.environment = environment
     }
 
     func bind(_ playbook: Playbook, _ checked: CheckedPlaybook) async throws(SessionFailure) -> Bound {
-        var (given, file) = try await given(to: playbook)
+        let files = try await inputFiles()
+        let merged = files.merged(for: playbook, at: request.path, dropsUnknown: request.sharesInputs)
+        guard !merged.findings.contains(where: \.isError) else {
+            throw .mismatch(merged.findings, checked.sources + files.documents.map(\.source))
+        }
+        var given = given(to: playbook, file: merged.document)
+        let file = merged.document ?? given.file.map { YAMLDocument.parse($0.text, name: $0.name) }
         if request.sharesInputs {
             given.settings.removeAll { set in !playbook.inputs.contains { $0.name == set.name } }
         }
         var resolution = InputResolver(playbook.inputs).resolve(
             playbook: checked.source.name, settings: given.settings.map { ($0.name, $0.text) }, file: file,
             environment: given.environment, withoutText: isNew ? environment.namesWithoutText : [])
-        // A saved plan has the whole file of inputs, also if it was made with the other playbooks of a folder.
-        if request.sharesInputs || request.saved != nil || request.history?.header.origin.saved != nil {
+        // A saved plan of an earlier release has the whole file of inputs, also those of other playbooks.
+        if request.saved != nil || request.history?.header.origin.saved != nil {
             resolution.findings.removeAll { $0.code == .unknownInput }
         }
         let sources = file.map { [$0.source] } ?? []
         guard !resolution.findings.contains(where: \.isError) else {
-            throw SessionFailure(
-                .invalid, "the inputs do not match the playbook", findings: resolution.findings,
-                sources: checked.sources + sources)
+            throw .mismatch(resolution.findings, checked.sources + sources)
         }
         var scope = checked.scope
         resolution.apply(to: &scope, playbook.inputs)
@@ -50,30 +56,38 @@ struct InputBinding {
     /// Whether the inputs come from the command line, and not from a saved plan or an earlier run.
     private var isNew: Bool { request.saved == nil && request.history == nil }
 
-    private func given(to playbook: Playbook) async throws(SessionFailure) -> (GivenInputs, file: YAMLDocument?) {
+    private func given(to playbook: Playbook, file: YAMLDocument?) -> GivenInputs {
         if var given = request.saved?.inputs ?? request.history?.header.origin.inputs.restoring(request.webhooks) {
             // Inputs that the journal omits because they are secret must be given again.
-            given.settings += request.settings.map { GivenInputs.Setting(name: $0.name, text: $0.text) }
-            return (given, given.file.map { YAMLDocument.parse($0.text, name: $0.name) })
+            given.settings += settings(of: playbook)
+            return given
         }
         var given = GivenInputs()
         given.only = request.only
         given.skip = request.skip
-        given.settings = request.settings.map { GivenInputs.Setting(name: $0.name, text: $0.text) }
+        given.settings = settings(of: playbook)
         let variables = Set(playbook.inputs.map(\.variable))
         given.environment = environment.variables.filter { variables.contains($0.key) }
-        guard let file = try await inputsFile() else { return (given, nil) }
-        let document = YAMLDocument.parse(file.bytes, name: file.name)
-        given.file = GivenInputs.File(name: file.name, text: document.source.text)
-        return (given, document)
+        given.file = file.map { GivenInputs.File(name: $0.source.name, text: $0.source.text) }
+        return given
     }
 
-    private func inputsFile() async throws(SessionFailure) -> (name: String, bytes: [UInt8])? {
-        guard let path = request.inputsPath else { return nil }
-        guard path != "-" || request.path != "-" else {
+    /// The values of `--set`. In a key or a value, `{context}` is ordinary text.
+    private func settings(of playbook: Playbook) -> [GivenInputs.Setting] {
+        request.settings.map { name, text in
+            guard let context = request.contextInPaths, playbook.usesAsPath(input: name, catalog) else {
+                return GivenInputs.Setting(name: name, text: text)
+            }
+            return GivenInputs.Setting(name: name, text: text.replacing("{context}", with: context))
+        }
+    }
+
+    private func inputFiles() async throws(SessionFailure) -> InputFiles {
+        guard isNew else { return InputFiles() }
+        guard !request.inputsPaths.contains("-") || request.path != "-" else {
             throw SessionFailure(.usage, "playbook and inputs cannot both come from standard input")
         }
-        return (PlaybookFiles.name(of: path), try await PlaybookFiles.read(path))
+        return try await InputFiles(request.inputsPaths)
     }
 
     // A value must fit into one request, so a file that is far too large is not read completely.
@@ -83,5 +97,35 @@ struct InputBinding {
         do { return try YAMLFile.read(path == "-" ? "./-" : path, limit: largestContent) } catch {
             throw UnreadableContent(error.reason)
         }
+    }
+}
+
+extension SessionFailure {
+    fileprivate static func mismatch(_ findings: [Diagnostic], _ sources: [SourceText]) -> SessionFailure {
+        SessionFailure(.invalid, "the inputs do not match the playbook", findings: findings, sources: sources)
+    }
+}
+
+extension Playbook {
+    /// Whether an input is a part of a path: in an argument that is one, in a command, or below a key such as `file` or `ca-file`.
+    fileprivate func usesAsPath(input name: String, _ catalog: Catalog) -> Bool {
+        func uses(_ node: Node, isPath: Bool) -> Bool {
+            if let text = node.scalar?.text {
+                let words = text.split { !$0.isLetter && !$0.isNumber && !"._".contains($0) }
+                return isPath && words.contains("inputs.\(name)"[...])
+            }
+            if let items = node.items { return items.contains { uses($0, isPath: isPath) } }
+            return (node.entries ?? []).contains {
+                uses($0.value, isPath: $0.key == "file" || $0.key.hasSuffix("-file"))
+            }
+        }
+        return cluster.map { uses($0, isPath: false) } == true
+            || allSteps.contains { step in
+                let paths = (catalog.action(named: step.action)?.declaration.arguments ?? []).filter {
+                    $0.isPath || $0.name == "command"
+                }
+                return uses(step.arguments, isPath: false)
+                    || paths.contains { step.arguments[$0.name].map { uses($0, isPath: true) } == true }
+            }
     }
 }

@@ -141,7 +141,7 @@ private struct SessionOpening {
         keepFixedTexts(checked)
         do throws(SessionFailure) {
             if !request.isOffline || request.showsValues { await secrets.acquaint(playbook.secrets) }
-            let inputs = try await InputBinding(request, environment).bind(playbook, checked)
+            let inputs = try await InputBinding(request, catalog, environment).bind(playbook, checked)
             if playbook.omitsCluster(in: inputs.scope) { playbook.cluster = nil }
             notice = try RunNotice(playbook, inputs.scope, checked.source, secrets)
             let client = try await client(playbook, inputs.scope, checked.source, secrets)

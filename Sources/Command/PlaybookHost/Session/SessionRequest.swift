@@ -11,8 +11,10 @@ package struct SessionRequest: Sendable {
     /// `--only` and `--skip`: ids or tags of steps.
     package var only: [String] = []
     package var skip: [String] = []
-    /// `--inputs FILE`.
-    package var inputsPath: String?
+    /// `--inputs FILE`, in order.
+    package var inputsPaths: [String] = []
+    /// The name that replaces `{context}` in those settings that the playbook uses as paths.
+    package var contextInPaths: String?
     /// The saved plan to run; nil to make a new one.
     package var saved: SavedPlan?
     /// The run to resume; nil for a new one.

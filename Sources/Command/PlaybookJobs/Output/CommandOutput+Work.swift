@@ -1,10 +1,11 @@
-import BackupPlaces
+package import BackupPlaces
 package import ClusterBackup
 package import EtcdClient
 package import EtcdSnapshot
 import PlaybookEngine
 package import PlaybookHost
-import PlaybookRecord
+package import PlaybookRecord
+import SystemTools
 
 extension CommandOutput: WorkDisplay {
     package func tell(_ choice: OpenedBackup.Choice) {
@@ -19,6 +20,16 @@ extension CommandOutput: WorkDisplay {
         }
         if let choice = backup.choice { tell(choice) }
         return backup
+    }
+
+    /// Reads and checks a whole snapshot.
+    package func status(of source: BackupSource) async throws(SessionFailure) -> SnapshotStatus {
+        let backup = try await open(source)
+        let (record, damage) = try await SessionFailure.wrapping { () async throws(BackupProblem) in
+            try await SnapshotRecord.checking(backup)
+        }
+        return SnapshotStatus(
+            path: source.name, record, error: damage.map(SessionFailure.init).map { ($0.verdict, $0.failure) })
     }
 
     /// Receives the database of a live cluster.
@@ -64,5 +75,14 @@ extension CommandOutput: WorkDisplay {
         guard text.count > columns else { return text }
         let start = text.prefix { $0 != " " }
         return "\(start) ..\(text.suffix(max(columns - start.count - 3, 0)))"
+    }
+}
+
+extension Places {
+    /// The places of a command.
+    package convenience init(_ output: CommandOutput) {
+        var choices = StoreChoices()
+        choices.warn = { output.warn($0) }
+        self.init(choices, environment: ProcessEnvironment.current) { output.warnEvenIfQuiet($0) }
     }
 }

@@ -8,21 +8,14 @@ import YAMLSyntax
 
 /// The output of a command: results go to standard output, messages to standard error. Secrets are removed from both.
 package struct CommandOutput: Sendable {
-    package let environment = HostEnvironment.current()
+    package let environment: HostEnvironment
     package let redactor = Redactor()
     package let console: Console
-    package let format: ReportFormat
-    /// Whether nothing is printed if the exit code is 0.
-    package let isQuiet: Bool
-    /// Whether another process reads the result, and needs it in any case.
-    private let hasReader: Bool
-    private let colours: ColourChoice
+    private let choice: OutputChoice
     /// Nil unless the command has written the playbook itself.
     let origin: PlaybookOrigin?
     /// Whether work that takes long is shown on the terminal.
     package var showsProgress = true
-    /// Whether a text has all IDs, columns and outputs.
-    package var isVerbose = false
     /// The files that get the result of a command that only reads, and the files that these must not replace.
     package var reports: (targets: [ReportTarget], kept: [String]) = ([], [])
     /// The warnings of a run that its text leaves out, because the command says them last.
@@ -41,21 +34,39 @@ package struct CommandOutput: Sendable {
         nonmutating set { result.invocation.withLock { $0 = newValue } }
     }
 
-    /// - Parameter words: changes the commands in messages to what the user types.
-    package init(
-        _ colours: ColourChoice, format: ReportFormat, isQuiet: Bool, hasReader: Bool, origin: PlaybookOrigin?,
-        words: @escaping @Sendable (String) -> String
-    ) {
+    package init(_ typed: TypedLine, origin: PlaybookOrigin? = nil) {
         Signals.ignoreThoseOfWriting()
         Signals.leaveNoCore()
-        console = Console(redactor, feedsRunner: RunnerCommands.areRead(in: environment), words: words)
-        (self.colours, self.format, self.isQuiet, self.hasReader, self.origin) = (
-            colours, format, isQuiet, hasReader, origin
-        )
+        choice = typed.output
+        self.origin = origin
+        var environment = typed.environment
+        if choice.reader == .standardError { environment.outputIsTerminal = environment.errorIsTerminal }
+        self.environment = environment
+        console = Console(
+            redactor, output: choice.reader == .standardError ? STDERR_FILENO : STDOUT_FILENO,
+            feedsRunner: RunnerCommands.areRead(in: environment), words: typed.program.typed)
+        invocation = Invocation(typed.arguments)
+        invocation.isSingleStep = origin != nil
+        guard !choice.resultFiles.isEmpty else { return }
+        // Each word of the command line may name a file that the command reads, also after the `=` of another flag.
+        let words = typed.arguments.map { word in
+            word.hasPrefix("--") && !word.hasPrefix("--report=") ? String(word.drop { $0 != "=" }.dropFirst()) : word
+        }
+        reports = (choice.resultFiles, words)
     }
 
+    package var format: ReportFormat { choice.format }
+    /// Whether a text has all IDs, columns and outputs.
+    package var isVerbose: Bool { choice.isVerbose }
+    /// Whether nothing is printed if the exit code is 0.
+    package var isQuiet: Bool { choice.messages == .none }
+    /// Whether standard error gets progress and notes.
+    package var showsNotes: Bool { choice.messages == .all }
+    /// Whether the result is left out unless it has a warning or a failure.
+    package var showsOnlyBadNews: Bool { choice.reader == .standardError && !showsNotes }
+
     /// Whether the result of a command with this exit code is shown.
-    package func shows(resultWith code: Int32) -> Bool { !isQuiet || code != 0 || hasReader }
+    package func shows(resultWith code: Int32) -> Bool { !isQuiet || code != 0 || choice.reader == .parentProcess }
 
     /// For standard output.
     package var style: ReportStyle { style(onTerminal: environment.outputIsTerminal) }
@@ -64,7 +75,8 @@ package struct CommandOutput: Sendable {
 
     private func style(onTerminal isTerminal: Bool, isAnswer: Bool = false) -> ReportStyle {
         var style = ReportStyle(
-            usesColour: colours.usesColour(onTerminal: isTerminal, in: environment), isASCII: environment.isASCII,
+            usesColour: choice.colours.usesColour(onTerminal: isTerminal, in: environment),
+            isASCII: environment.isASCII,
             width: min(console.columns ?? 100, 100), tableWidth: min(console.columns ?? 80, 100),
             wrapsResult: isTerminal, isVerbose: isVerbose)
         (style.invocation, style.isBrief) = (invocation.redacted(by: redactor), isAnswer && !isVerbose)
@@ -81,7 +93,7 @@ package struct CommandOutput: Sendable {
 
     /// Says which cluster was found on this host, unless only failures are of interest.
     package func announce(_ cluster: String?) {
-        if let cluster, !isQuiet { console.say(console.fitted(cluster, isProse: true)) }
+        if let cluster, showsNotes { console.say(console.fitted(cluster, isProse: true)) }
     }
 
     /// Shows a line of a service, which has its own time.
@@ -110,6 +122,7 @@ package struct CommandOutput: Sendable {
             console.show(
                 TextReport.remarks(on: (try? redactor.redact(record)) ?? record, style: messageStyle, after: plan))
         }
+        if showsOnlyBadNews, record.error == nil, !record.hasWarningsOfSteps { return }
         // If standard output is redirected, the reason for the failure is also shown on standard error.
         if let error = record.error, format != .text || !(environment.outputIsTerminal || console.hasOneDestination) {
             show(error, of: record)
@@ -213,5 +226,15 @@ package struct CommandOutput: Sendable {
         do { problem = console.writeRedacted(try render(), as: form) } catch { problem = "\(error)" }
         guard let problem else { return }
         throw SessionFailure(.outputUnwritable, "the result cannot be written to standard output: \(problem)")
+    }
+}
+
+extension RunRecord {
+    /// Whether its text has a warning that the remarks on a single step do not have.
+    fileprivate var hasWarningsOfSteps: Bool {
+        steps.count > 1 && !warnings.isEmpty
+            || steps.contains {
+                $0.notes.contains(where: StepNote.isWarning) || $0.guards.contains { $0.ruling == .warns }
+            }
     }
 }

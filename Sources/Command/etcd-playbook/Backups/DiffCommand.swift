@@ -9,7 +9,7 @@ import PlaybookReports
 import SystemTools
 
 /// `diff`: shows which keys differ between two states.
-struct DiffCommand: ReportingCommand {
+struct DiffCommand: ReportingCommand, ClusterCommand {
     static let configuration = CommandConfiguration(
         commandName: "diff",
         abstract: "Compare the keys in two backups, or in a backup and the live cluster.",
@@ -56,18 +56,21 @@ struct DiffCommand: ReportingCommand {
     @OptionGroup(title: "Output")
     var options: ResultOptions
 
+    static let pathOperands = 2
+    var contactsCluster: Bool { to == nil }
+
     func validate() throws {
         guard (0...1_000_000).contains(limit) else {
             throw ValidationError("--limit must be a number from 0 to 1000000")
         }
     }
 
-    func record(_ output: CommandOutput) async throws(SessionFailure) -> DiffRecord {
+    func record(_ typed: TypedLine, _ output: CommandOutput) async throws(SessionFailure) -> DiffRecord {
         let source = try backups.source(from, output)
         let first = try await output.open(source)
         let other =
             if let to { try await output.open(BackupSource(to, source.reader)) } else {
-                try await connection.database(output)
+                try await typed.connection.database(output)
             }
         let sides = await concurrently([first, other]) { backup -> Result<KeySource, SessionFailure> in
             do throws(SessionFailure) { return .success(try await keys(of: backup)) } catch { return .failure(error) }

@@ -12,7 +12,7 @@ import PlaybookReports
 import SystemTools
 
 /// `follow`: stores every change of a cluster, so that every moment can be restored.
-struct FollowCommand: AsyncParsableCommand {
+struct FollowCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
         commandName: "follow",
         abstract: "Back up every change continuously, for point-in-time recovery.",
@@ -103,10 +103,10 @@ struct FollowCommand: AsyncParsableCommand {
         }
     }
 
-    @concurrent func run() async throws {
-        let output = CommandOutput(.auto)
+    func run(_ typed: TypedLine) async throws {
+        let output = CommandOutput(typed)
         do throws(SessionFailure) {
-            let client = try await connection.client(output)
+            let client = try await typed.connection.client(output)
             defer { client.close() }
             let follower = try await follower(client, output)
             let (result, _) = await Signals.cancelling(first: { _ in }, second: { _ in }) {
@@ -122,7 +122,7 @@ struct FollowCommand: AsyncParsableCommand {
                 throw SessionFailure(writing: error)
             }
         } catch {
-            throw ExitCode(output.fail(error))
+            throw CommandExit(output.fail(error))
         }
     }
 

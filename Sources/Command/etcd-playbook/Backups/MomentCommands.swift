@@ -31,7 +31,9 @@ struct SnapshotListCommand: ReportingCommand {
     @OptionGroup(title: "Output")
     var options: ResultOptions
 
-    func record(_ output: CommandOutput) async throws(SessionFailure) -> MomentsRecord {
+    static let pathOperands = 1
+
+    func record(_ typed: TypedLine, _ output: CommandOutput) async throws(SessionFailure) -> MomentsRecord {
         let source = BackupSource(place, BackupReader(Places(output)))
         return try await output.showing("Listing \(place)") { () throws(SessionFailure) in
             try await SessionFailure.wrapping { () async throws(BackupProblem) in try await MomentsRecord(source) }
@@ -93,12 +95,14 @@ struct SnapshotChangesCommand: ReportingCommand {
     @OptionGroup(title: "Output")
     var options: ResultOptions
 
+    static let pathOperands = 1
+
     func validate() throws {
         guard key.isEmpty != (prefix == nil) else { throw ValidationError("specify a key, or --prefix TEXT") }
         guard (1...100_000).contains(limit) else { throw ValidationError("--limit must be a number from 1 to 100000") }
     }
 
-    func record(_ output: CommandOutput) async throws(SessionFailure) -> KeyChangesRecord {
+    func record(_ typed: TypedLine, _ output: CommandOutput) async throws(SessionFailure) -> KeyChangesRecord {
         let reader = try backups.reader(output)
         return try await SessionFailure.wrapping { () async throws(BackupProblem) in
             guard let followed = try await FollowedPlace(BackupAddress(place), reader.places) else {

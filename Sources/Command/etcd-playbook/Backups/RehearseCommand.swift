@@ -8,7 +8,7 @@ import PlaybookReports
 import SystemTools
 
 /// `rehearse`: runs a playbook on a temporary copy of a cluster.
-struct RehearseCommand: AsyncParsableCommand {
+struct RehearseCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
         commandName: "rehearse",
         abstract: "Run a playbook on a temporary copy of a cluster.",
@@ -66,6 +66,10 @@ struct RehearseCommand: AsyncParsableCommand {
     @OptionGroup(title: "Output")
     var options: RunOutputOptions
 
+    static let pathOperands = 1
+    var output: OutputChoice { options.choice }
+    var contactsCluster: Bool { snapshot == nil }
+
     func validate() throws {
         guard (1...9).contains(members ?? 1) else { throw ValidationError("--members must be a number from 1 to 9") }
         guard file != "-" else {
@@ -73,15 +77,15 @@ struct RehearseCommand: AsyncParsableCommand {
         }
     }
 
-    @concurrent func run() async throws {
-        let output = CommandOutput(options.output, quiet: options.quiet)
-        var request = playbook.request(file)
-        request.clusterFile = connection.cluster
+    func run(_ typed: TypedLine) async throws {
+        let output = CommandOutput(typed)
+        var request = playbook.request(file, typed)
+        request.clusterFile = typed.connection.flags.clusterFile
         var source: CopySource
         let (folder, claim): (TemporaryFolder, FolderClaim)
         do throws(SessionFailure) {
-            request.context = try connection.oneContext(output.environment, readsOnly: snapshot == nil)
-            request.flags = connection.settings(output)
+            request.context = try typed.connection.oneContext(output.environment, readsOnly: snapshot == nil)
+            request.flags = typed.connection.settings(output)
             let reader = try backups.decryption.reader(output)
             source = CopySource(
                 snapshot.map { BackupSource($0, at: backups.moment, reader) }, members: members, etcd: etcd)
@@ -95,10 +99,10 @@ struct RehearseCommand: AsyncParsableCommand {
                 throw SessionFailure(
                     .outputUnwritable, "\(error)", help: "set TMPDIR to a directory that can be written")
             }
-        } catch { throw ExitCode(output.fail(error)) }
-        let code = await PlaybookJob(request, options.values, output, state: JobState(folder.path), on: source)
+        } catch { throw CommandExit(output.fail(error)) }
+        let code = await PlaybookJob(request, typed.output.ofRun, output, state: JobState(folder.path), on: source)
             .run(Confirmations(yes: true, name: nil))
         await claim.deleteNow()
-        if code != 0 { throw ExitCode(code) }
+        if code != 0 { throw CommandExit(code) }
     }
 }

@@ -54,11 +54,13 @@ struct SnapshotExportCommand: ReportingCommand {
     @OptionGroup(title: "Output")
     var options: ResultOptions
 
+    static let pathOperands = 1
+
     func validate() throws {
         guard prefix == nil || key.isEmpty else { throw ValidationError("--prefix and --key cannot be combined") }
     }
 
-    func record(_ output: CommandOutput) async throws(SessionFailure) -> KeyExportRecord {
+    func record(_ typed: TypedLine, _ output: CommandOutput) async throws(SessionFailure) -> KeyExportRecord {
         let source = try backups.source(file, output)
         let (address, places, help) = (BackupAddress(new: to), source.reader.places, "specify another file with --to")
         let backup = try await output.open(source)

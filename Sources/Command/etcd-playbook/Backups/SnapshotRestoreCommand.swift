@@ -11,7 +11,7 @@ import PlaybookReports
 import SystemTools
 
 /// `snapshot restore`: writes the data folders of a new cluster.
-struct SnapshotRestoreCommand: AsyncParsableCommand {
+struct SnapshotRestoreCommand: Subcommand {
     static let configuration = CommandConfiguration(
         commandName: "restore",
         abstract: "Restore a snapshot into the data directories of one or more members.",
@@ -57,8 +57,11 @@ struct SnapshotRestoreCommand: AsyncParsableCommand {
     @OptionGroup(title: "Output")
     var options: ResultOptions
 
-    @concurrent func run() async throws {
-        let output = CommandOutput(options)
+    static let pathOperands = 1
+    var output: OutputChoice { options.choice }
+
+    func run(_ typed: TypedLine) async throws {
+        let output = CommandOutput(typed)
         do throws(SessionFailure) {
             let request: RestoreRequest
             do throws(SnapshotError) { request = try members.request(flags) } catch { throw SessionFailure(error) }
@@ -84,7 +87,7 @@ struct SnapshotRestoreCommand: AsyncParsableCommand {
                 if output.isQuiet { output.warnEvenIfQuiet(objection) }
             }
             try await output.deliver(record, exitCode: 0) { Page($0) }
-        } catch { throw ExitCode(await output.deliver(error)) }
+        } catch { throw CommandExit(await output.deliver(error)) }
     }
 
     /// Why the etcd of this host would not start with what was restored. The directories of several members are meant

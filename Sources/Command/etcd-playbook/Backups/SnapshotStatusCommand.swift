@@ -36,13 +36,10 @@ struct SnapshotStatusCommand: ReportingCommand {
     @OptionGroup(title: "Output")
     var options: ResultOptions
 
-    func record(_ output: CommandOutput) async throws(SessionFailure) -> SnapshotStatus {
-        let backup = try await output.open(backups.source(file, output))
-        let (record, damage) = try await SessionFailure.wrapping { () async throws(BackupProblem) in
-            try await SnapshotRecord.checking(backup)
-        }
-        return SnapshotStatus(
-            path: file, record, error: damage.map(SessionFailure.init).map { ($0.verdict, $0.failure) })
+    static let pathOperands = 1
+
+    func record(_ typed: TypedLine, _ output: CommandOutput) async throws(SessionFailure) -> SnapshotStatus {
+        try await output.status(of: backups.source(file, output))
     }
 
     func page(_ record: SnapshotStatus) -> Page { Page(record) }

@@ -6,7 +6,7 @@ import PlaybookRecord
 import PlaybookReports
 
 /// `snapshot verify`: checks that snapshots can be restored.
-struct SnapshotVerifyCommand: AsyncParsableCommand {
+struct SnapshotVerifyCommand: Subcommand {
     static let configuration = CommandConfiguration(
         commandName: "verify",
         abstract: "Verify the checksum and integrity of snapshots.",
@@ -37,21 +37,24 @@ struct SnapshotVerifyCommand: AsyncParsableCommand {
     @OptionGroup(title: "Output")
     var options: ResultOptions
 
-    @concurrent func run() async throws {
-        let output = CommandOutput(options)
+    static let pathOperands = Int.max
+    var output: OutputChoice { options.choice }
+
+    func run(_ typed: TypedLine) async throws {
+        let output = CommandOutput(typed)
         let checks: SnapshotChecks
         do throws(SessionFailure) {
             let reader = try backups.decryption.reader(output)
             checks = try await SnapshotChecks(files.map { BackupSource($0, at: backups.moment, reader) }, output)
         } catch {
-            throw ExitCode(await output.deliver(error))
+            throw CommandExit(await output.deliver(error))
         }
         try await output.finish(checks, checks.exitCode) { Page($0) }
     }
 }
 
 /// `snapshot`: the commands for snapshot files.
-struct SnapshotCommand: AsyncParsableCommand {
+struct SnapshotCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "snapshot",
         abstract: "Save, list, verify and restore backups.",

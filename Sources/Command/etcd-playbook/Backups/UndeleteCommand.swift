@@ -6,7 +6,7 @@ import PlaybookJobs
 import PlaybookRecord
 
 /// `undelete`: lists what was deleted, and brings it back.
-struct UndeleteCommand: AsyncParsableCommand {
+struct UndeleteCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
         commandName: "undelete",
         abstract: "List deleted and overwritten keys, and restore them.",
@@ -96,6 +96,8 @@ struct UndeleteCommand: AsyncParsableCommand {
     @OptionGroup(title: "Output")
     var options: RunOutputOptions
 
+    var output: OutputChoice { options.choice }
+
     func validate() throws {
         guard prefix == nil || keys.isEmpty else { throw ValidationError("specify keys or --prefix, not both") }
         if incident != nil, since != nil || backups.moment != nil || !keys.isEmpty {
@@ -121,20 +123,14 @@ struct UndeleteCommand: AsyncParsableCommand {
         guard (1...100_000).contains(limit) else { throw ValidationError("--limit takes 1 to 100000") }
     }
 
-    @concurrent func run() async throws {
-        let output = CommandOutput(options.output, quiet: options.quiet, origin: PlaybookOrigin(name: "undelete"))
-        defer {
-            let typed = EtcdPlaybookCommand.typedArguments.count { $0 == "--prefix" || $0.hasPrefix("--prefix=") }
-            if typed > 1 {
-                output.warn("only the last --prefix was examined; run undelete again for each of the others")
-            }
-        }
+    func run(_ typed: TypedLine) async throws {
+        let output = CommandOutput(typed, origin: PlaybookOrigin(name: "undelete"))
         if prefix == "", yes {
             output.warnEvenIfQuiet("--prefix is empty, so it selects every key; check your shell variables")
         }
         let code: Int32
         do throws(SessionFailure) {
-            let (flags, reader) = (connection.settings(output), try backups.decryption.reader(output))
+            let (flags, reader) = (typed.connection.settings(output), try backups.decryption.reader(output))
             var job = UndeleteJob(keys: keys, prefix: prefix, output)
             (job.from, job.keyFile) = (
                 from.map { BackupSource($0, at: backups.moment, reader) }, backups.decryption.keyFile
@@ -143,17 +139,19 @@ struct UndeleteCommand: AsyncParsableCommand {
             job.incident = incident
             if from == nil { job.revision = backups.revision }
             (job.isConfirmed, job.onlyPlans, job.limit) = (yes, dryRun, limit)
-            let context = try connection.oneContext(output.environment, readsOnly: !yes)
-            let client = try await connection.client(output, readsOnly: !yes, flags: flags)
+            let context = try typed.connection.oneContext(output.environment, readsOnly: !yes)
+            let client = try await typed.connection.client(output, readsOnly: !yes, flags: flags)
             defer { client.close() }
-            code = try await job.run(client, options.values, state.value) { path in
+            code = try await job.run(client, typed.output.ofRun, state.value) { path in
                 var request = SessionRequest(path: path)
-                (request.clusterFile, request.context, request.flags) = (connection.cluster, context, flags)
+                (request.clusterFile, request.context, request.flags) = (
+                    typed.connection.flags.clusterFile, context, flags
+                )
                 request.showsValues = showValues
                 return request
             }
-        } catch { throw ExitCode(output.fail(error)) }
-        if code != 0 { throw ExitCode(code) }
+        } catch { throw CommandExit(output.fail(error)) }
+        if code != 0 { throw CommandExit(code) }
     }
 }
 

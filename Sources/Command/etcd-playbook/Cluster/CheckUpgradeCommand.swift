@@ -10,7 +10,7 @@ import PlaybookRecord
 import PlaybookReports
 
 /// `check-upgrade`: lists what an upgrade of etcd would meet.
-struct CheckUpgradeCommand: AsyncParsableCommand {
+struct CheckUpgradeCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
         commandName: "check-upgrade",
         abstract: "List what prevents an upgrade of etcd, and how to fix it. Changes nothing.",
@@ -49,6 +49,8 @@ struct CheckUpgradeCommand: AsyncParsableCommand {
     @OptionGroup(title: "Output")
     var options: ResultOptions
 
+    var output: OutputChoice { options.choice }
+
     func validate() throws {
         guard (to == nil) != (kubernetes == nil) else {
             throw ValidationError("pass either --to with an etcd version, or --kubernetes with a Kubernetes version")
@@ -62,8 +64,8 @@ struct CheckUpgradeCommand: AsyncParsableCommand {
         }
     }
 
-    @concurrent func run() async throws {
-        let output = try await several.endCommand(connection, CommandOutput(options)) {
+    func run(_ typed: TypedLine) async throws {
+        let output = try await several.endCommand(typed) {
             plan, output, cluster throws(SessionFailure) in
             let record = try await check(plan, output).record
             (cluster.upgrade, cluster.exitCode) = (record, record.exitCode)
@@ -72,7 +74,7 @@ struct CheckUpgradeCommand: AsyncParsableCommand {
         var members: [MemberReference] = []
         do throws(SessionFailure) {
             (record, members) = try await output.untilStopped { () async throws(SessionFailure) in
-                try await check(try connection.plan(output, readsOnly: true), output)
+                try await check(try typed.connection.plan(output, readsOnly: true), output)
             }
         } catch {
             record = UpgradeRecord(target: to ?? "", verdict: error.verdict, error: error.failure)
@@ -83,7 +85,7 @@ struct CheckUpgradeCommand: AsyncParsableCommand {
     private func check(
         _ plan: ConnectionPlan, _ output: CommandOutput
     ) async throws(SessionFailure) -> (record: UpgradeRecord, members: [MemberReference]) {
-        let client = try await connection.client(of: plan, output)
+        let client = try await plan.client(output)
         defer { client.close() }
         do throws(StepFailure) {
             let reader = DirectReader(client)

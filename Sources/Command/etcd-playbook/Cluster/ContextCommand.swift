@@ -5,7 +5,7 @@ import PlaybookRecord
 import PlaybookReports
 
 /// `context`: the clusters that the user has given names.
-struct ContextCommand: AsyncParsableCommand {
+struct ContextCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "context",
         abstract: "List, show and select named cluster connections.",
@@ -17,7 +17,7 @@ struct ContextCommand: AsyncParsableCommand {
 }
 
 /// `context list`: all of them.
-struct ContextListCommand: AsyncParsableCommand {
+struct ContextListCommand: Subcommand {
     static let configuration = CommandConfiguration(
         commandName: "list",
         abstract: "List your contexts. The current context is marked with an asterisk.",
@@ -32,8 +32,10 @@ struct ContextListCommand: AsyncParsableCommand {
     @OptionGroup(title: "Output")
     var options: OutputOptions
 
-    @concurrent func run() async throws {
-        let output = CommandOutput(options)
+    var output: OutputChoice { options.choice }
+
+    func run(_ typed: TypedLine) async throws {
+        let output = CommandOutput(typed)
         try output.finish(0) { () throws(SessionFailure) in
             let record = ContextsRecord(try ContextFile(output.environment).records())
             try output.show(record) { Page($0) }
@@ -42,7 +44,7 @@ struct ContextListCommand: AsyncParsableCommand {
 }
 
 /// `context use`: makes one the default.
-struct ContextUseCommand: AsyncParsableCommand {
+struct ContextUseCommand: Subcommand {
     static let configuration = CommandConfiguration(
         commandName: "use",
         abstract: "Use a context by default.",
@@ -59,17 +61,17 @@ struct ContextUseCommand: AsyncParsableCommand {
     @ArgumentParser.Argument(help: "The name of the context.", completion: .contextName)
     var name: String
 
-    @concurrent func run() async throws {
-        let output = CommandOutput(.auto)
+    func run(_ typed: TypedLine) async throws {
+        let output = CommandOutput(typed)
         do throws(SessionFailure) { try await ContextFile(output.environment).use(name) } catch {
-            throw ExitCode(output.fail(error))
+            throw CommandExit(output.fail(error))
         }
         output.console.say("Current context: \(name)")
     }
 }
 
 /// `context show`: what is known of one.
-struct ContextShowCommand: AsyncParsableCommand {
+struct ContextShowCommand: Subcommand {
     static let configuration = CommandConfiguration(
         commandName: "show",
         abstract: "Show how a context reaches its cluster. Passwords are not shown.",
@@ -88,8 +90,10 @@ struct ContextShowCommand: AsyncParsableCommand {
     @OptionGroup(title: "Output")
     var options: OutputOptions
 
-    @concurrent func run() async throws {
-        let output = CommandOutput(options)
+    var output: OutputChoice { options.choice }
+
+    func run(_ typed: TypedLine) async throws {
+        let output = CommandOutput(typed)
         try output.finish(0) { () throws(SessionFailure) in
             let record = ContextsRecord([try ContextFile(output.environment).record(of: name)])
             try output.show(record) { Page(details: $0) }

@@ -7,7 +7,7 @@ import PlaybookRecord
 import PlaybookReports
 
 /// `diagnose`: says which member is at fault, and why.
-struct DiagnoseCommand: ReportingCommand {
+struct DiagnoseCommand: ReportingCommand, ClusterCommand {
     static let configuration = CommandConfiguration(
         commandName: "diagnose",
         _superCommandName: "etcd-playbook",
@@ -75,22 +75,24 @@ struct DiagnoseCommand: ReportingCommand {
         }
     }
 
+    var contactsCluster: Bool { logs.isEmpty || length != nil || etcdConfig != nil || metrics != nil }
+
     func validate() throws { _ = try metricsEndpoints }
 
-    @concurrent func run() async throws {
+    func run(_ typed: TypedLine) async throws {
         // These flags describe one cluster.
-        guard etcdConfig == nil, metrics == nil, logs.isEmpty else { return try await report() }
-        let output = try await several.endCommand(connection, CommandOutput(options)) {
+        guard etcdConfig == nil, metrics == nil, logs.isEmpty else { return try await report(typed) }
+        let output = try await several.endCommand(typed) {
             plan, output, cluster throws(SessionFailure) in
             let record = try await record(plan, output)
             (cluster.diagnosis, cluster.exitCode) = (record, record.exitCode)
         }
-        try await report(to: output)
+        try await report(typed, to: output)
     }
 
-    func record(_ output: CommandOutput) async throws(SessionFailure) -> DiagnosisRecord {
-        guard !logs.isEmpty, length == nil, etcdConfig == nil, metrics == nil else {
-            return try await record(try connection.plan(output, readsOnly: true), output)
+    func record(_ typed: TypedLine, _ output: CommandOutput) async throws(SessionFailure) -> DiagnosisRecord {
+        guard !contactsCluster else {
+            return try await record(try typed.connection.plan(output, readsOnly: true), output)
         }
         var job = DiagnoseJob(output)
         job.logs = logs
@@ -101,7 +103,7 @@ struct DiagnoseCommand: ReportingCommand {
 
     private func record(_ plan: ConnectionPlan, _ output: CommandOutput) async throws(SessionFailure) -> DiagnosisRecord
     {
-        let client = try await connection.client(of: plan, output)
+        let client = try await plan.client(output)
         defer { client.close() }
         var job = DiagnoseJob(output)
         (job.settingsFile, job.isOfThisHost, job.logs) = (etcdConfig, plan.announcement != nil, logs)

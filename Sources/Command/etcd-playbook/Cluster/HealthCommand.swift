@@ -10,7 +10,7 @@ import PlaybookRecord
 import PlaybookReports
 
 /// `health`: checks every member of a cluster.
-struct HealthCommand: AsyncParsableCommand {
+struct HealthCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
         commandName: "health",
         _superCommandName: "etcd-playbook",
@@ -35,20 +35,23 @@ struct HealthCommand: AsyncParsableCommand {
     @OptionGroup(title: "Output")
     var options: ResultOptions
 
-    @concurrent func run() async throws {
-        let output = try await several.endCommand(connection, CommandOutput(options)) {
+    var output: OutputChoice { options.choice }
+
+    func run(_ typed: TypedLine) async throws {
+        let output = try await several.endCommand(typed) {
             plan, output, cluster throws(SessionFailure) in
             let record = try await observe(plan, SecretStore(output.environment, output.redactor))
             (cluster.health, cluster.exitCode) = (record, record.exitCode)
         }
-        let record = await record(output)
+        let record = await record(typed, output)
+        if output.showsOnlyBadNews, record.exitCode == 0, record.warnings.isEmpty { return }
         try await output.finish(record, record.exitCode) { Page($0) }
     }
 
-    private func record(_ output: CommandOutput) async -> HealthRecord {
+    private func record(_ typed: TypedLine, _ output: CommandOutput) async -> HealthRecord {
         var warnings: [String] = []
         do throws(SessionFailure) {
-            let plan = try connection.plan(output, readsOnly: true)
+            let plan = try typed.connection.plan(output, readsOnly: true)
             warnings = plan.warnings
             return try await output.showing("Waiting for the members") { () throws(SessionFailure) in
                 try await observe(plan, SecretStore(output.environment, output.redactor))

@@ -8,7 +8,7 @@ import PlaybookRecord
 import PlaybookReports
 
 /// `lock`: shows the run lock of a cluster, and removes the lock of a dead run.
-struct LockCommand: AsyncParsableCommand {
+struct LockCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "lock",
         abstract: "Show or remove the run lock of a cluster.",
@@ -16,7 +16,7 @@ struct LockCommand: AsyncParsableCommand {
 }
 
 /// `lock show`: shows the holder of the lock.
-struct LockShowCommand: AsyncParsableCommand {
+struct LockShowCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
         commandName: "show",
         abstract: "Show which run holds the lock of a cluster.",
@@ -42,10 +42,12 @@ struct LockShowCommand: AsyncParsableCommand {
     @OptionGroup(title: "Output")
     var options: OutputOptions
 
-    @concurrent func run() async throws {
-        let output = try await several.endCommand(connection, CommandOutput(options)) {
+    var output: OutputChoice { options.choice }
+
+    func run(_ typed: TypedLine) async throws {
+        let output = try await several.endCommand(typed) {
             plan, output, cluster throws(SessionFailure) in
-            let client = try await connection.client(of: plan, output)
+            let client = try await plan.client(output)
             defer { client.close() }
             let key = LockKey(LockSettings.key(below: lock.prefix), client)
             do throws(StepFailure) { (cluster.lock, cluster.exitCode) = (try await key.record(), 0) } catch {
@@ -53,18 +55,18 @@ struct LockShowCommand: AsyncParsableCommand {
             }
         }
         do throws(SessionFailure) {
-            let record = try await lock.key(connection, output, readsOnly: true) { key throws(StepFailure) in
+            let record = try await lock.key(typed, output, readsOnly: true) { key throws(StepFailure) in
                 try await key.record()
             }
             try output.show(record) { Page($0) }
         } catch {
-            throw ExitCode(output.fail(error))
+            throw CommandExit(output.fail(error))
         }
     }
 }
 
 /// `lock break`: removes the lock of one run.
-struct LockBreakCommand: AsyncParsableCommand {
+struct LockBreakCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
         commandName: "break",
         abstract: "Remove the lock of a dead run.",
@@ -97,11 +99,13 @@ struct LockBreakCommand: AsyncParsableCommand {
     @OptionGroup(title: "Output")
     var options: OutputOptions
 
-    @concurrent func run() async throws {
-        let output = CommandOutput(options)
+    var output: OutputChoice { options.choice }
+
+    func run(_ typed: TypedLine) async throws {
+        let output = CommandOutput(typed)
         do throws(SessionFailure) {
             let id = id
-            let told = try await lock.key(connection, output) { key throws(StepFailure) in
+            let told = try await lock.key(typed, output) { key throws(StepFailure) in
                 guard let held = try await key.look() else { return "No run holds the lock." }
                 guard id == held.holder?.run ?? key.name else { throw .heldByAnother(held.holder, key.name) }
                 try await key.end(held)
@@ -109,7 +113,7 @@ struct LockBreakCommand: AsyncParsableCommand {
             }
             output.console.say(told)
         } catch {
-            throw ExitCode(output.fail(error))
+            throw CommandExit(output.fail(error))
         }
     }
 }
@@ -125,10 +129,10 @@ struct LockOptions: ParsableArguments {
 
     /// Calls `body` with the lock's key.
     func key<Result: Sendable>(
-        _ connection: ConnectionOptions, _ output: CommandOutput, readsOnly: Bool = false,
+        _ typed: TypedLine, _ output: CommandOutput, readsOnly: Bool = false,
         _ body: @Sendable (LockKey) async throws(StepFailure) -> Result
     ) async throws(SessionFailure) -> Result {
-        let client = try await connection.client(output, readsOnly: readsOnly)
+        let client = try await typed.connection.client(output, readsOnly: readsOnly)
         defer { client.close() }
         do throws(StepFailure) { return try await body(LockKey(LockSettings.key(below: prefix), client)) } catch {
             throw SessionFailure(error)

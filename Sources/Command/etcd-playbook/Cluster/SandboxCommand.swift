@@ -3,12 +3,13 @@ import EtcdSandbox
 import FoundationEssentials
 import Glibc
 import PlaybookHost
+import PlaybookJobs
 import PlaybookRecord
 import Synchronization
 import SystemTools
 
 /// `sandbox`: a temporary cluster that runs until Ctrl-C, or as long as a command runs.
-struct SandboxCommand: AsyncParsableCommand {
+struct SandboxCommand: Subcommand {
     static let configuration = CommandConfiguration(
         commandName: "sandbox",
         abstract: "Start a temporary cluster of real etcd processes on this host.",
@@ -58,13 +59,13 @@ struct SandboxCommand: AsyncParsableCommand {
         guard (0...(8 << 30)).contains(fill ?? 0) else { throw ValidationError(tooMuchData) }
     }
 
-    @concurrent func run() async throws {
+    func run(_ typed: TypedLine) async throws {
         var options = ClusterOptions(members: members)
         if let etcd { options.etcd = .path(etcd) }
         options.quotaBackendBytes = quota
         let session = SandboxSession(options, usesTLS: tls, fillBytes: fill ?? 0, command: command)
         let code = try await session.run()
-        if code != 0 { throw ExitCode(code) }
+        if code != 0 { throw CommandExit(code) }
     }
 }
 

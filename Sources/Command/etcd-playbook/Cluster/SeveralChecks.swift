@@ -21,42 +21,44 @@ struct SeveralChecks: ParsableArguments {
     /// path is written for each cluster, and another one for all together.
     ///
     /// - Returns: the output of the command if it is for one cluster.
-    func endCommand(
-        _ connection: ConnectionOptions, _ output: CommandOutput, _ check: @escaping Check
-    ) async throws -> CommandOutput {
+    func endCommand(_ typed: TypedLine, _ check: @escaping Check) async throws -> CommandOutput {
+        let output = CommandOutput(typed)
         // A single cluster reports what is wrong with its context itself.
-        let contexts = (try? connection.contexts(output.environment, readsOnly: true)) ?? []
-        guard contexts.count > 1 else { return output.reporting(output.reports.targets, of: contexts.first?.name) }
+        let contexts = (try? typed.connection.contexts(output.environment, readsOnly: true)) ?? []
+        guard contexts.count > 1 else { return output }
         let own = output.reports.targets.filter { $0.path.contains(Fleet.placeholder) }
         let whole = output.reporting(output.reports.targets.filter { !$0.path.contains(Fleet.placeholder) }, of: nil)
         let fleet = Fleet(contexts.map(\.name), parallel: parallel, keepsGoing: true)
         let record: ClustersRecord
         do throws(SessionFailure) {
             try ContextFile(output.environment).expect(contexts.map(\.name))
-            let flags = connection.settings(output)
+            let flags = typed.connection.settings(output)
             record = try await output.untilStopped { () async throws(SessionFailure) in
                 let record = await output.showing("Checking \(contexts.count) clusters") {
-                    await fleet.run { await Self.one($0, flags, own, check) }
+                    await fleet.run { await Self.one($0, typed, flags, own, check) }
                 }
                 guard record.clusters.allSatisfy({ $0.exitCode != nil }) else {
                     throw SessionFailure(.interrupted, "stopped before all clusters were checked")
                 }
                 return record
             }
-        } catch { throw ExitCode(await whole.deliver(error)) }
+        } catch { throw CommandExit(await whole.deliver(error)) }
         try await whole.finish(record, record.exitCode) { Page($0) }
-        throw ExitCode.success
+        throw CommandExit(0)
     }
 
     private static func one(
-        _ context: String, _ flags: ConnectionSettings, _ reports: [ReportTarget], _ check: Check
+        _ context: String, _ typed: TypedLine, _ flags: ConnectionSettings, _ reports: [ReportTarget], _ check: Check
     ) async -> ClustersRecord.Cluster {
-        var output = CommandOutput(.never).reporting(reports, of: context)
+        var plain = OutputChoice()
+        plain.colours = .never
+        var output = CommandOutput(typed.with(output: plain)).reporting(reports, of: context)
         output.showsProgress = false
         var cluster = ClustersRecord.Cluster(context: context)
         do throws(SessionFailure) {
             let plan = try ConnectionPlan(
-                flags: flags, clusterFile: nil, context: ContextChoice(context, isFixed: true), output.environment,
+                flags: flags.mappingPaths { Fleet.path($0, of: context) }, clusterFile: nil,
+                context: ContextChoice(context, isFixed: true), output.environment,
                 output.redactor)
             try await check(plan, output, &cluster)
             try await output.writeReports(of: cluster)

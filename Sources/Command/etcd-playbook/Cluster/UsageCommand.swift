@@ -8,7 +8,7 @@ import PlaybookRecord
 import PlaybookReports
 
 /// `usage`: shows which keys fill a database.
-struct UsageCommand: ReportingCommand {
+struct UsageCommand: ReportingCommand, ClusterCommand {
     static let configuration = CommandConfiguration(
         commandName: "usage",
         abstract: "Show which keys use the most space in a cluster or a snapshot.",
@@ -55,27 +55,30 @@ struct UsageCommand: ReportingCommand {
     @OptionGroup(title: "Output")
     var options: ResultOptions
 
+    static let pathOperands = 1
+    var contactsCluster: Bool { file == nil }
+
     func validate() throws {
         guard (0...1000).contains(largest) else {
             throw ValidationError("--limit or --largest must be a number from 0 to 1000")
         }
     }
 
-    @concurrent func run() async throws {
-        guard file == nil else { return try await report() }
-        let output = try await several.endCommand(connection, CommandOutput(options)) {
+    func run(_ typed: TypedLine) async throws {
+        guard file == nil else { return try await report(typed) }
+        let output = try await several.endCommand(typed) {
             plan, output, cluster throws(SessionFailure) in
-            let client = try await connection.client(of: plan, output)
+            let client = try await plan.client(output)
             defer { client.close() }
             (cluster.usage, cluster.exitCode) = (try await record(of: output.download(client)), 0)
         }
-        try await report(to: output)
+        try await report(typed, to: output)
     }
 
-    func record(_ output: CommandOutput) async throws(SessionFailure) -> UsageRecord {
+    func record(_ typed: TypedLine, _ output: CommandOutput) async throws(SessionFailure) -> UsageRecord {
         let backup =
             if let file { try await output.open(backups.source(file, output)) } else {
-                try await connection.database(output)
+                try await typed.connection.database(output)
             }
         return try await record(of: backup)
     }

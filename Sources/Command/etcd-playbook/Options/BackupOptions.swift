@@ -73,24 +73,6 @@ struct DecryptionOptions: ParsableArguments {
     }
 }
 
-extension Places {
-    /// The places of a command.
-    convenience init(_ output: CommandOutput) {
-        var choices = StoreChoices()
-        choices.warn = { output.warn($0) }
-        self.init(choices, environment: ProcessEnvironment.current) { output.warnEvenIfQuiet($0) }
-    }
-}
-
-/// Parses the option for a snapshot: a path, or `s3://BUCKET/NAME`.
-func backupOption(_ text: String) throws -> String {
-    if let problem = ScalarProblem.address(text, mayBeObject: true) {
-        throw ValidationError([problem.message, problem.help].compactMap(\.self).joined(separator: "; "))
-    }
-    guard case .file = BackupAddress(text) else { return text }
-    return try pathOption(text)
-}
-
 /// What each command says about the address of a backup.
 let backupHelp: ArgumentHelp =
     "A snapshot, the data directory of a stopped member, a directory of snapshots, or a continuous backup."

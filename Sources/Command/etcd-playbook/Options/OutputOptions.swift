@@ -16,6 +16,14 @@ struct OutputOptions: ParsableArguments {
 
     @Option(help: .rare("Whether to use colours."))
     var color = ColourChoice.auto
+
+    var choice: OutputChoice {
+        var choice = OutputChoice()
+        choice.format = format
+        choice.isVerbose = isVerbose
+        choice.colours = color
+        return choice
+    }
 }
 
 extension NameSpecification {
@@ -40,12 +48,21 @@ struct ResultOptions: ParsableArguments {
     func validate() throws {
         guard Set(reports.map(\.path)).count == reports.count else { throw ValidationError(samePath("two reports")) }
     }
+
+    var choice: OutputChoice {
+        var choice = output.choice
+        choice.messages = quiet.messages
+        choice.resultFiles = reports
+        return choice
+    }
 }
 
 /// The flag for commands that run without a person.
 struct QuietOption: ParsableArguments {
     @Flag(name: [.customLong("quiet"), .customShort("q")], help: "Print nothing if the exit code is 0.")
     var isQuiet = false
+
+    var messages: OutputChoice.Messages { isQuiet ? .none : .all }
 }
 
 /// The flags of long-running commands that can write reports.
@@ -87,8 +104,12 @@ struct RunOutputOptions: ParsableArguments {
 }
 
 extension RunOutputOptions {
-    /// What a job writes beside its result.
-    var values: PlaybookJob.Outputs { .init(reports: reports, events: events, ci: ci, progress: progress) }
+    var choice: OutputChoice {
+        var choice = output.choice
+        choice.messages = quiet.messages
+        choice.ofRun = PlaybookJob.Outputs(reports: reports, events: events, ci: ci, progress: progress)
+        return choice
+    }
 
     /// Monitoring must not treat a plan as a run.
     func refuseFiguresOfPlan() throws {

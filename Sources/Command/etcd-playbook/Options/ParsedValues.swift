@@ -1,18 +1,14 @@
 import ArgumentParser
 import PlaybookHost
+import PlaybookJobs
 import PlaybookLanguage
 import PlaybookRecord
 
-/// Parses a path option. Shells expand `~` only at the start of a word, and systemd and cron do not use a shell, so it
-/// is expanded here too.
-func pathOption(_ text: String) throws -> String {
-    if let problem = ScalarProblem.address(text) {
-        throw ValidationError([problem.message, problem.help].compactMap(\.self).joined(separator: "; "))
-    }
-    do { return try HomeFolder(HostEnvironment.current()).expand(text) } catch {
-        throw ValidationError("\(error.reason); write ./\(text) if the file name begins with ~")
-    }
-}
+/// Parses a path option.
+func pathOption(_ text: String) throws -> String { try HostEnvironment.current().path(text) }
+
+/// Parses the option for a snapshot: a path, or `s3://BUCKET/NAME`.
+func backupOption(_ text: String) throws -> String { try HostEnvironment.current().backupAddress(text) }
 
 /// Parses a duration option, with the same syntax as in playbooks.
 func durationOption(_ text: String) throws -> PlaybookDuration {

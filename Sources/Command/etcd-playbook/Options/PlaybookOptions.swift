@@ -1,5 +1,6 @@
 import ArgumentParser
 import PlaybookHost
+import PlaybookJobs
 
 /// The flags for a playbook's inputs, and for how it may read secrets.
 struct PlaybookOptions: ParsableArguments {
@@ -10,9 +11,15 @@ struct PlaybookOptions: ParsableArguments {
     var settings: [InputSetting] = []
 
     @Option(
-        help: ArgumentHelp("A YAML file with input values; --set overrides it.", valueName: "file"),
+        name: .customLong("inputs"),
+        help: ArgumentHelp(
+            "A YAML file with input values; can be repeated. A later file wins, and --set overrides all.",
+            valueName: "file"),
         completion: .file(), transform: pathOption)
-    var inputs: String?
+    private var inputFiles: [String] = []
+
+    /// The files of inputs, each once: a pipe cannot be read twice.
+    var inputs: [String] { inputFiles.enumerated().filter { inputFiles.lastIndex(of: $1) == $0 }.map(\.element) }
 
     @Option(
         help: ArgumentHelp("Run only the steps with this id or tag; can be repeated.", valueName: "name"),
@@ -30,31 +37,17 @@ struct PlaybookOptions: ParsableArguments {
     @Flag(help: .rare("Allow passwords written in the playbook. For sandboxes and tests only."))
     var allowLiteralSecrets = false
 
-    var givesInputs: Bool { inputs != nil || !settings.isEmpty || !only.isEmpty || !skip.isEmpty }
+    var givesInputs: Bool { !inputs.isEmpty || !settings.isEmpty || !only.isEmpty || !skip.isEmpty }
 
-    func request(_ path: String) -> SessionRequest {
+    func request(_ path: String, _ typed: TypedLine) -> SessionRequest {
         var request = SessionRequest(path: path)
         request.settings = settings.map { ($0.name, $0.text) }
-        request.inputsPath = inputs
+        request.inputsPaths = inputs
+        request.contextInPaths = typed.contextInPaths
         request.only = only
         request.skip = skip
         request.allowsCommands = allowCommand
         request.allowsLiteralSecrets = allowLiteralSecrets
         return request
-    }
-}
-
-/// `name=value`.
-struct InputSetting {
-    var name: String
-    var text: String
-
-    init(_ argument: String) throws {
-        let parts = argument.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
-        guard parts.count == 2, let name = parts.first, !name.isEmpty else {
-            throw ValidationError("write the input as NAME=VALUE, as in keep=8")
-        }
-        self.name = String(name)
-        text = String(parts[1])
     }
 }

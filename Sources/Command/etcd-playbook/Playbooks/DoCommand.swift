@@ -3,7 +3,7 @@ import PlaybookJobs
 import SystemTools
 
 /// `do`: runs one action, without a playbook.
-struct DoCommand: AsyncParsableCommand {
+struct DoCommand: RunningCommand {
     static let configuration = CommandConfiguration(
         commandName: "do",
         _superCommandName: "etcd-playbook",
@@ -45,42 +45,37 @@ struct DoCommand: AsyncParsableCommand {
     @OptionGroup
     var surroundings: RunSurroundings
 
-    private var step: SingleStep {
-        get throws {
-            // After --, there can also be arguments, and even the action.
-            let last = Array(EtcdPlaybookCommand.typedArguments.drop { $0 != "--" }.dropFirst())
-            let isCommand = last.count <= arguments.count && last.first?.contains("=") == false
-            let settings = try arguments.dropLast(isCommand ? last.count : 0).map { word in
-                do { return try InputSetting(word) } catch {
-                    let hint = action == "restart" ? "; a command comes after --" : SingleStep.example(of: action)
-                    throw ValidationError("\"\(word)\" is not an argument: write it as NAME=VALUE\(hint)")
-                }
+    private func step(_ typed: TypedLine) throws(UsageError) -> SingleStep {
+        // After --, there can also be arguments, and even the action.
+        let last = Array(typed.arguments.drop { $0 != "--" }.dropFirst())
+        let isCommand = last.count <= arguments.count && last.first?.contains("=") == false
+        let settings = try arguments.dropLast(isCommand ? last.count : 0).map { word throws(UsageError) in
+            do { return try InputSetting(word) } catch {
+                let hint = action == "restart" ? "; a command comes after --" : SingleStep.example(of: action)
+                throw UsageError("\"\(word)\" is not an argument: write it as NAME=VALUE\(hint)")
             }
-            guard !isCommand || !last.contains("--dry-run") else {
-                throw ValidationError(
-                    """
-                    --dry-run would be passed to the command as an argument, so the command would really run; put \
-                    --dry-run before --
-                    """)
-            }
-            var step = try SingleStep(action, settings, command: isCommand ? last : [])
-            step.allowsCommands = allowCommand
-            return step
         }
+        guard !isCommand || !last.contains("--dry-run") else {
+            throw UsageError(
+                """
+                --dry-run would be passed to the command as an argument, so the command would really run; put \
+                --dry-run before --
+                """)
+        }
+        var step = try SingleStep(action, settings, command: isCommand ? last : [], context: typed.contextInPaths)
+        step.allowsCommands = allowCommand
+        return step
     }
 
-    func validate() throws {
-        _ = try step
-        try confirmation.check(surroundings.options)
-    }
+    func validate() throws { try confirmation.check(surroundings.options) }
 
-    @concurrent func run() async throws {
-        try await step.run(confirmation, surroundings)
+    func run(_ typed: TypedLine) async throws {
+        try await step(typed).run(typed, surroundings.flags(confirmation))
     }
 }
 
 /// `snapshot save`: the action `snapshot`, for people who know the command from etcdctl.
-struct SnapshotSaveCommand: AsyncParsableCommand {
+struct SnapshotSaveCommand: RunningCommand {
     static let configuration = CommandConfiguration(
         commandName: "save",
         _superCommandName: "etcd-playbook snapshot",
@@ -127,22 +122,18 @@ struct SnapshotSaveCommand: AsyncParsableCommand {
         return "\(file)\(file.hasSuffix("/") ? "" : "/")etcd-${{ run.stamp }}.db\(compressed)\(encrypted)"
     }
 
-    private var step: SingleStep {
-        get throws {
-            let own = ["to=\(target)"] + (keep.map { ["keep=\($0)"] } ?? [])
-            return try SingleStep("snapshot", own.map(InputSetting.init) + arguments)
-        }
-    }
+    static let pathOperands = 1
 
     func validate() throws {
         guard keep == nil || target.contains("${{") else {
             throw ValidationError("--keep needs a directory, as in: etcd-playbook snapshot save backups/ --keep 7")
         }
-        _ = try step
         try confirmation.check(surroundings.options)
     }
 
-    @concurrent func run() async throws {
-        try await step.run(confirmation, surroundings, writing: file)
+    func run(_ typed: TypedLine) async throws {
+        let own = ["to=\(target)"] + (keep.map { ["keep=\($0)"] } ?? [])
+        let step = try SingleStep("snapshot", own.map(InputSetting.init) + arguments, context: typed.contextInPaths)
+        try await step.run(typed, surroundings.flags(confirmation), writing: file)
     }
 }

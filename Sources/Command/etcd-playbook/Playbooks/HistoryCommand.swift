@@ -6,7 +6,7 @@ import PlaybookRecord
 import PlaybookReports
 
 /// `history`: lists the runs with a journal, or shows one.
-struct HistoryCommand: AsyncParsableCommand {
+struct HistoryCommand: Subcommand {
     static let configuration = CommandConfiguration(
         commandName: "history",
         abstract: "List the runs on this host, or show the details of one run.",
@@ -62,6 +62,8 @@ struct HistoryCommand: AsyncParsableCommand {
     @OptionGroup(title: "Output")
     var options: OutputOptions
 
+    var output: OutputChoice { options.choice }
+
     func validate() throws {
         if shown.id == nil, !shown.reports.isEmpty { throw ValidationError("--report needs the ID of a run, or last") }
         if shown.id != nil, prune { throw ValidationError("--prune applies to all runs; remove the run ID") }
@@ -94,8 +96,8 @@ struct HistoryCommand: AsyncParsableCommand {
         return fits != false && (!failed || run.hasFailed) && since.map { run.started >= $0 } != false
     }
 
-    @concurrent func run() async throws {
-        let output = CommandOutput(options)
+    func run(_ typed: TypedLine) async throws {
+        let output = CommandOutput(typed)
         guard shown.id == nil else { return try await shown.show(state, output) }
         do throws(SessionFailure) {
             let folder = try state.folder(output)
@@ -114,23 +116,25 @@ struct HistoryCommand: AsyncParsableCommand {
             }
             try output.show(runs) { Page($0) }
         } catch {
-            throw ExitCode(output.fail(error))
+            throw CommandExit(output.fail(error))
         }
     }
 }
 
 /// `show`: the deprecated name of `history RUN`.
-struct ShowCommand: AsyncParsableCommand {
-    static let configuration = CommandConfiguration(
-        commandName: "show",
-        abstract: "Deprecated: use history RUN.",
-        discussion: """
-            These are the same:
-              etcd-playbook show
-              etcd-playbook history last
-            """,
-        shouldDisplay: !ShortHelp.isRequested
-    )
+struct ShowCommand: Subcommand {
+    static var configuration: CommandConfiguration {
+        CommandConfiguration(
+            commandName: "show",
+            abstract: "Deprecated: use history RUN.",
+            discussion: """
+                These are the same:
+                  etcd-playbook show
+                  etcd-playbook history last
+                """,
+            shouldDisplay: !ShortHelp.isShown
+        )
+    }
 
     @OptionGroup var shown: ShownRun
 
@@ -140,7 +144,9 @@ struct ShowCommand: AsyncParsableCommand {
     @OptionGroup(title: "Output")
     var options: OutputOptions
 
-    @concurrent func run() async throws { try await shown.show(state, CommandOutput(options)) }
+    var output: OutputChoice { options.choice }
+
+    func run(_ typed: TypedLine) async throws { try await shown.show(state, CommandOutput(typed)) }
 }
 
 /// The run to show from its journal, and the reports to write.
@@ -180,7 +186,7 @@ struct ShownRun: ParsableArguments {
             })
             try await files.write { try await $0.render(record, output.redactor) }
         } catch {
-            throw ExitCode(output.fail(error))
+            throw CommandExit(output.fail(error))
         }
     }
 }

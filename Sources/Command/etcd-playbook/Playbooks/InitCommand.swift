@@ -8,7 +8,7 @@ import PlaybookReports
 import SystemTools
 
 /// `init`: writes a starter playbook.
-struct InitCommand: AsyncParsableCommand {
+struct InitCommand: Subcommand {
     static let configuration = CommandConfiguration(
         commandName: "init",
         abstract: "Create a playbook from a built-in template.",
@@ -28,8 +28,8 @@ struct InitCommand: AsyncParsableCommand {
     @ArgumentParser.Argument(help: "The file to write, or - for standard output (default: NAME.yaml).")
     var file: String?
 
-    @concurrent func run() async throws {
-        let output = CommandOutput(.auto)
+    func run(_ typed: TypedLine) async throws {
+        let output = CommandOutput(typed)
         guard let job else { return try output.finish(showing: Self.list(output.style)) }
         let path = file ?? "\(job.name).yaml"
         guard path != "-" else { return try output.finish(showing: job.text) }
@@ -40,7 +40,7 @@ struct InitCommand: AsyncParsableCommand {
         } catch {
             let failure = SessionFailure(.outputUnwritable, "\(error)")
             output.show(failure)
-            throw ExitCode(failure.verdict.exitCode)
+            throw CommandExit(failure.verdict.exitCode)
         }
         let inputs = job.requiredInputs.map { " --set \($0)=\($0.uppercased())" }.joined()
         output.console.say(

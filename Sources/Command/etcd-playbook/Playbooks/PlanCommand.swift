@@ -8,7 +8,7 @@ import PlaybookReports
 import SystemTools
 
 /// `plan`: shows what a run would change.
-struct PlanCommand: AsyncParsableCommand {
+struct PlanCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
         commandName: "plan",
         _superCommandName: "etcd-playbook",
@@ -36,13 +36,10 @@ struct PlanCommand: AsyncParsableCommand {
     var offline = false
 
     @Option(
-        name: .customLong("against"),
         help: ArgumentHelp(
             "Plan against a file written by record-state, or a snapshot, instead of the cluster.", valueName: "file"),
         completion: .file(), transform: backupOption)
-    var states: [String] = []
-
-    private var against: String? { states.last }
+    var against: String?
 
     @OptionGroup(visibility: .hidden)
     var decryption: DecryptionOptions
@@ -75,6 +72,10 @@ struct PlanCommand: AsyncParsableCommand {
     @OptionGroup(title: "Output")
     var options: RunOutputOptions
 
+    static let pathOperands = 1
+    var output: OutputChoice { options.choice }
+    var contactsCluster: Bool { !offline && against == nil }
+
     func validate() throws {
         try options.refuseFiguresOfPlan()
         if offline && out != nil { throw ValidationError(offlineOut) }
@@ -86,42 +87,35 @@ struct PlanCommand: AsyncParsableCommand {
         if let out, others.contains(out) { throw ValidationError(samePath("the plan, and a report or the events,")) }
     }
 
-    @concurrent func run() async throws {
+    func run(_ typed: TypedLine) async throws {
         let context =
-            offline || against != nil && connection.context == nil
+            offline || against != nil && typed.connection.flags.context == nil
             ? nil
             : try await SeveralClusters.endCommand(
-                connection, several, options, writing: [out], reading: [file, playbook.inputs], state: against,
-                asks: false,
-                readsOnly: true)
-        let options = options.with(context, single: connection.singleContext != nil)
-        let output = CommandOutput(
-            options.output, quiet: options.quiet, hasReader: connection.singleContext != nil)
-        if states.count > 1, let against {
-            output.warn(
-                "only the last --against, \(against), is planned; for several states, write {context} in the path")
-        }
-        var request = playbook.request(file)
+                typed, several.flags, writing: [out].compactMap(\.self), reading: [file] + playbook.inputs,
+                state: against, asks: false, readsOnly: true)
+        let output = CommandOutput(typed)
+        var request = playbook.request(file, typed)
         request.findBuiltIn(output)
         (request.isOffline, request.showsValues) = (offline || against != nil, showValues)
-        request.clusterFile = connection.cluster
+        request.clusterFile = typed.connection.flags.clusterFile
         request.context = context
-        if !request.isOffline { request.flags = connection.settings(output) }
-        if let path = against.map({ Fleet.path($0, of: context?.name) }) {
+        if !request.isOffline { request.flags = typed.connection.settings(output) }
+        if let path = against {
             do throws(SessionFailure) {
                 request.recorded = (
                     path, try await output.recordedState(BackupSource(path, try decryption.reader(output)))
                 )
-            } catch { throw ExitCode(output.fail(error)) }
+            } catch { throw CommandExit(output.fail(error)) }
         }
-        let file = out.map { PlanFile(path: Fleet.path($0, of: context?.name), validFor: validFor) }
+        let file = out.map { PlanFile(path: $0, validFor: validFor) }
         let code =
             if request.path != "-", isFolder(request.path) {
-                await FolderPlan(request, options.values, output).plan(detailed: detailedExitCode, saving: file)
+                await FolderPlan(request, typed.output.ofRun, output).plan(detailed: detailedExitCode, saving: file)
             } else {
-                await PlaybookJob(request, options.values, output).plan(detailed: detailedExitCode, saving: file)
+                await PlaybookJob(request, typed.output.ofRun, output).plan(detailed: detailedExitCode, saving: file)
             }
-        if code != 0 { throw ExitCode(code) }
+        if code != 0 { throw CommandExit(code) }
     }
 }
 

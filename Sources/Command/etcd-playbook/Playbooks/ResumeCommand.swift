@@ -8,7 +8,7 @@ import PlaybookRecord
 import SystemTools
 
 /// `resume`: resumes an interrupted run.
-struct ResumeCommand: AsyncParsableCommand {
+struct ResumeCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
         commandName: "resume",
         _superCommandName: "etcd-playbook",
@@ -66,16 +66,18 @@ struct ResumeCommand: AsyncParsableCommand {
     @OptionGroup(title: "Output")
     var options: RunOutputOptions
 
-    @concurrent func run() async throws {
-        let output = CommandOutput(options.output, quiet: options.quiet)
+    var output: OutputChoice { options.choice }
+
+    func run(_ typed: TypedLine) async throws {
+        let output = CommandOutput(typed)
         let code: Int32
-        do throws(SessionFailure) { code = try await resume(output) } catch {
-            throw ExitCode(output.fail(error))
+        do throws(SessionFailure) { code = try await resume(typed, output) } catch {
+            throw CommandExit(output.fail(error))
         }
-        if code != 0 { throw ExitCode(code) }
+        if code != 0 { throw CommandExit(code) }
     }
 
-    private func resume(_ output: CommandOutput) async throws(SessionFailure) -> Int32 {
+    private func resume(_ typed: TypedLine, _ output: CommandOutput) async throws(SessionFailure) -> Int32 {
         let folder = try state.folder(output)
         try folder.expectPrivate(forReading: false)
         let chosen = id == nil ? try folder.toResume() : nil
@@ -116,12 +118,14 @@ struct ResumeCommand: AsyncParsableCommand {
         var request = SessionRequest(path: history.header.playbook.path)
         request.settings = settings.map { ($0.name, $0.text) }
         request.allowsCommands = allowCommand
-        request.clusterFile = connection.cluster.map(absolutePath)
-        request.context = try context(output, instead: history.header.origin.connection)
-        request.flags = connection.given(history.header.origin.connection).settings(output).mappingPaths(absolutePath)
+        request.clusterFile = typed.connection.flags.clusterFile.map(absolutePath)
+        request.context = try context(typed, instead: history.header.origin.connection)
+        request.contextInPaths = typed.contextInPaths
+        request.flags = typed.connection.given(history.header.origin.connection).settings(output)
+            .mappingPaths(absolutePath)
         request.take(history)
         request.original = folder.playbook(of: run)
-        let options = options.fromHere
+        let outputs = typed.output.ofRun.fromHere
         var state = state
         state.stateDir = state.stateDir.map(absolutePath)
         guard chdir(history.header.origin.folder) == 0 else { throw .noFolder(history.header.origin.folder) }
@@ -129,7 +133,7 @@ struct ResumeCommand: AsyncParsableCommand {
             throw SessionFailure(.outputUnwritable, "the journal \(error)")
         }
         let job = PlaybookJob(
-            request, options.values, output, state: state.value, end: limits.maxDuration.map(RunEnd.init),
+            request, outputs, output, state: state.value, end: limits.maxDuration.map(RunEnd.init),
             lockTimeout: limits.lockTimeout)
         return await job.resume(journal, confirmed: confirm, assuming: assume)
     }
@@ -137,10 +141,11 @@ struct ResumeCommand: AsyncParsableCommand {
     /// The context of the flags. Variables and the current context count only if the run was not started with a
     /// connection of its own.
     private func context(
-        _ output: CommandOutput, instead before: RunOrigin.Connection
+        _ typed: TypedLine, instead before: RunOrigin.Connection
     ) throws(SessionFailure) -> ContextChoice? {
         let hasOwn = before.context != nil || before.clusterFile != nil || before.settings.hasPlace
-        return connection.context == nil && hasOwn ? nil : try connection.oneContext(output.environment)
+        return typed.connection.flags.context == nil && hasOwn
+            ? nil : try typed.connection.oneContext(typed.environment)
     }
 
     private func check(_ history: RunHistory) throws(SessionFailure) {
@@ -171,17 +176,18 @@ extension JournalFile {
     }
 }
 
-extension ConnectionOptions {
+extension ConnectionChoice {
     /// These flags; if they have no login, the one that the run started with.
-    fileprivate func given(_ before: RunOrigin.Connection) -> ConnectionOptions {
-        var options = self
-        options.user = user ?? before.user
-        return options
+    fileprivate func given(_ before: RunOrigin.Connection) -> ConnectionChoice {
+        var choice = self
+        choice.user = user ?? before.user
+        choice.flags.user = flags.user ?? before.user
+        return choice
     }
 }
 
-extension RunOutputOptions {
-    fileprivate var fromHere: RunOutputOptions {
+extension PlaybookJob.Outputs {
+    fileprivate var fromHere: PlaybookJob.Outputs {
         var options = self
         for index in reports.indices { options.reports[index].path = absolutePath(reports[index].path) }
         options.events = events.map(absolutePath)

@@ -10,7 +10,7 @@ import SystemTools
 import YAMLSyntax
 
 /// `validate`: checks playbooks without a cluster.
-struct ValidateCommand: AsyncParsableCommand {
+struct ValidateCommand: Subcommand {
     static let configuration = CommandConfiguration(
         commandName: "validate",
         _superCommandName: "etcd-playbook",
@@ -59,13 +59,23 @@ struct ValidateCommand: AsyncParsableCommand {
     @Option(help: "Whether to use colours.")
     var color = ColourChoice.auto
 
-    @concurrent func run() async throws {
-        let output = CommandOutput(color, format: format == .json ? .json : .text)
+    static let pathOperands = Int.max
+
+    var output: OutputChoice {
+        var choice = OutputChoice()
+        choice.colours = color
+        // The other formats have no shape for an error.
+        choice.format = format == .json ? .json : .text
+        return choice
+    }
+
+    func run(_ typed: TypedLine) async throws {
+        let output = CommandOutput(typed)
         let opened: OpenReports
         do throws(SessionFailure) {
             opened = try await OpenReports.open(reports, playbooks: playbookPaths)
         } catch {
-            throw ExitCode(output.fail(error))
+            throw CommandExit(output.fail(error))
         }
         defer { opened.discard() }
         var validation = Validation(playbook, output.environment)
@@ -78,9 +88,9 @@ struct ValidateCommand: AsyncParsableCommand {
             try await opened.write { try text($0.format, record, validation) }
         } catch {
             output.show(error)
-            throw ExitCode(record.exitCode == 0 ? error.verdict.exitCode : record.exitCode)
+            throw CommandExit(record.exitCode == 0 ? error.verdict.exitCode : record.exitCode)
         }
-        if record.exitCode != 0 { throw ExitCode(record.exitCode) }
+        if record.exitCode != 0 { throw CommandExit(record.exitCode) }
     }
 
     private func text(
@@ -98,7 +108,7 @@ struct ValidateCommand: AsyncParsableCommand {
     }
 
     func validate() throws {
-        let readers = files.count { $0 == "-" } + (playbook.inputs == "-" ? 1 : 0)
+        let readers = (files + playbook.inputs).count { $0 == "-" }
         if readers > 1 { throw ValidationError("standard input can be read only once") }
         guard Set(reports.map(\.path)).count == reports.count else { throw ValidationError(samePath("two reports")) }
     }
@@ -109,7 +119,7 @@ private struct Validation {
     private let actions = Catalog.all.declarations
     private let options: PlaybookOptions
     private let environment: HostEnvironment
-    private var inputs: YAMLDocument?
+    private var inputs = InputFiles()
     private var files: [ValidationRecord.File] = []
     private var findings: [Diagnostic] = []
     // A finding in a file that several playbooks include is reported once.
@@ -163,21 +173,19 @@ private struct Validation {
         findings.append(finding.located(in: PlaybookFiles.name(of: path)))
     }
 
-    /// Reads the file of inputs; if that fails, the playbooks are checked without it.
+    /// Reads the files of inputs. The playbooks are checked without one that cannot be read.
     mutating func readInputs() async {
-        guard let path = options.inputs else { return }
-        do throws(SessionFailure) {
-            let document = YAMLDocument.parse(try await PlaybookFiles.read(path), name: PlaybookFiles.name(of: path))
-            sources += SourceSecrets([document.source]).sources
-            inputs = document
-        } catch { noteUnread(error, path) }
+        for path in options.inputs {
+            do throws(SessionFailure) { try await inputs.add(path) } catch { noteUnread(error, path) }
+        }
+        sources += SourceSecrets(inputs.documents.map(\.source)).sources
     }
 
     /// - Parameter isNested: whether it is in a subfolder, for which `--set` and `--inputs` are not meant.
     private mutating func add(_ checked: CheckedPlaybook, isNested: Bool) {
         var found = checked.findings + (isNested ? [] : inputFindings(checked))
         if !found.isEmpty {
-            let secrets = SourceSecrets(checked.sources + (inputs.map { [$0.source] } ?? []))
+            let secrets = SourceSecrets(checked.sources + inputs.documents.map(\.source))
             found = found.map(secrets.clean)
             sources += secrets.sources
         }
@@ -201,9 +209,11 @@ private struct Validation {
     // Missing inputs do not make a playbook invalid.
     private func inputFindings(_ checked: CheckedPlaybook) -> [Diagnostic] {
         guard let playbook = checked.playbook else { return [] }
-        let given = inputs != nil || !options.settings.isEmpty
+        let given = !inputs.documents.isEmpty || !options.settings.isEmpty
+        let merged = inputs.merged(for: playbook, at: checked.source.name)
+        guard !merged.findings.contains(where: \.isError) else { return merged.findings }
         let resolution = InputResolver(playbook.inputs).resolve(
-            playbook: checked.source.name, settings: options.settings.map { ($0.name, $0.text) }, file: inputs,
+            playbook: checked.source.name, settings: options.settings.map { ($0.name, $0.text) }, file: merged.document,
             environment: environment.variables, withoutText: environment.namesWithoutText)
         return resolution.findings.filter { given || $0.code != .missingInput }
     }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import EtcdctlDialect
 import PlaybookActions
 import PlaybookEngine
 import PlaybookHost
@@ -24,13 +25,7 @@ extension CompletionKind {
     }
 
     /// The subcommands of a command of etcdctl, and then its flags.
-    static let etcdctlWord = offering { words in
-        let words = words.drop { !Spelling.commands.contains($0) }
-        let family = Spelling.all.filter { $0.command == words.first }
-        let names = family.map { String($0.name.split(separator: " ").last ?? "") }
-        guard let index = names.firstIndex(where: words.dropLast().contains) else { return names }
-        return family[index].flags.map { "--" + $0.prefix { $0 != " " } }
-    }
+    static let etcdctlWord = offering { EtcdctlManual.completions(after: $0) }
 
     static let manualTopic = offering { _ in ManualTopic.names }
 

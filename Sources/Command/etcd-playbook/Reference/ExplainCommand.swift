@@ -8,7 +8,7 @@ import PlaybookRecord
 import PlaybookReports
 
 /// `explain`: the manual of actions, of guards and of the codes of findings, and the schema of playbooks.
-struct ExplainCommand: ParsableCommand {
+struct ExplainCommand: Subcommand {
     static let configuration = CommandConfiguration(
         commandName: "explain",
         abstract: "Explain an action, the language, a guard or an error code.",
@@ -34,18 +34,20 @@ struct ExplainCommand: ParsableCommand {
 
     @OptionGroup var options: ManualOptions
 
+    var output: OutputChoice { options.choice }
+
     func validate() throws { try options.check(ManualTopic(topic ?? "codes")) }
 
-    func run() throws {
-        let output = CommandOutput(options.color)
+    func run(_ typed: TypedLine) throws {
+        let output = CommandOutput(typed)
         guard topic == nil, options.format == .text else {
-            return try ManualTopic(topic ?? "codes").show(options.format, options.color)
+            return try ManualTopic(topic ?? "codes").show(options.format, typed)
         }
         let subjects = MessageText.list(
             Self.subjects.map { ("explain \($0.key)", $0.value) }, style: output.style)
         if output.environment.outputIsTerminal { return try output.finish(showing: subjects) }
         // Scripts read the codes from this command.
-        try ManualTopic.codes.show(.text, options.color)
+        try ManualTopic.codes.show(.text, typed)
         output.console.show("\nThese are the codes of findings. The subjects are:\n" + subjects)
     }
 
@@ -61,17 +63,19 @@ struct ExplainCommand: ParsableCommand {
 }
 
 /// `actions`: the deprecated name of `explain actions` and `explain ACTION`.
-struct ActionsCommand: ParsableCommand {
-    static let configuration = CommandConfiguration(
-        commandName: "actions",
-        abstract: "Deprecated: use explain actions, or explain ACTION.",
-        discussion: """
-            These are the same:
-              etcd-playbook actions defragment
-              etcd-playbook explain defragment
-            """,
-        shouldDisplay: !ShortHelp.isRequested
-    )
+struct ActionsCommand: Subcommand {
+    static var configuration: CommandConfiguration {
+        CommandConfiguration(
+            commandName: "actions",
+            abstract: "Deprecated: use explain actions, or explain ACTION.",
+            discussion: """
+                These are the same:
+                  etcd-playbook actions defragment
+                  etcd-playbook explain defragment
+                """,
+            shouldDisplay: !ShortHelp.isShown
+        )
+    }
 
     @ArgumentParser.Argument(help: "The action. If you omit it, all actions are listed.", completion: .actionName)
     var name: String?
@@ -80,17 +84,21 @@ struct ActionsCommand: ParsableCommand {
 
     private var topic: ManualTopic { get throws { try name.map(ManualTopic.init(action:)) ?? .actions } }
 
+    var output: OutputChoice { options.choice }
+
     func validate() throws { try options.check(topic) }
 
-    func run() throws { try topic.show(options.format, options.color) }
+    func run(_ typed: TypedLine) throws { try topic.show(options.format, typed) }
 }
 
 /// `schema`: the deprecated name of `explain schema`.
-struct SchemaCommand: ParsableCommand {
-    static let configuration = CommandConfiguration(
-        commandName: "schema", abstract: "Deprecated: use explain schema.", shouldDisplay: !ShortHelp.isRequested)
+struct SchemaCommand: Subcommand {
+    static var configuration: CommandConfiguration {
+        CommandConfiguration(
+            commandName: "schema", abstract: "Deprecated: use explain schema.", shouldDisplay: !ShortHelp.isShown)
+    }
 
-    func run() throws { try ManualTopic.schema.show(.text, .auto) }
+    func run(_ typed: TypedLine) throws { try ManualTopic.schema.show(.text, typed) }
 }
 
 /// A part of the manual.
@@ -152,8 +160,8 @@ enum ManualTopic {
         NearMiss.of(name, among: names).map { "did you mean \($0)? " } ?? ""
     }
 
-    func show(_ format: ManualFormat, _ colours: ColourChoice) throws {
-        let (output, declarations) = (CommandOutput(colours), Catalog.all.declarations)
+    func show(_ format: ManualFormat, _ typed: TypedLine) throws {
+        let (output, declarations) = (CommandOutput(typed), Catalog.all.declarations)
         let actions = ActionManual(jobs: Catalog.jobs.map { ($0.title, Catalog($0.actions).declarations) })
         let codes = DiagnosticManual(actions: declarations)
         let style = output.style
@@ -186,6 +194,12 @@ struct ManualOptions: ParsableArguments {
 
     @Option(help: .rare("Whether to use colours."))
     var color = ColourChoice.auto
+
+    var choice: OutputChoice {
+        var choice = OutputChoice()
+        choice.colours = color
+        return choice
+    }
 
     func check(_ topic: ManualTopic) throws {
         switch (format, topic) {

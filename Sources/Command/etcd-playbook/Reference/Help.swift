@@ -9,13 +9,22 @@ import PlaybookRecord
 /// They are hidden only while this help is shown. Otherwise the parser would also omit them from completions, man
 /// pages and suggestions.
 enum ShortHelp {
-    static let isRequested: Bool = {
-        let arguments = EtcdPlaybookCommand.typedArguments.prefix { $0 != "--" }
-        return arguments.isEmpty || arguments.first == "help" || arguments.contains { $0 == "--help" || $0 == "-h" }
-    }()
+    /// True only while ``showing(_:)`` renders that help.
+    @TaskLocal static var isShown = false
+
+    static func showing<Text>(_ render: () -> Text) -> Text { $isShown.withValue(true, operation: render) }
+
+    /// The text that a command line has asked the parser for.
+    static func text(for request: any Error, _ arguments: [String]) -> String {
+        let own = arguments.prefix { $0 != "--" }
+        guard own.first == "help" || own.contains("--help") || own.contains("-h"), own.first != "---completion" else {
+            return fitted(EtcdPlaybookCommand.fullMessage(for: request)) + "\n"
+        }
+        return showing { fitted(EtcdPlaybookCommand.fullMessage(for: request)) + footer(arguments) + "\n" }
+    }
 
     /// A text of the parser, without the long lines that a terminal would break inside a word.
-    static func fitted(_ text: String) -> String {
+    private static func fitted(_ text: String) -> String {
         text.split(separator: "\n", omittingEmptySubsequences: false).map { line in
             if line.lowercased().hasPrefix("usage: "), line.count > 80 {
                 let flag = /\s\[--[^\]]*\]/
@@ -26,8 +35,8 @@ enum ShortHelp {
     }
 
     /// The line that leads to the omitted flags; empty if the command has none.
-    static var footer: String {
-        let (command, words) = EtcdPlaybookCommand.subcommand(in: EtcdPlaybookCommand.typedArguments)
+    private static func footer(_ arguments: [String]) -> String {
+        let (command, words) = EtcdPlaybookCommand.subcommand(in: arguments)
         guard command.helpMessage(includeHidden: true) != command.helpMessage(includeHidden: false) else { return "" }
         return "\nMore flags: \(words.joined(separator: " ")) --help-hidden"
     }
@@ -36,7 +45,7 @@ enum ShortHelp {
 extension ArgumentHelp {
     /// The help of a flag that few people need.
     static func rare(_ abstract: String, valueName: String? = nil) -> ArgumentHelp {
-        ArgumentHelp(abstract, valueName: valueName, visibility: ShortHelp.isRequested ? .hidden : .default)
+        ArgumentHelp(abstract, valueName: valueName, visibility: ShortHelp.isShown ? .hidden : .default)
     }
 }
 
@@ -113,7 +122,7 @@ extension EtcdPlaybookCommand {
 }
 
 extension CommandConfiguration {
-    fileprivate func subcommand(named name: String) -> (any ParsableCommand.Type)? {
+    func subcommand(named name: String) -> (any ParsableCommand.Type)? {
         subcommands.first { $0.configuration.commandName == name }
     }
 }

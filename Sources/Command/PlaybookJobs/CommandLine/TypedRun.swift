@@ -1,0 +1,76 @@
+import PlaybookEngine
+package import PlaybookHost
+package import PlaybookLanguage
+package import PlaybookRecord
+import Synchronization
+
+/// The flags that every run has beside its playbook, its connection and its output.
+package struct RunFlags: Sendable {
+    /// `--dry-run`.
+    package var onlyPlans = false
+    package var confirmations = Confirmations(yes: false, name: nil)
+    package var maxDuration: PlaybookDuration?
+    package var lockTimeout: PlaybookDuration?
+    package var several = SeveralClusters.Flags()
+    package var stateDirectory: String?
+
+    package init() {}
+}
+
+/// A plan and its run, for a command line: on one cluster, or on each of several contexts.
+package struct TypedRun {
+    /// Gets a request with only the connection. It gives the playbook, and what to do after the run with its exit code.
+    package typealias Preparation =
+        (CommandOutput, SessionRequest) async throws(SessionFailure) -> (SessionRequest, (Int32) -> Void)
+
+    private let typed: TypedLine
+    private let flags: RunFlags
+    /// The files that the command reads.
+    package var inputs: [String] = []
+    /// The files that it writes, of which each cluster needs its own.
+    var files: [String] = []
+    /// Nil unless the command writes the playbook itself.
+    var origin: PlaybookOrigin?
+    /// False for a run that only reads, and leaves nothing in the state directory.
+    var isJournalled = true
+    /// See ``PlaybookJob/isTakenOver``.
+    var isTakenOver: (@Sendable (RunRecord) async -> Bool)?
+
+    package init(_ typed: TypedLine, _ flags: RunFlags) {
+        self.typed = typed
+        self.flags = flags
+    }
+
+    /// Plans and runs; throws the exit code unless it is 0, or the caller has taken the run over.
+    ///
+    /// - Returns: the record of the run; nil if it was only planned.
+    @discardableResult
+    package func run(_ prepare: Preparation) async throws -> RunRecord? {
+        let asks = !flags.onlyPlans && !flags.confirmations.yes && flags.confirmations.name == nil
+        let context = try await SeveralClusters.endCommand(
+            typed, flags.several, writing: files, reading: inputs, asks: asks, readsOnly: flags.onlyPlans)
+        let output = CommandOutput(typed, origin: origin)
+        var request = SessionRequest(path: "")
+        let settings = typed.connection.settings(output)
+        request.context = context
+        request.flags = settings
+        let finish: (Int32) -> Void
+        do throws(SessionFailure) { (request, finish) = try await prepare(output, request) } catch {
+            throw CommandExit(output.fail(error))
+        }
+        request.clusterFile = typed.connection.flags.clusterFile
+        request.context = context
+        request.stamps = flags.several.stamps
+        request.flags = settings
+        let result = Mutex<RunRecord?>(nil)
+        var job = PlaybookJob(
+            request, typed.output.ofRun, output, state: isJournalled ? JobState(flags.stateDirectory) : .none,
+            end: flags.maxDuration.map(RunEnd.init), lockTimeout: flags.lockTimeout)
+        job.collect = { record in result.withLock { $0 = record } }
+        job.isTakenOver = isTakenOver
+        let code = flags.onlyPlans ? await job.plan(detailed: false) : await job.run(flags.confirmations)
+        finish(code)
+        if code != 0 { throw CommandExit(code) }
+        return flags.onlyPlans ? nil : result.withLock { $0 }
+    }
+}

@@ -1,0 +1,158 @@
+import EtcdSandbox
+import FoundationEssentials
+import Glibc
+package import PlaybookHost
+import PlaybookRecord
+import PlaybookReports
+import SystemTools
+
+/// One playbook on several clusters: a process for each, and one report of all.
+package struct SeveralClusters: Sendable {
+    /// The flags for one playbook on several clusters.
+    package struct Flags: Sendable {
+        package var parallel = 1
+        package var keepGoing = false
+        /// The directory in which the processes claim their stamps and files.
+        package var stamps: String?
+
+        package init() {}
+    }
+
+    private let contexts: [ContextChoice]
+    private let options: Flags
+    /// The command's own arguments, without its name.
+    private let arguments: [String]
+    private let output: CommandOutput
+    private let commands: OwnCommand
+
+    /// The context of a command for one cluster; nil if it does not use one. For several contexts, this runs the command
+    /// for each of them, and throws its exit code.
+    ///
+    /// - Parameters:
+    ///   - paths: further files that the command writes.
+    ///   - inputs: the files that it reads.
+    ///   - state: the recorded state that it reads instead of the cluster.
+    ///   - asks: whether it asks for a confirmation at a terminal.
+    ///   - readsOnly: whether it changes nothing.
+    package static func endCommand(
+        _ typed: TypedLine, _ options: Flags, writing paths: [String], reading inputs: [String],
+        state: String? = nil, asks: Bool, readsOnly: Bool
+    ) async throws -> ContextChoice? {
+        let output = CommandOutput(typed)
+        let outputs = typed.output.ofRun
+        let clusters: SeveralClusters
+        do throws(SessionFailure) {
+            // The only context is no longer in the path of its recorded state.
+            let recorded =
+                typed.contextInPaths.map { [$0] }.flatMap { ContextFile.exists(output.environment) ? nil : $0 }
+                ?? recordedContexts(at: state, output.environment)
+            let contexts = try typed.connection.contexts(
+                output.environment, readsOnly: readsOnly || asks && output.environment.inputIsTerminal, among: recorded)
+            guard contexts.count > 1 else { return contexts.first }
+            try Fleet.expectOwn(outputs.reports.map(\.path) + paths + [outputs.events].compactMap(\.self))
+            if let state, !state.contains(Fleet.placeholder) { throw .oneState(state) }
+            if inputs.contains("-") { throw .readsInput }
+            if options.parallel > 1, asks, output.environment.inputIsTerminal { throw .cannotAsk }
+            // A wrong name is found before anything is changed.
+            if recorded == nil { try ContextFile(output.environment).expect(contexts.map(\.name)) }
+            clusters = SeveralClusters(
+                contexts: contexts, options: options, arguments: typed.arguments, output: output,
+                commands: OwnCommand(typed.program.path))
+        } catch {
+            throw CommandExit(output.fail(error))
+        }
+        throw CommandExit(await clusters.run())
+    }
+
+    /// A runner without access to the clusters has their recorded states, and no contexts file.
+    ///
+    /// - Returns: the names that make a path with `{context}` the path of a file; nil if the contexts file has the names.
+    package static func recordedContexts(at state: String?, _ environment: HostEnvironment) -> [String]? {
+        ContextFile.exists(environment) ? nil : state.map(namesOfContexts(inPath:))
+    }
+
+    /// Runs the command for each context, and shows the reports together.
+    private func run() async -> Int32 {
+        Signals.outliveTheTerminal()
+        let (record, signal) = await Signals.cancelling(
+            first: { [commands] number in commands.signal(number) },
+            second: { [commands] number in
+                commands.signal(number)
+                for _ in 0..<150 where !commands.isIdle { usleep(20_000) }
+            }, { await runAll() })
+        do throws(SessionFailure) {
+            if output.shows(resultWith: record.exitCode) {
+                try output.show(record) { Page($0) }
+            }
+        } catch {
+            output.show(error)
+            return record.exitCode == 0 ? error.verdict.exitCode : record.exitCode
+        }
+        return record.exitCode == 0 ? signal.map { 128 + $0 } ?? 0 : record.exitCode
+    }
+
+    private func runAll() async -> ClustersRecord {
+        let stamps = try? TemporaryFolder()
+        defer { stamps?.remove() }
+        let fleet = Fleet(contexts.map(\.name), parallel: options.parallel, keepsGoing: options.keepGoing)
+        return await fleet.run { await run($0, stamps: stamps?.path) }
+    }
+
+    private func run(_ context: String, stamps: String?) async -> ClustersRecord.Cluster {
+        var command = arguments
+        let own = ["--single-context", context] + (stamps.map { ["--stamps", $0] } ?? [])
+        command.insert(contentsOf: own, at: command.firstIndex(of: "--") ?? command.count)
+        var line: (@Sendable (String) -> Void)?
+        if options.parallel > 1 {
+            line = { [output] text in output.show(line: text, of: context) }
+        } else if output.showsNotes {
+            output.console.say("Context \(context)")
+        }
+        let result = await commands.run(command, line: line)
+        switch result {
+        case .success(let ended):
+            let report = try? JSONDecoder().decode(RunRecord.self, from: Data(ended.output))
+            var cluster = ClustersRecord.Cluster(context: context, exitCode: ended.exitCode, report: report)
+            if report == nil {
+                cluster.plans = try? JSONDecoder().decode(PlansRecord.self, from: Data(ended.output))
+                cluster.error = (try? JSONDecoder().decode(ErrorRecord.self, from: Data(ended.output)))?.error
+            }
+            return cluster
+        case .failure(let problem):
+            output.warn("\(problem)")
+            return ClustersRecord.Cluster(context: context, exitCode: Verdict.configuration.exitCode)
+        }
+    }
+}
+
+extension CommandOutput {
+    /// Shows a message about one of several clusters. GitHub reads commands only at the beginning of a line.
+    fileprivate func show(line: String, of context: String) {
+        let isCommand = line.hasPrefix("::")
+        console.show((isCommand ? line : "\(context): \(line)") + "\n", as: isCommand ? .commands : .prose)
+    }
+}
+
+/// The names that make a path with `{context}` the path of a file.
+private func namesOfContexts(inPath path: String) -> [String] {
+    guard let place = path.firstRange(of: Fleet.placeholder) else { return [] }
+    let start = path[..<place.lowerBound].lastIndex(of: "/").map(path.index(after:)) ?? path.startIndex
+    let (before, after) = (path[start..<place.lowerBound], path[place.upperBound...].prefix { $0 != "/" })
+    let entries = (try? namesInFolder(start == path.startIndex ? "." : String(path[..<start]))) ?? []
+    let names = Set(entries.map { String($0.dropFirst(before.count).dropLast(after.count)) })
+    return names.filter { !$0.isEmpty && isRegularFile(Fleet.path(path, of: $0)) }.sorted()
+}
+
+extension SessionFailure {
+    fileprivate static func oneState(_ path: String) -> SessionFailure {
+        SessionFailure(
+            .usage, "several clusters cannot share the recorded state \(path)",
+            help: "write {context} in the path, as in states/{context}.yaml")
+    }
+
+    fileprivate static let readsInput = SessionFailure(
+        .usage, "standard input can be read only once, but several contexts were specified", help: "use a file")
+
+    fileprivate static let cannotAsk = SessionFailure(
+        .usage, "parallel runs cannot ask for a confirmation", help: "add --yes, or --confirm NAME")
+}

@@ -1,0 +1,81 @@
+import ArgumentParser
+import PlaybookJobs
+
+/// Whether to run at all, and what the operator has confirmed.
+struct ConfirmationOptions: ParsableArguments {
+    @Flag(help: "Only show what would be done, like plan.")
+    var dryRun = false
+
+    @Flag(name: [.customLong("yes"), .customShort("y")], help: "Skip the confirmation prompt for reversible changes.")
+    var yes = false
+
+    @Option(
+        help: ArgumentHelp(
+            "Confirm irreversible changes without a prompt, by passing the playbook's name.", valueName: "name"))
+    var confirm: String?
+
+    func check(_ options: RunOutputOptions) throws { if dryRun { try options.refuseFiguresOfPlan() } }
+}
+
+/// The flags for one playbook on several clusters.
+struct SeveralOptions: ParsableArguments {
+    @Option(help: .rare("Work on this many clusters at the same time.", valueName: "number"))
+    var parallel = 1
+
+    @Flag(help: .rare("Continue with the next cluster after a failure."))
+    var keepGoing = false
+
+    @Option(help: .private)
+    var stamps: String?
+
+    func validate() throws {
+        guard (1...100).contains(parallel) else { throw ValidationError("--parallel takes 1 to 100") }
+    }
+
+    var flags: SeveralClusters.Flags {
+        var flags = SeveralClusters.Flags()
+        flags.parallel = parallel
+        flags.keepGoing = keepGoing
+        flags.stamps = stamps
+        return flags
+    }
+}
+
+/// What every run needs beside its playbook.
+struct RunSurroundings: ParsableArguments {
+    @OptionGroup(title: "Limits")
+    var limits: LimitOptions
+
+    @OptionGroup(title: "Connection")
+    var connection: ConnectionOptions
+
+    @OptionGroup(title: "Several clusters")
+    var several: SeveralOptions
+
+    @OptionGroup(title: "Journal")
+    var state: StateOptions
+
+    @OptionGroup(title: "Output")
+    var options: RunOutputOptions
+
+    func flags(_ confirmation: ConfirmationOptions) -> RunFlags {
+        var flags = RunFlags()
+        flags.onlyPlans = confirmation.dryRun
+        flags.confirmations = Confirmations(yes: confirmation.yes, name: confirmation.confirm)
+        flags.maxDuration = limits.maxDuration
+        flags.lockTimeout = limits.lockTimeout
+        flags.several = several.flags
+        flags.stateDirectory = state.stateDir
+        return flags
+    }
+}
+
+/// A command that plans and runs a playbook.
+protocol RunningCommand: ClusterCommand {
+    var surroundings: RunSurroundings { get }
+}
+
+extension RunningCommand {
+    var connection: ConnectionOptions { surroundings.connection }
+    var output: OutputChoice { surroundings.options.choice }
+}
