@@ -70,18 +70,20 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [String]>> = [
     // The files of etcd, and where they are kept.
     "Backups": [
         "BackupPlaces": ["ObjectStorage", "EtcdSnapshot", "PlaybookRecord", "SystemTools", "Digests"],
-        "ObjectStorage": ["CurlHTTP", "HTTPCommon", "SystemTools", "Digests"],
-        "EtcdSnapshot": ["KubernetesObjects", "SystemTools", "Digests", "ProtobufFields", "CLibZ", "CLibZstd"],
+        "ObjectStorage": ["CurlHTTP", "HTTPCommon", "SystemTools", "Digests", "ShellQuoting"],
+        "EtcdSnapshot": [
+            "KubernetesObjects", "SystemTools", "Digests", "ProtobufFields", "ShellQuoting", "CLibZ", "CLibZstd",
+        ],
         "KubernetesObjects": ["ProtobufFields"],
     ],
     // Playbooks and records as plain values, without the network.
     "Formats": [
-        "PlaybookRecord": ["PlaybookLanguage", "YAMLSyntax"],
+        "PlaybookRecord": ["PlaybookLanguage", "YAMLSyntax", "ShellQuoting"],
         "PlaybookLanguage": ["YAMLSyntax"],
     ],
     // The client libraries.
     "Client": [
-        "EtcdSandbox": ["EtcdClient", "SystemTools"],
+        "EtcdSandbox": ["EtcdClient", "SystemTools", "ShellQuoting"],
         "EtcdConcurrency": ["EtcdClient"],
         "EtcdRecipes": ["EtcdClient"],
         "EtcdClientLifecycle": ["EtcdClient", "ServiceLifecycle"],
@@ -92,7 +94,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [String]>> = [
         "EtcdV2Client": ["EtcdClient", "CurlHTTP", "HTTPCommon"],
         "EtcdClient": [
             "EtcdProtos", "HTTP2Wire", "CurlHTTP", "HTTPCommon", "Digests", "NameService", "ProtobufFields",
-            "SwiftProtobuf",
+            "ShellQuoting", "SwiftProtobuf",
         ],
         "EtcdProtos": ["SwiftProtobuf"],
     ],
@@ -105,7 +107,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [String]>> = [
         "Digests": ["CLibCrypto", "CChecksum"],
         "NameService": ["CLibResolv"],
         "CLibCurl": ["CLoader"], "CLibNGHTTP2": ["CLoader"], "CLibSSL": ["CLoader"], "CLibCrypto": ["CLoader"],
-        "ProtobufFields": [], "CLibYAML": [], "CLoader": [],
+        "ProtobufFields": [], "ShellQuoting": [], "CLibYAML": [], "CLoader": [],
         "CLibZ": [], "CLibZstd": [], "CLibResolv": [], "CEpoll": [], "CProgramImage": [], "CChecksum": [], "CSpawn": [],
     ],
 ]
@@ -156,6 +158,7 @@ let tests: KeyValuePairs<String, [String]> = [
         "TestSupport",
     ],
     "KubernetesPodsTests": ["KubernetesPods", "PlaybookRecord", "SystemTools"],
+    "ShellQuotingTests": ["ShellQuoting", "EtcdSandbox", "TestSupport"],
     "YAMLSyntaxTests": ["YAMLSyntax", "TestSupport"],
     "PlaybookLanguageTests": ["PlaybookLanguage", "YAMLSyntax", "TestSupport"],
     "PlaybookRecordTests": ["PlaybookRecord", "PlaybookLanguage", "TestSupport"],
