@@ -1,3 +1,5 @@
+import ShellQuoting
+
 extension AWSSettings {
     /// The login that the AWS tools would choose; nil if there is none.
     ///
@@ -143,7 +145,7 @@ extension AWSSettings.Profile {
 
     /// Exported keys work for every login, also for one that asks for a code.
     fileprivate func unsupported(_ way: String) -> StoreError {
-        let export = "aws configure export-credentials --profile \(name) --format"
+        let export = "aws configure export-credentials --profile \(ShellWord.quoted(name)) --format"
         return problem(
             "uses \(way), which is not supported",
             "run eval \"$(\(export) env)\" first, or use another profile with credential_process = \(export) process")

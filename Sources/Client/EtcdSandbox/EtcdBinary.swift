@@ -1,4 +1,5 @@
 import Glibc
+import ShellQuoting
 import Synchronization
 import SystemTools
 
@@ -117,9 +118,9 @@ extension EtcdBinary {
     /// The version that the program reports, for example `3.5.16`. Starts the program, and blocks until it has ended.
     package func version() throws(SandboxError) -> String {
         let path = try resolve()
-        let quoted = path.split(separator: "'", omittingEmptySubsequences: false).joined(separator: #"'\''"#)
+        let command = "exec \(ShellWord.quoted(path)) --version </dev/null"
         // The flag `e` sets close-on-exec, so that other children do not inherit the pipe.
-        let pipe = ChildProcess.spawning.withLock { _ in popen("exec '\(quoted)' --version </dev/null", "re") }
+        let pipe = ChildProcess.spawning.withLock { _ in popen(command, "re") }
         guard let pipe else { throw .system("start \(path)", errno) }
         defer { pclose(pipe) }
         var line = [CChar](repeating: 0, count: 256)

@@ -1,3 +1,4 @@
+import PlaybookRecord
 import SystemTools
 
 /// The program rclone, for one remote. Each command logs in again, which takes seconds if the remote is distant.
@@ -131,7 +132,7 @@ struct Rclone: Sendable {
         // A name can have any words.
         let cause = (subject.name.isEmpty ? last : last.replacing(subject.name, with: "")).lowercased()
         func says(_ texts: String...) -> Bool { texts.contains { cause.contains($0) } }
-        let look = "look for the cause with rclone lsf \(remote):"
+        let look = "look for the cause with rclone lsf \(CommandWords.quoted("\(remote):"))"
         if last.contains("in config file") {
             return BackupProblem(
                 .configuration, "rclone has no remote \"\(remote)\" for this user",

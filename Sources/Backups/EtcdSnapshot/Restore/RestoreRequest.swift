@@ -1,5 +1,6 @@
 import Digests
 import Glibc
+import ShellQuoting
 import SystemTools
 
 /// A restore in the words of an operator. What is missing follows from the snapshot and the clock.
@@ -334,7 +335,7 @@ enum RestoreNotes {
                 Also restore \(others.joined(separator: " and ")) from \(request.chosen ?? "the same snapshot"), with \
                 the same flags
                 """
-                    + (namesToken ? ", and with --initial-cluster-token \(cluster.token)" : ""))
+                    + (namesToken ? ", and with --initial-cluster-token \(ShellWord.quoted(cluster.token))" : ""))
         } else if cluster.members.count == 1, let url = cluster.members[0].peerURLs.first(where: isLocal) {
             notes.append(
                 """
@@ -402,7 +403,7 @@ enum RestoreNotes {
         }
         guard !paths.isEmpty else { return [] }
         // The names of members come from the snapshot.
-        let words = paths.map { $0.contains(/[^\w\/.@:+-]/) ? "'\($0.replacing("'", with: #"'\''"#))'" : $0 }
+        let words = paths.map { ShellWord.quoted($0) }
         return [
             "The files belong to root. If etcd runs as the user etcd, run: chown -R etcd: \(words.joined(separator: " "))"
         ]

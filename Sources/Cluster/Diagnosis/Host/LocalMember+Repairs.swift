@@ -108,7 +108,7 @@ extension LocalMember {
         let list = view.members.flatMap { member in
             member.peerURLs.map { "\(member.id == own.id ? name : member.reference.shortName)=\($0)" }
         }
-        return Remedy(
-            help: "start it with:\n--initial-cluster-state existing --initial-cluster \(list.joined(separator: ","))")
+        let flags = ["--initial-cluster-state", "existing", "--initial-cluster", list.joined(separator: ",")]
+        return Remedy(help: "start it with:\n" + CommandWords.line(flags))
     }
 }

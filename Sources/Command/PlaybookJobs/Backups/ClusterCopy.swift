@@ -115,7 +115,7 @@ private struct CopyMaking {
             for doubt in choice.doubts {
                 if doubt.isLoss {
                     try object(
-                        doubt.text, help: "etcd-playbook snapshot list \(place.name) shows what is stored",
+                        doubt.text, help: "\(Remedy.line(["snapshot", "list", place.name])) shows what is stored",
                         under: .unrestorableChanges)
                 } else {
                     warnings.append(doubt.text)

@@ -18,7 +18,7 @@ extension CommandOutput {
                         ? "select the clusters with --context, for example --context 'prod-*'"
                         : source.name.contains("*")
                             ? "no file matches the pattern of --context; check it against the names of the files"
-                            : "create the file with: etcd-playbook do record-state to=\(source.name)")
+                            : "create the file with: " + Remedy.line(["do", "record-state", "to=\(source.name)"]))
             }
             let isYAML = [".yaml", ".yml"].contains(where: path.hasSuffix)
             if isYAML || RecordedState.isOne(start) {

@@ -59,8 +59,8 @@ package struct BackupSource: Sendable {
             .configuration, "\(name) is not a continuous backup, so only its snapshots can be restored",
             advice:
                 """
-                specify a snapshot instead of a time or revision: \(closest ?? "")etcd-playbook snapshot list \(name) \
-                shows all
+                specify a snapshot instead of a time or revision: \(closest ?? "")\
+                \(Remedy.line(["snapshot", "list", name])) shows all
                 """
         )
     }

@@ -112,7 +112,10 @@ package final class OpenedBackup: Sendable {
     package func restore(_ request: RestoreRequest, salvages: Bool = false) async throws(BackupProblem) -> RestoredData
     {
         var request = request
-        if let choice { request.chosen = choice.moment.map { "\($0.source) --revision \($0.revision)" } ?? choice.path }
+        if let choice {
+            let words = choice.moment.map { ["\($0.source)", "--revision", "\($0.revision)"] } ?? [choice.path]
+            request.chosen = CommandWords.line(words)
+        }
         if choice?.moment != nil { request.rise = request.rise ?? .automatic }
         var data = try await working("Restoring") { [request] () async throws(SnapshotError) in
             try await BlockingThread.runCancellable { isCancelled throws(SnapshotError) in

@@ -39,9 +39,12 @@ struct HostScript: Sendable {
 
     /// In braces, bash reads all of it before it runs any, and leaves the rest of its input to the commands.
     var bytes: [UInt8] {
-        Array(
-            "{\nprintf '\\n%s\\n' \(Self.marker)\ncluster=\(cluster) stamp=\(stamp) revision=\(revision?.description ?? "") \(variables)\n\(text)\n\(Self.steps)\n}; exit\n"
-                .utf8)
+        let ofRun = [("cluster", cluster), ("stamp", stamp), ("revision", revision?.description ?? "")]
+        let assignments = ofRun.map { "\($0)=\(CommandWords.quoted($1))" } + [variables]
+        let lines = [
+            "{", "printf '\\n%s\\n' \(Self.marker)", assignments.joined(separator: " "), text, Self.steps, "}; exit\n",
+        ]
+        return Array(lines.joined(separator: "\n").utf8)
     }
 }
 
@@ -120,7 +123,7 @@ struct RebuildHost: Sendable {
                     settings.program ?? "",
                 ]
             script.variables = zip(["data", "wal", "owner", "peers", "arguments", "program"], values).map {
-                "\($0)=\(Self.quoted($1))"
+                "\($0)=\(CommandWords.quoted($1))"
             }
             .joined(separator: " ")
         }
@@ -138,18 +141,13 @@ struct RebuildHost: Sendable {
         return reply
     }
 
-    static func quoted(_ word: String) -> String {
-        "'" + word.unicodeScalars.map { $0 == "'" ? "'\\''" : "\($0)" }.joined() + "'"
-    }
-
     /// The host with the settings of its member.
     func located(_ script: HostScript, _ reader: ClusterReader) async -> RebuildHost {
         guard script.describes, !reader.isRehearsal else { return self }
         var (host, remote, script) = (self, RemoteMember(), script)
         while host.settings == nil, host.failure == nil {
             // Old versions of bash take an empty array for an unset variable.
-            script.variables =
-                "data= questions=(- \(remote.questions.joined().map(Self.quoted).joined(separator: " ")))"
+            script.variables = "data= questions=(- \(CommandWords.line(Array(remote.questions.joined()))))"
             var reply = await run("check", script, within: .seconds(30), reader)
             // The shell of the host has defined locate.
             if reply.facts["directory"] != nil { return self }

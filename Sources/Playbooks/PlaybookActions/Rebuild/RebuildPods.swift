@@ -36,7 +36,7 @@ struct RebuildPods: Sendable {
             }
             volumes.append((pod, claim, name))
             variables[Self.name(pod)] = zip(["pod_data", "pod_wal", "volume"], [data, log == data ? "" : log, path])
-                .map { "\($0)=\(RebuildHost.quoted($1))" }.joined(separator: " ")
+                .map { "\($0)=\(CommandWords.quoted($1))" }.joined(separator: " ")
             let listed =
                 settings["initial-cluster"].found?.split(separator: ",")
                 .filter { set.pod(among: $0.split(separator: "=").map(String.init)) == pod }.map(String.init) ?? []

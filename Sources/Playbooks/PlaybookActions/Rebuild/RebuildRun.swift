@@ -129,7 +129,8 @@ struct RebuildRun: Sendable {
         let found = try await snapshot.observe(performer.reader)
         _ = try await snapshot.act(found, try snapshot.predict(found), through: performer)
         performer.note(
-            "the state before this run is also saved as a snapshot; to restore it, repeat this rebuild with from=\(snapshot.to) go-back=true"
+            "the state before this run is also saved as a snapshot; to restore it, repeat this rebuild with "
+                + CommandWords.line(["from=\(snapshot.to)", "go-back=true"])
         )
     }
 

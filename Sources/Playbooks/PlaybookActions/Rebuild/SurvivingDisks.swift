@@ -114,7 +114,9 @@ struct SurvivingDisks: Sendable {
         }.joined(separator: "; ") + unread.map { "; \($0.name) has data that cannot be read" }.joined()
     }
 
-    private var choices: String { all.map { "from-member=\($0.name)" }.joined(separator: " or ") }
+    private var choices: String {
+        all.map { CommandWords.quoted("from-member=\($0.name)") }.joined(separator: " or ")
+    }
 }
 
 extension FetchedDisk {
