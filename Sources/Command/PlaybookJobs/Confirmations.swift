@@ -90,7 +90,8 @@ extension FailureRecord {
             : plan.strongestEffect == .destructive
                 ? "the plan has irreversible changes"
                 : "a step's effects are not known yet, and it may make irreversible changes"
-        return FailureRecord(kind: "refused", message: what, help: "confirm it with --confirm \(name)", next: .confirm)
+        let help = "confirm it with --confirm \(CommandWords.quoted(name))"
+        return FailureRecord(kind: "refused", message: what, help: help, next: .confirm)
     }
 
     fileprivate static func wrongName(_ given: String, _ name: String) -> FailureRecord {

@@ -140,7 +140,7 @@ final class SandboxSession: Sendable {
         for member in cluster.members {
             print("\(member.name)  \(member.clientURL)  pid \(member.pid.map(String.init) ?? "-")")
         }
-        for setting in settings { print("export \(setting.name)=\(setting.value)") }
+        for setting in settings { print("export \(setting.name)=\(CommandWords.quoted(setting.value))") }
         fflush(nil)
         say("The cluster runs until Ctrl-C.")
         while true { try await Task.sleep(for: .seconds(3_600)) }

@@ -198,6 +198,6 @@ extension StepFailure {
     fileprivate static func notConfirmed(_ name: String) -> StepFailure {
         StepFailure(
             .refused, "this change is irreversible, was not in the plan, and has not been confirmed",
-            help: "review the plan again, then confirm it with --confirm \(name)", next: .confirm)
+            help: "review the plan again, then confirm it with --confirm \(CommandWords.quoted(name))", next: .confirm)
     }
 }

@@ -56,7 +56,8 @@ struct ChangedSources {
         let problem = differences.joined(separator: "; ")
         let refusal = StepFailure(
             .refused, problem,
-            help: "restore the file and resume, or accept the new file with resume --confirm \(setting.identity.name)")
+            help: "restore the file and resume, or accept the new file with resume --confirm "
+                + CommandWords.quoted(setting.identity.name))
         guard let prompt = setting.operatorPrompt else { return losesKeys ? refusal : nil }
         do { try await prompt.confirm(problem) } catch { return error.kind == .cancelled ? error : refusal }
         return nil

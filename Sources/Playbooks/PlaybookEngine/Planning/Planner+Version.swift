@@ -26,7 +26,8 @@ extension Plan {
             let name = "step \(step.record.number), \"\(step.record.title)\""
             let unconfirmed =
                 step.needsMoreInVersion2 && isUnconfirmed
-                ? "\(name), runs without a confirmation; with version: 2, it needs --confirm \(setting.identity.name)"
+                ? "\(name), runs without a confirmation; with version: 2, it needs --confirm "
+                    + CommandWords.quoted(setting.identity.name)
                 : nil
             let warning = step.refusalInVersion2.map { "\(name): \($0.message); with version: 2, the step fails" }
             return (warning ?? unconfirmed).flatMap { warned.insert(step.record.number).inserted ? $0 : nil }
