@@ -122,7 +122,7 @@ extension Redactor {
     ///
     /// - Parameter hidden: further texts to remove.
     package func json(_ value: some Encodable, hiding hidden: [String] = []) throws -> JSONValue {
-        let change = { (text: String) in hidden.reduce(self.redact(text)) { $0.replacing($1, with: "***") } }
+        let change = { (text: String) in hidden.reduce(self.redact(text)) { $0.replacingBytes(of: $1, with: "***") } }
         return try JSONForm.unchanged(value, by: change) ?? JSONValue(encoding: value, JSONForm(changingTexts: change))
     }
 

@@ -57,7 +57,8 @@ package enum SecretForms {
         forms += [Hexadecimal.encode(secret), Hexadecimal.encode(secret).uppercased(), goQuoted(secret)]
         guard let text = String(validating: secret, as: UTF8.self) else { return forms }
         forms += [json(text, asciiOnly: false), json(text, asciiOnly: true)]
-        return forms + forms.suffix(2).map { $0.replacing("/", with: "\\/") } + [markup(text), swiftEscaped(text)]
+        forms += forms.suffix(2).map { $0.replacingBytes(of: "/", with: "\\/") }
+        return forms + [markup(text), swiftEscaped(text)]
     }
 
     private static func trimmed(_ text: String) -> String {

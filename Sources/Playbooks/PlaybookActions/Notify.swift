@@ -154,10 +154,9 @@ package struct Notification {
 /// a whole channel nor show a link that hides its address.
 enum ChatText {
     static func of(_ text: String) -> String {
-        let escaped = text.replacing("&", with: "&amp;").replacing("<", with: "&lt;").replacing(">", with: "&gt;")
-        return groups.reduce(escaped.replacing("](", with: "]\(gap)(")) { text, group in
-            text.replacing("@\(group)", with: "@\(gap)\(group)")
-        }
+        let entities = [("&", "&amp;"), ("<", "&lt;"), (">", "&gt;")]
+        let mentions = groups.map { ("@\($0)", "@\(gap)\($0)") }
+        return (entities + [("](", "]\(gap)(")] + mentions).reduce(text) { $0.replacingBytes(of: $1.0, with: $1.1) }
     }
 
     /// An invisible space, at which a server does not see a mention or a link.

@@ -79,7 +79,7 @@ struct UndeletePlaybook {
             : .object([("hex", .string(key.map { String($0 >> 4, radix: 16) + String($0 & 15, radix: 16) }.joined()))])
     }
 
-    private static func literal(_ text: String) -> JSONValue { .string(text.replacing("${{", with: "$${{")) }
+    private static func literal(_ text: String) -> JSONValue { .string(text.replacingBytes(of: "${{", with: "$${{")) }
 
     private static let mostKeys = 5_000
     private static let mostParts = 500

@@ -118,10 +118,11 @@ struct WorkflowCommand {
     private static let most = 10
 
     private static func data(_ text: String) -> String {
-        VisibleText.of(text).replacing("%", with: "%25").replacing("\r", with: "%0D").replacing("\n", with: "%0A")
+        // A carriage return is visible text by now.
+        VisibleText.of(text).replacingBytes(of: "%", with: "%25").replacingBytes(of: "\n", with: "%0A")
     }
 
     private static func property(_ text: String) -> String {
-        data(text).replacing(":", with: "%3A").replacing(",", with: "%2C")
+        data(text).replacingBytes(of: ":", with: "%3A").replacingBytes(of: ",", with: "%2C")
     }
 }

@@ -168,7 +168,8 @@ package struct PrometheusSample: Sendable, Hashable {
     }
 
     private static func escape(_ text: String) -> String {
-        text.replacing("\\", with: "\\\\").replacing("\"", with: "\\\"").replacing("\n", with: "\\n")
+        text.replacingBytes(of: "\\", with: "\\\\").replacingBytes(of: "\"", with: "\\\"")
+            .replacingBytes(of: "\n", with: "\\n")
     }
 
     /// The samples of a file that this project wrote; nil if a line has another form.
@@ -187,7 +188,11 @@ package struct PrometheusSample: Sendable, Hashable {
             .compactMap { PrometheusSample(line: $0) }
     }
 
+    /// As characters, a quote and a combining mark after it would be one.
+    private typealias Scalars = Substring.UnicodeScalarView
+
     private init?(line: Substring) {
+        let line = line.unicodeScalars
         guard let opening = line.firstIndex(of: "{"), let closing = line.lastIndex(of: "}"), opening < closing
         else { return nil }
         name = String(line[..<opening])
@@ -198,7 +203,7 @@ package struct PrometheusSample: Sendable, Hashable {
         self.labels = labels
     }
 
-    private static func labels(_ text: Substring) -> [Label]? {
+    private static func labels(_ text: Scalars) -> [Label]? {
         var rest = text
         var labels: [Label] = []
         while !rest.isEmpty {
@@ -207,22 +212,22 @@ package struct PrometheusSample: Sendable, Hashable {
             rest = rest[rest.index(after: equals)...]
             guard let value = quoted(&rest) else { return nil }
             labels.append(Label(name: name, value: value))
-            if rest.first == "," { rest.removeFirst() }
+            if rest.first == "," { rest = rest.dropFirst() }
         }
         return labels
     }
 
     /// Takes a quoted string from the start of `rest`.
-    private static func quoted(_ rest: inout Substring) -> String? {
+    private static func quoted(_ rest: inout Scalars) -> String? {
         guard rest.popFirst() == "\"" else { return nil }
         var value = ""
-        while let character = rest.popFirst() {
-            switch character {
+        while let scalar = rest.popFirst() {
+            switch scalar {
             case "\"": return value
             case "\\":
                 guard let escaped = rest.popFirst() else { return nil }
-                value.append(escaped == "n" ? "\n" : escaped)
-            default: value.append(character)
+                value.unicodeScalars.append(escaped == "n" ? "\n" : escaped)
+            default: value.unicodeScalars.append(scalar)
             }
         }
         return nil

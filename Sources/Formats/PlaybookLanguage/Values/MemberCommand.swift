@@ -21,7 +21,7 @@ package struct MemberCommand: Sendable, Hashable {
     }
 
     /// Whether the command has this placeholder.
-    package func uses(_ name: String) -> Bool { words.contains { $0.contains("{\(name)}") } }
+    package func uses(_ name: String) -> Bool { words.contains { $0.utf8.firstRange(of: "{\(name)}".utf8) != nil } }
 
     /// A value that must not become a part of a command.
     package struct UnsafeValue: Error, Hashable {
@@ -37,7 +37,10 @@ package struct MemberCommand: Sendable, Hashable {
         for name in Self.placeholders where uses(name) {
             let value = values[name] ?? ""
             guard Self.isSafe(value) else { throw UnsafeValue(placeholder: name, value: value) }
-            filled = filled.map { $0.replacing("{\(name)}", with: value) }
+            // As a character, a brace with a combining mark is no brace.
+            filled = filled.map { word in
+                String(decoding: Array(word.utf8).replacing("{\(name)}".utf8, with: value.utf8), as: UTF8.self)
+            }
         }
         return filled
     }

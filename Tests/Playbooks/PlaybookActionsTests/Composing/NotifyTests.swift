@@ -20,6 +20,20 @@ struct WebhookURLTests {
     func urls(text: String, isRight: Bool) { #expect((WebhookURL(text: text) != nil) == isRight) }
 }
 
+@Suite("Text for chat servers")
+struct ChatTextTests {
+    @Test("A sign that a combining mark follows is escaped too")
+    func combiningMarks() throws {
+        let playbook = PlaybookIdentity(name: "<\u{301}&\u{301}>\u{301} @here\u{301} ](\u{301}", path: "", digest: "")
+        let record = RunRecord(kind: .run, playbook: playbook, run: RunIdentity(id: "", started: .now()))
+        let json = PlaybookActions.Notification(record) { $0 }.json
+        let fields = try #require(try JSONSerialization.jsonObject(with: Data(json.utf8)) as? [String: Any])
+        let text = try #require(fields["text"] as? String)
+        let escaped = "&lt;\u{301}&amp;\u{301}&gt;\u{301} @\u{200B}here\u{301} ]\u{200B}(\u{301}"
+        #expect(text.utf8.starts(with: escaped.utf8), "\(text)")
+    }
+}
+
 extension OnRealClusters {
     @Suite("Webhooks that are told of a run", .cluster(.one))
     struct NotifyTests {
