@@ -32,7 +32,9 @@ package struct SourceSecrets {
         let pieces = pieces[Place(path: finding.path, line: finding.range.start.line)] ?? []
         guard !pieces.isEmpty || !ageKeys.isEmpty else { return finding }
         func clean(_ text: String) -> String {
-            pieces.sorted { $0.count > $1.count }.reduce(withoutAgeKeys(text)) { $0.replacing($1, with: "***") }
+            pieces.sorted { $0.count > $1.count }.reduce(withoutAgeKeys(text)) {
+                $0.replacingBytes(of: $1, with: "***")
+            }
         }
         var finding = finding
         finding.message = clean(finding.message)

@@ -32,14 +32,14 @@ extension GivenInputs {
     /// The same with a mark in place of each of ``webhooks``.
     package var withoutWebhooks: GivenInputs {
         changingTexts { text in
-            webhooks.enumerated().reduce(text) { $0.replacing($1.element, with: Self.mark($1.offset)) }
+            webhooks.enumerated().reduce(text) { $0.replacingBytes(of: $1.element, with: Self.mark($1.offset)) }
         }
     }
 
     /// The same with these URLs in place of the marks. A mark without a URL becomes empty, so that nothing is sent.
     func restoring(_ webhooks: [String]) -> GivenInputs {
         func restored(_ text: String) -> String {
-            webhooks.enumerated().reduce(text) { $0.replacing(Self.mark($1.offset), with: $1.element) }
+            webhooks.enumerated().reduce(text) { $0.replacingBytes(of: Self.mark($1.offset), with: $1.element) }
         }
         var inputs = changingTexts(restored)
         if let text = inputs.file?.text {
