@@ -62,7 +62,7 @@ extension Remedy {
         Remedy(
             help:
                 "start the new member\(urls.first.map { " at \($0)" } ?? ""). If its peer URL is wrong, or the member is not "
-                + "wanted, remove it", command: ["do", "member-remove", "member=id:\(id)"])
+                + "wanted, remove it", command: RepairCommand.removeMember.words + ["member=id:\(id)"])
     }
 
     /// For a cluster without a quorum, of which these members do not respond.
@@ -79,7 +79,7 @@ extension Remedy {
     package static let noSpace = Remedy(
         meaning: "The cluster rejects writes until space is reclaimed.",
         help: "space-recovery backs up, compacts, defragments and clears the alarm",
-        command: ["run", "space-recovery"])
+        command: RepairCommand.recoverSpace.words)
 
     package static let corrupt = Remedy(
         meaning: "The members may hold different data.", help: "find the member that differs, and then replace it",
@@ -90,6 +90,6 @@ extension Remedy {
 
     /// For a learner, by its name or another selector.
     package static func promote(_ member: String, help: String) -> Remedy {
-        Remedy(help: help, command: ["do", "member-promote", "member=\(member)"])
+        Remedy(help: help, command: RepairCommand.promoteMember.words + ["member=\(member)"])
     }
 }

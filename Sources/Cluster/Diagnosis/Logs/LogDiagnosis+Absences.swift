@@ -122,7 +122,7 @@ extension LogDiagnosis {
                     ? "nothing, if it is healthy now: etcd-playbook health"
                     : "start it. If it does not come up, run on its host:\nsudo -E etcd-playbook diagnose",
                 later: isCostly
-                    ? "stop a member only while the others are a majority, as etcd-playbook do restart does"
+                    ? "stop a member only while the others are a majority, as the action restart does"
                     : "let a service manager restart it, and alert on a member that is down",
                 isNote: wasStopped && isOver == true && !isCostly, isOver: isOver)
         }

@@ -38,6 +38,8 @@ package struct Page {
         case gap
         case heading(String)
         case prose(Prose)
+        /// A paragraph that may name a command. In text, that command gets the connection flags, or this context.
+        case advice(Prose, context: String?)
         case list([String])
         /// In text, their values begin at `column`.
         case facts([Fact], column: Int, indent: Int = 0)
@@ -88,6 +90,10 @@ package struct Page {
 
     mutating func prose(_ text: String, label: String = "", tone: ReportStyle.Tone? = nil, indent: Int = 0) {
         add(.prose(Prose(text: text, label: label, tone: tone, indent: indent)))
+    }
+
+    mutating func advice(_ text: String, label: String, indent: Int = 0, context: String? = nil) {
+        add(.advice(Prose(text: text, label: label, tone: .quoted, indent: indent), context: context))
     }
 
     mutating func failure(_ failure: FailureRecord?) {

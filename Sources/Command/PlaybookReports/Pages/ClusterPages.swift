@@ -244,7 +244,7 @@ extension Page {
             prose(
                 finding.problem, label: "\(finding.severity.rawValue): ",
                 tone: finding.severity == .blocker ? .badHead : .doubtfulHead, indent: 2)
-            prose(finding.cure, label: "help: ", tone: .quoted, indent: 4)
+            advice(finding.cure, label: "help: ", indent: 4)
         }
         for gap in record.unchecked ?? [] { prose(gap, label: "not checked: ", tone: .quoted, indent: 2) }
         failure(record.error)

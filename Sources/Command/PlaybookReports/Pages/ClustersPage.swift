@@ -16,7 +16,7 @@ extension Page {
         if rows.contains(where: { !$0.causes.isEmpty }) { gap() }
         for row in rows {
             for cause in row.causes { prose(cause, label: "\(row.context): ", tone: .bad) }
-            if let help = row.help { prose(help, label: "help: ", tone: .quoted, indent: 2) }
+            if let help = row.help { advice(help, label: "help: ", indent: 2, context: row.context) }
         }
         for row in rows where !row.parts.isEmpty { add(.details(row.context, row.parts)) }
         gap()
@@ -67,7 +67,7 @@ private struct ClusterRow {
         }
         if let diagnosis = cluster.diagnosis {
             add(Page(diagnosis))
-            causes = diagnosis.problems.map { "\($0.problem): \($0.figures). Now: \($0.now)" }
+            causes = diagnosis.problems.map { "\($0.problem): \($0.figures). Now: \($0.now(on: cluster.context))" }
         }
         if let upgrade = cluster.upgrade {
             add(Page(upgrade))
@@ -105,5 +105,15 @@ private struct ClusterRow {
                 report.run.seconds.map(HumanValue.duration),
             ])
             .compactMap(\.self).joined(separator: "; ")
+    }
+}
+
+extension Finding {
+    /// What to do now, with a command that reaches the cluster of this context.
+    fileprivate func now(on context: String) -> String {
+        var invocation = Invocation()
+        invocation.connection = [["--context", context]]
+        let line = command.flatMap(invocation.parts)?.joined(separator: " ")
+        return [remedy.help, line].compactMap(\.self).joined(separator: "\n")
     }
 }

@@ -162,7 +162,7 @@ enum PlanSummary {
     private static func confirmation(_ record: RunRecord) -> String {
         let isSure = record.steps.contains { $0.effects.contains { $0.kind == .destructive } }
         return switch record.confirmation {
-        case .name?: "A run \(isSure ? "needs" : "may need") --confirm \(record.playbook.name)."
+        case .name?: "A run \(isSure ? "needs" : "may need") --confirm \(CommandWords.quoted(record.playbook.name))."
         case .yes?: "At a terminal, a run asks for confirmation unless you pass --yes."
         default: "None of them changes the cluster."
         }

@@ -123,7 +123,7 @@ package struct Finding: Sendable, Hashable, Codable {
 
     /// What remains if too many members will not come back.
     package static let ifQuorumIsLost =
-        "if they are gone for good, or have lost their data, use etcd-playbook do rebuild"
+        "if they are gone for good, or have lost their data, use \(RepairCommand.rebuild)"
 
     package init(_ cause: Cause, _ members: [String], _ problem: String, figures: String, now: String, later: String) {
         (self.cause, self.members, self.problem) = (cause, members, problem)

@@ -175,7 +175,8 @@ extension StepFailure {
     fileprivate static let rootIsNoRoot = StepFailure(
         .failed,
         "user root does not have the role root, so no user could change users or roles while authentication is on",
-        help: "grant it: etcdctl user grant-role root root")
+        help: "grant it: etcdctl user grant-role root root"
+    ).explained(by: Remedy(help: "grant it", command: ["do", "user-grant-role", "user=root", "role=root"]))
 
     fileprivate static func lockedOut(_ failure: StepFailure) -> StepFailure {
         StepFailure(

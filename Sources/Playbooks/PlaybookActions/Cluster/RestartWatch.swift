@@ -332,7 +332,7 @@ struct RestartWatch: Sendable {
 
     private static let helpIfOpen =
         "make sure that the command cannot take effect later. To run the command again, resume with --assume undone. "
-        + "To use a different command, start a new run after the lock has expired, or after etcd-playbook lock break"
+        + "To use a different command, start a new run after the lock has expired, or after \(RepairCommand.breakLock)"
 
     /// The outcome is unknown, because the command may still take effect.
     ///

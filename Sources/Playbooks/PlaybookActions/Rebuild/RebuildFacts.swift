@@ -152,7 +152,7 @@ extension RebuildInspection {
         if !used.alarms.isEmpty {
             warn(
                 "the new cluster inherits \(HumanValue.list(used.alarms.map(used.words))), and rejects writes until you run "
-                    + "etcd-playbook do alarm-disarm")
+                    + RepairCommand.disarmAlarm.description)
         }
         for learner in used.members where isDisk && !learner.mayVote && !step.gone.contains(learner.name) {
             guard !seen.layout.hosts.contains(where: { $0.isHost(of: learner) }) else { continue }

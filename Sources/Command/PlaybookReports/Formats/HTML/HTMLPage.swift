@@ -144,7 +144,7 @@ extension Page {
         switch part {
         case .gap, .report, .details: return ""
         case .heading(let title): return "<h2>\(title)</h2>\n"
-        case .prose(let prose):
+        case .prose(let prose), .advice(let prose, _):
             let tone = prose.tone?.markup ?? ""
             let label: Markup = prose.label.isEmpty ? "" : "<b class=\"\(tone)\">\(prose.label)</b> "
             return "<p class=\"prose\">\(label)\(prose.text)</p>\n"

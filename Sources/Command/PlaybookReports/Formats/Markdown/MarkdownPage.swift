@@ -13,29 +13,25 @@ extension Page {
         switch part {
         case .gap, .picture: nil
         case .next(let command): markdown(.lines([Remedy.line(command)]))
-        case .lines(let lines):
-            (["```"] + lines.map { VisibleText.line($0).replacing("```", with: "") } + ["```"]).joined(separator: "\n")
+        case .lines(let lines): MarkdownText.block(lines.map(VisibleText.line)).joined(separator: "\n")
         case .details(let title, let parts):
             (["<details><summary>\(MarkdownText.of(title))</summary>"] + parts.compactMap(markdown) + ["</details>"])
                 .joined(separator: "\n\n")
         case .heading(let title): "### \(MarkdownText.of(title))"
-        case .prose(let prose):
+        case .prose(let prose), .advice(let prose, _):
             (prose.label.isEmpty ? "" : "**\(MarkdownText.of(prose.label))** ") + MarkdownText.of(prose.text)
         case .list(let items): items.map { "- \(MarkdownText.of($0))" }.joined(separator: "\n")
         case .facts(let facts, _, _):
             facts.map { "- \(MarkdownText.of($0.title)): \(MarkdownText.of($0.text))" }.joined(separator: "\n")
         case .table(let table, _): MarkdownTable(table).text.trimmingLastLineBreak
-        case .command(let words): block(words.map { VisibleText.line(CommandWords.quoted($0)) })
+        case .command(let words): block(command: words)
         case .report(let record): MarkdownReport.render(record).trimmingLastLineBreak
         }
     }
 
-    /// A block of code, whose fence is longer than every row of backticks in it.
-    private static func block(_ words: [String]) -> String {
-        let code = words.joined(separator: " \\\n    ")
-        let longest = code.split { $0 != "`" }.map(\.count).max() ?? 0
-        let fence = String(repeating: "`", count: max(longest + 1, 3))
-        return "\(fence)sh\n\(code)\n\(fence)"
+    private static func block(command words: [String]) -> String {
+        let code = words.map { VisibleText.line(CommandWords.quoted($0)) }.joined(separator: " \\\n    ")
+        return MarkdownText.block([code], language: "sh").joined(separator: "\n")
     }
 }
 
@@ -67,7 +63,7 @@ extension String {
 enum MarkdownText {
     /// The text on one line, without markup, links or mentions, and safe in a table cell.
     static func of(_ text: String) -> String {
-        VisibleText.line(text).unicodeScalars.map { scalar in
+        let escaped = VisibleText.line(text).unicodeScalars.map { scalar -> String in
             switch scalar {
             case "\\", "`", "*", "_", "[", "]", "|", "~": "\\\(scalar)"
             case "&": "&amp;"
@@ -76,8 +72,9 @@ enum MarkdownText {
             case "#", "@": "\(scalar)\(gap)"
             default: String(scalar)
             }
-        }.joined().replacing("://", with: ":\(gap)//").replacing("www.", with: "www\(gap).")
-            .replacing(/([Gg][Hh])-([0-9])/) { "\($0.1)\(gap)-\($0.2)" }
+        }.joined()
+        return escaped.replacingBytes(of: "://", with: ":\(gap)//").replacingBytes(of: "www.", with: "www\(gap).")
+            .replacing(/([Gg][Hh])-([0-9])/.matchingSemantics(.unicodeScalar)) { "\($0.1)\(gap)-\($0.2)" }
     }
 
     /// An invisible separator. GitHub links `#12`, `GH-12` and `@team`, and notifies the team, after it has resolved
@@ -87,8 +84,15 @@ enum MarkdownText {
     /// As inline code, for ids and paths that readers may want to copy.
     static func code(_ text: String) -> String {
         let line = VisibleText.line(text)
-        guard !line.isEmpty, !line.contains(where: { "`|\\".contains($0) }) else { return of(text) }
+        guard !line.isEmpty, !line.utf8.contains(where: { "`|\\".utf8.contains($0) }) else { return of(text) }
         return "`\(line)`"
+    }
+
+    /// The lines of a block of code. Its fence is longer than every row of backticks in it, so that none of them ends it.
+    static func block(_ lines: [String], language: String = "") -> [String] {
+        let rows = lines.flatMap { line in line.utf8.split { $0 != UInt8(ascii: "`") } }
+        let fence = String(repeating: "`", count: max((rows.map(\.count).max() ?? 0) + 1, 3))
+        return [fence + language] + lines + [fence]
     }
 }
 

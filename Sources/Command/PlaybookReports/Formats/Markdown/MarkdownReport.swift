@@ -137,10 +137,7 @@ extension MarkdownReport {
             let remark = words.remark.map { " – \(MarkdownText.of($0.0))" } ?? ""
             list += "- `\(words.sign)` \(MarkdownText.of(words.words))\(remark) (step \(step.number))\n"
             guard let lines = effect.details?.map(VisibleText.of) else { continue }
-            // A fence ends only at one that is as long.
-            let longest = lines.flatMap { $0.split { $0 != "`" } }.map(\.count).max() ?? 0
-            let fence = String(repeating: "`", count: max(3, longest + 1))
-            list += ([fence + "diff"] + lines + [fence]).map { "  \($0)\n" }.joined()
+            list += MarkdownText.block(lines, language: "diff").map { "  \($0)\n" }.joined()
         }
         add(list)
         addRest(changes.count - Self.mostRows, "effect")

@@ -25,21 +25,9 @@ extension TextPage {
 
     mutating func add(_ remedy: Remedy, indent: Int = 0) {
         let lines = remedy.help?.split(separator: "\n").map(String.init) ?? []
-        if let help = lines.first { prose(help, head: "help: ", tone: .quoted, indent: indent) }
+        if let help = lines.first { advice(help, head: "help: ", tone: .quoted, indent: indent) }
         for text in lines.dropFirst() { line(Self.spaces(indent + 6) + VisibleText.line(text)) }
-        if let parts = remedy.command.flatMap(style.invocation.parts) {
-            var rows: [String] = []
-            for part in parts.map(VisibleText.line) {
-                // In a log, a command stays on one line, because each line may get a prefix.
-                if let last = rows.last, !style.wrapsResult || indent + last.count + part.count + 9 <= style.width {
-                    rows[rows.count - 1] += " " + part
-                } else {
-                    rows.append(part)
-                }
-            }
-            let margin = Self.spaces(indent)
-            line(margin + style.paint("next: ", .quoted) + rows.joined(separator: " \\\n      " + margin))
-        }
+        if let command = remedy.command { add(command: command, head: "next: ", tone: .quoted, indent: indent) }
         guard let override = remedy.override else { return }
         prose(style.invocation.offer(override), head: "override: ", tone: .doubtful, indent: indent)
     }

@@ -108,6 +108,12 @@ extension TextPage {
         case .prose(let prose):
             let label = VisibleText.of(prose.label).replacing("\n", with: " ")
             self.prose(prose.text, head: label, tone: prose.tone, indent: prose.indent)
+        case .advice(let prose, let context):
+            var style = style
+            if let context { style.invocation.connection = [["--context", context]] }
+            var page = TextPage(style)
+            page.advice(prose.text, head: prose.label, tone: prose.tone, indent: prose.indent)
+            add(page.text)
         case .list(let items): for item in items { prose(VisibleText.line(item), indent: 2) }
         case .facts(let facts, let column, let indent):
             for fact in facts {
@@ -158,7 +164,7 @@ package enum MessageText {
 
     package static func warning(_ message: String, style: ReportStyle) -> String {
         var page = TextPage(style)
-        page.prose(message, head: "warning: ", tone: .doubtfulHead)
+        page.advice(message, head: "warning: ", tone: .doubtfulHead)
         return page.text
     }
 }

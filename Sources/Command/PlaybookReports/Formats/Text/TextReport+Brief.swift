@@ -30,18 +30,26 @@ extension TextReport {
             && (style.invocation.isSingleStep || record.rehearsal == nil && record.steps[0].status == .succeeded)
     }
 
+    /// Whether a confirmation is missing, or a change that needs one was attempted.
+    private var namesCluster: Bool {
+        if record.error?.next == .confirm { return true }
+        // The plan above has named it.
+        guard plan == nil, record.cluster != nil else { return false }
+        return record.steps.flatMap(\.effects).contains { effect in
+            [.destructive, .blocking].contains(effect.kind) && [.done, .failed, .unknown].contains(effect.outcome)
+        }
+    }
+
     /// Shows a failure, or the result of a single step. Returns false if the record needs the frame of a report.
     mutating func addWithoutFrame() -> Bool {
         let isAlone = style.invocation.isSingleStep && record.steps.count == 1
         let isPlanned = record.kind == .plan && !isAlone && record.steps.contains { $0.status != .notReached }
         guard isSingleSuccess || record.error != nil && !isPlanned && record.rehearsal == nil else { return false }
         if isAlone || isSingleSuccess { indent = 0 }
+        if namesCluster { page.prose(record.cluster.map { "Cluster " + $0.shortWords } ?? record.absentCluster) }
         // A scheduled playbook has nothing on standard error unless it fails.
         if isSingleSuccess, !isAlone { addRemarks() }
         if let failure {
-            if failure.next == .confirm {
-                page.prose(record.cluster.map { "Cluster " + $0.shortWords } ?? record.absentCluster)
-            }
             addWarnings()
             if record.kind == .run { addSteps() }
             page.add(failure, changes: changes)

@@ -69,7 +69,7 @@ package struct TextReport {
     }
 
     mutating func addWarnings() {
-        for warning in warnings { page.prose(warning, head: "warning: ", tone: .doubtfulHead) }
+        for warning in warnings { page.advice(warning, head: "warning: ", tone: .doubtfulHead) }
     }
 
     private mutating func addEnd() {
@@ -150,7 +150,9 @@ extension TextReport {
         // The failure explains a refusal, and the alarms have their own line.
         let warnings = checks.filter { $0.verdict.ruling == .warns }.map(\.verdict.detail)
             .filter { !$0.hasPrefix("alarms are raised") || record.cluster?.alarms == [] }
-        for text in HumanValue.merged(warnings) { page.prose(text, head: "warning: ", tone: .doubtful, indent: indent) }
+        for text in HumanValue.merged(warnings) {
+            page.advice(text, head: "warning: ", tone: .doubtful, indent: indent)
+        }
     }
 
     mutating func addNotes(_ shown: ShownStep) {
@@ -158,9 +160,9 @@ extension TextReport {
         for note in style.isBrief ? HumanValue.merged(notes) : notes {
             if StepNote.isWarning(note) {
                 let text = String(note.dropFirst(StepNote.warning.count))
-                page.prose(text, head: StepNote.warning, tone: .doubtful, indent: indent)
+                page.advice(text, head: StepNote.warning, tone: .doubtful, indent: indent)
             } else if !isNeedless(note, of: shown) {
-                page.prose(note, head: "note: ", tone: .faint, indent: indent)
+                page.advice(note, head: "note: ", tone: .faint, indent: indent)
             }
         }
     }
