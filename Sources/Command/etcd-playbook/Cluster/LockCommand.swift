@@ -145,7 +145,8 @@ extension StepFailure {
         guard let holder else {
             return StepFailure(
                 .refused, "the lock key was not created by etcd-playbook",
-                help: "find out who created it; if it is not needed, run: etcd-playbook lock break \(key)")
+                help: "find out who created it; if it is not needed, run"
+            ).then("lock", "break", key)
         }
         return StepFailure(
             .refused, "the lock is held by \(holder.words)", help: "to remove its lock, specify the ID of that run")

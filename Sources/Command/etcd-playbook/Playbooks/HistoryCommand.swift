@@ -179,6 +179,8 @@ struct ShownRun: ParsableArguments {
                 return
             }
             if let line = read.corruptLine { record.warnings.append(harmed(line)) }
+            // Only a context is sure to lead an offered command to the cluster of that run.
+            output.invocation.connection = record.cluster?.context.map { [["--context", $0]] }
             let files = try await OpenReports.open(reports, playbooks: [folder.path(of: run)])
             defer { files.discard() }
             try output.show(text: { () throws in
