@@ -130,6 +130,7 @@ SCENES: dict[str, Scene | LeftOut] = {
     r"--context this-node|--kubernetes": LeftOut("it reads the files of a Kubernetes node"),
     r"action: downgrade": LeftOut("etcd 3.5 begins a downgrade only on its newest patch releases"),
     r"`etcd-playbook plan`": LeftOut("the sentence names the subcommand, and no playbook"),
+    r"`etcd-playbook (etcdctl( put)?|(etcdctl )?put …)`": LeftOut("the sentence names the command, and no key"),
     r"lock break ID": LeftOut("the ID is that of a lock; a typical job breaks one"),
     r"etcd-playbook diagnose( --for 5m.*| --statefulset \S+)?`": LeftOut("its findings depend on the load of the machine"),
     r"lock break 2026": LeftOut("the ID is that of a lock; a typical job breaks one"),
