@@ -6,6 +6,7 @@ import PlaybookLanguage
 import PlaybookRecord
 import SystemTools
 import Testing
+import YAMLSyntax
 
 @Suite struct JournalFileTests {
     private let folder: TemporaryFolder
@@ -398,6 +399,24 @@ struct ResumableRunTests {
         try copy("20300310T000000Z-bad", to: (100..<300).map { "20300311T000\($0)Z" } + ["20300201T000000Z"])
         #expect(state.prune(.ofRuns, now: now) == ["20300315T000100Z-copy", "20300201T000000Z-copy"])
         #expect(try state.list().count == 701)
+    }
+
+    @Test("Successful runs that changed nothing are evicted before an older change, but not the newest hundred")
+    func keepsChanges() async throws {
+        let step = StepRecord(
+            number: 1, id: nil, title: "put", action: "put", place: .start, status: .succeeded, changed: true)
+        try await run("20300101T000000Z", "change", .done, [.step(JournalStep(StepPath(1), step))])
+        try await run("20300102T000000Z", "bad", .failed)
+        try await run("20300103T000000Z", "look", .done)
+        for time in (100..<200).map({ "20300104T000\($0)Z" }) {
+            try FileManager.default.copyItem(
+                atPath: state.path(of: "20300103T000000Z-look"), toPath: state.path(of: "\(time)-look"))
+        }
+        var limits = JournalLimits.ofRuns
+        limits.most = 102
+        #expect(state.prune(limits, now: now) == ["20300103T000000Z-look"])
+        limits.most = 101
+        #expect(state.prune(limits, now: now) == ["20300101T000000Z-change"])
     }
 
     @Test("A run from a time when the clock was ahead is not the latest one")

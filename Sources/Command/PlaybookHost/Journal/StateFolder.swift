@@ -342,7 +342,8 @@ package struct JournalLimits: Sendable {
 }
 
 extension StateFolder {
-    /// Deletes the journals that are too many or too old, if nobody needs them to resume their run.
+    /// Deletes the journals that are too many or too old, if nobody needs them to resume their run. If one that is too
+    /// many has changed the cluster, that of a successful run without a change goes in its place.
     ///
     /// - Parameter run: the current run. Its journal counts, even if it does not exist yet, and is kept.
     /// - Returns: the runs whose journals were deleted.
@@ -370,18 +371,50 @@ extension StateFolder {
         let checked =
             surplus.prefix(while: isRecent).prefix(limits.checked)
             + surplus.drop(while: isRecent).prefix(limits.checked)
-        return checked.filter { run in
-            guard !isNeeded(run), !JournalFile.isInUse(path(of: run)) else { return false }
-            if isRecent(run), ends(of: run)?.isDone != true { return false }
-            let playbook = ends(of: run)?.header.playbook.path
-            guard unlink(path(of: run)) == 0 else { return false }
-            // A playbook that was kept for this run has no other use.
-            removePlaybook(of: run)
-            if let playbook, isOwn(playbook) {
-                for file in [playbook, Self.valuePath(ofPlaybook: playbook)] { unlink(file) }
-            }
-            return true
+        // The newest journals stay in any case, because they show that the checks run.
+        var spares = kept.dropFirst(Self.alwaysKept)
+        var deleted: [String] = []
+        for run in checked {
+            guard !isNeeded(run), !JournalFile.isInUse(path(of: run)) else { continue }
+            if isRecent(run), ends(of: run)?.isDone != true { continue }
+            let isWorthKeeping = !spares.isEmpty && run.prefix(Self.stampLength) >= oldest && hasChanged(run)
+            let evicted = isWorthKeeping ? takeUnchanged(from: &spares) ?? run : run
+            if delete(evicted) { deleted.append(evicted) }
         }
+        return deleted
+    }
+
+    /// Finds the oldest successful run that changed nothing, and removes it and all older ones from `runs`.
+    private func takeUnchanged(from runs: inout ArraySlice<String>) -> String? {
+        while let run = runs.popLast() {
+            guard !mentionsChange(run), ends(of: run)?.isDone == true else { continue }
+            if !hasChanged(run), !JournalFile.isInUse(path(of: run)) { return run }
+        }
+        return nil
+    }
+
+    /// Whether a step of the run has changed the cluster.
+    private func hasChanged(_ run: String) -> Bool {
+        if mentionsChange(run) { return true }
+        return (try? read(run)).flatMap { RunHistory($0.records) }?.steps.contains(where: \.changed) == true
+    }
+
+    /// Whether the end of a journal has a step with the field `changed`. A run may have to ask this of hundreds of
+    /// journals, and decoding them would take longer than the run itself. In a JSON string, the quotes would be escaped.
+    private func mentionsChange(_ run: String) -> Bool {
+        guard isRegularFile(path(of: run)), let end = readFile(path(of: run), limit: 16 << 10) else { return false }
+        return strstr(end, #""changed":true"#) != nil
+    }
+
+    /// Deletes a journal, and the playbook that was kept for its run.
+    private func delete(_ run: String) -> Bool {
+        let playbook = ends(of: run)?.header.playbook.path
+        guard unlink(path(of: run)) == 0 else { return false }
+        removePlaybook(of: run)
+        if let playbook, isOwn(playbook) {
+            for file in [playbook, Self.valuePath(ofPlaybook: playbook)] { unlink(file) }
+        }
+        return true
     }
 
     /// Whether it is unknown if a change of the run was applied.
@@ -392,6 +425,7 @@ extension StateFolder {
         return history.isOpen || history.end?.verdict == .unknown
     }
 
+    private static let alwaysKept = 100
     // A larger number would not give a valid date.
     private static let mostDays = 100_000
 }
