@@ -115,6 +115,15 @@ extension JournalPerson {
         person.process = getpid()
         if let entry = getpwuid(geteuid()), let name = entry.pointee.pw_name { person.user = String(cString: name) }
         if case let host = hostName(), !host.isEmpty { person.host = host }
+        let environment = HostEnvironment.current()
+        person.actor = actorVariables.lazy.compactMap { environment[$0] }.first
+        person.commit = commitVariables.lazy.compactMap { environment[$0] }.first
         return person
     }
+
+    // Of GitHub Actions, GitLab CI and Jenkins. On GitHub, the first one names who has started a job again.
+    private static let actorVariables = [
+        "GITHUB_TRIGGERING_ACTOR", "GITHUB_ACTOR", "GITLAB_USER_LOGIN", "BUILD_USER_ID",
+    ]
+    private static let commitVariables = ["GITHUB_SHA", "CI_COMMIT_SHA", "GIT_COMMIT"]
 }

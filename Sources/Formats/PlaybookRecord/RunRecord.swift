@@ -106,6 +106,9 @@ package struct RunIdentity: Sendable, Hashable, Codable {
     package var user: String?
     /// The host on which it was started; nil if unknown.
     package var host: String?
+    /// Who has triggered the CI job, and the commit that it runs on; nil outside CI.
+    package var actor: String?
+    package var commit: String?
 
     /// - Parameter person: who started it; an empty name counts as unknown.
     package init(
@@ -123,6 +126,8 @@ package struct RunIdentity: Sendable, Hashable, Codable {
     package mutating func note(_ person: JournalPerson) {
         user = person.user.isEmpty ? nil : person.user
         host = person.host.isEmpty ? nil : person.host
+        actor = person.actor
+        commit = person.commit
     }
 }
 

@@ -43,6 +43,8 @@ enum HostileRecords {
         record.quorum = QuorumMargin(voters: 3, available: 2, what: text)
         record.warnings = [text]
         (record.run.user, record.run.host) = (text, text)
+        record.run.actor = text
+        record.run.commit = text
         record.diagnostics = [
             Diagnostic(
                 .unknownKey, at: .fileStart, text, help: text, replacement: text, notes: [.init(text)],

@@ -8,19 +8,25 @@ extension Page {
             prose("There are no journals of runs here.")
             return
         }
-        var table = TextTable(titles: ["id", "started (UTC)", "playbook", "result", "time", "cluster"])
+        var table = TextTable(titles: [
+            "id", "started (UTC)", "playbook", "result", "changed", "by", "time", "cluster", "commit",
+        ])
         // The id begins with the time of the start.
-        table.optional = ["started (UTC)", "time", "cluster"]
+        table.optional = ["started (UTC)", "time"]
+        table.isWholeInPipes = true
         for run in runs {
             let time = run.ended.map { Double($0.milliseconds - run.started.milliseconds) / 1000 }
+            // An invalid playbook has no name.
+            let name = run.playbook.isEmpty ? run.path.split(separator: "/").last.map(String.init) ?? "" : run.playbook
+            let changes = run.changes == 0 ? "-" : HumanValue.count(run.changes, "step")
+            let commit = run.commit.map { String($0.prefix(7)) } ?? "-"
             table.rows.append([
-                .init(run.run), .init(String("\(run.started)".prefix(16)).replacing("T", with: " ")),
-                // An invalid playbook has no name.
-                .init(run.playbook.isEmpty ? run.path.split(separator: "/").last.map(String.init) ?? "" : run.playbook),
-                Self.state(run), .init(time.map(HumanValue.duration) ?? "-"),
-                .init(run.clusterName),
+                .init(run.run), .init(run.started.minute), .init(name), Self.state(run), .init(changes),
+                .init(run.actor ?? run.user ?? "-"), .init(time.map(HumanValue.duration) ?? "-"),
+                .init(run.clusterName), .init(commit),
             ])
         }
+        if runs.allSatisfy({ $0.commit == nil }) { table.remove("commit") }
         if let grid = HistoryGrid(runs) { add(.picture(grid.markup)) }
         add(.table(table))
         let errors = runs.compactMap { run in run.error.map { (run: run, message: $0.message) } }

@@ -22,8 +22,9 @@ package enum JournalRecord: Sendable {
     /// failures the run continued. Up to version 2, every element of a list has a name. Up to version 3, an intent does
     /// not say where to look for its call in the cluster's history. Up to version 4, only the help of a failure says what
     /// to do next, and the header does not have the files of keys. Up to version 5, its saved plan has no review.
-    /// Up to version 6, a step does not have the revision at which it ended.
-    package static let version = 7
+    /// Up to version 6, a step does not have the revision at which it ended. Up to version 7, a person has no actor and
+    /// no commit.
+    package static let version = 8
 }
 
 /// A step with the iterations and attempts around it, the outer one first.
@@ -138,6 +139,9 @@ package struct JournalPerson: Sendable, Hashable, Codable {
     package var user = ""
     package var host = ""
     package var process: Int32 = 0
+    /// Who has triggered the CI job, and the commit that it runs on; nil outside CI.
+    package var actor: String?
+    package var commit: String?
 
     package init() {}
 }

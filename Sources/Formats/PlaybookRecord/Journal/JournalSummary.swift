@@ -17,6 +17,11 @@ package struct JournalSummary: Sendable, Hashable, Codable {
     package var context: String?
     /// Why it did not succeed; nil if it did, or has no end.
     package var error: FailureRecord?
+    /// The operating system's name of the user who started it; nil if unknown.
+    package var user: String?
+    /// Who has triggered the CI job, and the commit that it ran on; nil outside CI.
+    package var actor: String?
+    package var commit: String?
 
     package init(
         run: String, playbook: String, path: String, cluster: String?, started: Timestamp, ended: Timestamp?,
