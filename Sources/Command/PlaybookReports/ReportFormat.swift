@@ -66,7 +66,8 @@ package enum ReportFormat: String, Sendable, Hashable, CaseIterable {
             redactor.redact(TextReport.render(clean, style: style, after: try plan.map { try redactor.redact($0) }))
         case .json: try JSONReport.render(clean)
         case .junit: JUnitReport.render(clean)
-        case .markdown: style.knowing(MemberNames(clean)).names.shortened(MarkdownReport.render(clean))
+        case .markdown:
+            style.knowing(MemberNames(clean)).names.shortened(MarkdownReport.render(clean, isVerbose: style.isVerbose))
         case .github: GitHubReport.render(clean)
         case .html: style.knowing(MemberNames(clean)).names.shortened(HTMLReport.render(clean))
         case .prometheus: PrometheusReport.render(clean, previous: previous, folder: folder)

@@ -285,8 +285,11 @@ extension EffectRecord: Codable {
 
 extension EffectRecord {
     /// The lines that reports show below the effect, in the form of ``diff``: its values, or else its first keys.
-    package var details: [String]? {
-        guard let keys = keys?.prefix(ChangedKeys.mostShown), let keyCount else { return diff }
+    ///
+    /// - Parameter isVerbose: whether to list all keys that the record has.
+    package func details(isVerbose: Bool = false) -> [String]? {
+        let most = isVerbose && diff == nil ? ChangedKeys.mostNamed : ChangedKeys.mostShown
+        guard let keys = keys?.prefix(most), let keyCount else { return diff }
         return (diff ?? keys.map { "  \($0)" })
             + (keyCount > keys.count ? ["  ... and \(keyCount - keys.count) more"] : [])
     }

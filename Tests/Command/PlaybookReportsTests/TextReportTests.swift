@@ -55,7 +55,7 @@ import Testing
         let lines = text.split(separator: "\n")
         #expect(lines.count { $0.contains("+ key /a") } == 101, "\(text)")
         #expect(lines.count { $0.contains("failed, not applied") } == 50)
-        #expect(lines.contains("      and 8960 more; the JSON report has all of them"))
+        #expect(lines.contains("      and 8960 more (8960 additions); the JSON report has all of them"))
         let html = HTMLReport.render(SampleRecords.run([step]))
         #expect(html.split(separator: "<li class=\"write\">").count == 102)
         // What was changed, and what was not.

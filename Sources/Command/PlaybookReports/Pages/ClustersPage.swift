@@ -22,12 +22,17 @@ extension Page {
         gap()
         let failed = record.clusters.count(where: \.hasFailed)
         let left = record.clusters.count { $0.exitCode == nil }
+        let pending = record.clusters.count { $0.exitCode == Verdict.changesPending.exitCode }
+        let open = record.clusters.count { !$0.hasFailed && $0.hasOpenSteps }
+        // The worst news is the result, and the others follow it.
+        let counts = [(failed, "FAILED"), (pending, "with pending changes"), (open, "with unknown or failing steps")]
+        let news = counts.filter { $0.0 > 0 }.map { "\($0.0) of \(rows.count) \($0.1)" }
+        var details = Array(news.dropFirst())
+        if left > 0 { details.append("\(left) not started") }
+        details.append(hasRuns ? "for details, use etcd-playbook history RUN" : "for details, select one context")
         result = Result(
-            subject: "Clusters",
-            word: failed == 0 ? "\(rows.count - left) of \(rows.count) OK" : "\(failed) of \(rows.count) FAILED",
-            details: (left == 0 ? [] : ["\(left) not started"])
-                + [hasRuns ? "for details, use etcd-playbook history RUN" : "for details, select one context"],
-            tone: failed > 0 ? .badHead : left > 0 ? .doubtfulHead : .good)
+            subject: "Clusters", word: news.first ?? "\(rows.count - left) of \(rows.count) OK", details: details,
+            tone: failed > 0 ? .badHead : left > 0 || !news.isEmpty ? .doubtfulHead : .good)
     }
 
     private static func grid(_ rows: [ClusterRow]) -> Markup {
@@ -53,7 +58,7 @@ private struct ClusterRow {
     init(_ cluster: ClustersRecord.Cluster) {
         context = cluster.context
         word = cluster.exitCode.map { "exit code \($0)" } ?? "not started"
-        tone = cluster.exitCode == nil ? .doubtful : cluster.hasFailed ? .bad : .good
+        tone = cluster.hasFailed ? .bad : cluster.exitCode == 0 && !cluster.hasOpenSteps ? .good : .doubtful
         if let report = cluster.report { add(report) }
         if let plans = cluster.plans {
             add(Page(plans))
@@ -105,6 +110,13 @@ private struct ClusterRow {
                 report.run.seconds.map(HumanValue.duration),
             ])
             .compactMap(\.self).joined(separator: "; ")
+    }
+}
+
+extension ClustersRecord.Cluster {
+    /// Whether one of its plans has a step that is unknown, denied or failing.
+    fileprivate var hasOpenSteps: Bool {
+        report?.hasOpenSteps == true || plans?.plans.contains(where: \.hasOpenSteps) == true
     }
 }
 

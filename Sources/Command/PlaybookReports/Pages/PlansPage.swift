@@ -19,10 +19,11 @@ extension Page {
         for plan in record.plans { add(.details(plan.playbook.path, [.report(plan)])) }
         gap()
         let (count, changing) = (record.plans.count, record.plans.count { $0.changed == true })
+        let isClear = record.skipped.isEmpty && record.plans.allSatisfy { $0.tone == .good }
         result = Result(
             subject: "Plans", word: failed.isEmpty ? "\(count) planned" : "\(failed.count) of \(count) FAILED",
             details: ["\(changing) would or may change the cluster"]
                 + (record.skipped.isEmpty ? [] : ["\(record.skipped.count) skipped"]),
-            tone: !failed.isEmpty ? .badHead : record.skipped.isEmpty ? .good : .doubtfulHead)
+            tone: !failed.isEmpty ? .badHead : isClear ? .good : .doubtfulHead)
     }
 }

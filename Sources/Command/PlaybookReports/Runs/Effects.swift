@@ -120,25 +120,6 @@ extension EffectRecord {
     }
 }
 
-/// The effects of a step that are listed for people; an import can have a million.
-struct ShownEffects {
-    /// The first effects of each outcome, in their order.
-    let shown: [EffectRecord]
-    /// The line below the list; nil if all effects are shown.
-    let rest: String?
-
-    init(_ effects: [EffectRecord]) {
-        var seen: [EffectRecord.Outcome: Int] = [:]
-        shown = effects.filter { effect in
-            seen[effect.outcome, default: 0] += 1
-            return seen[effect.outcome, default: 0] <= Self.mostOfAnOutcome
-        }
-        rest = HumanValue.rest(effects.count - shown.count)
-    }
-
-    private static let mostOfAnOutcome = 50
-}
-
 /// The number of effects of each kind.
 enum EffectCount {
     /// "3 members unavailable in turn, 1 change"; nil for none.

@@ -10,6 +10,12 @@ extension RunRecord {
     /// The result in one line.
     var summary: String { kind == .plan ? PlanSummary.of(self) : RunSummary.of(self) }
 
+    /// The colour of the result. A plan is green only if all its steps are known, and none of them fails.
+    var tone: ReportStyle.Tone { verdict == .done && hasOpenSteps ? .doubtfulHead : verdict.tone }
+
+    /// Whether it is a plan with a step whose effects are unknown, or that is denied or fails.
+    var hasOpenSteps: Bool { kind == .plan && steps.contains { $0.status == .undetermined || $0.hasFailed } }
+
     /// Whether it is a plan that knows nothing of the cluster.
     var isOffline: Bool { cluster == nil && against == nil && !isRebuild }
 
@@ -31,6 +37,16 @@ extension RunRecord {
         case nil: "No cluster was contacted."
         default: "The cluster was not reached."
         }
+    }
+}
+
+extension RunIdentity {
+    /// "ann in CI, as runner on build-7, at commit 71b3a6f…"; nil if it is unknown who started the run.
+    var starter: String? {
+        guard let user = user ?? actor else { return nil }
+        let account = user + (host.map { " on \($0)" } ?? "")
+        let who = actor.map { "\($0) in CI, as \(account)" } ?? account
+        return who + (commit.map { ", at commit \($0)" } ?? "")
     }
 }
 
@@ -304,8 +320,8 @@ enum Ending {
 extension Verdict {
     var tone: ReportStyle.Tone {
         switch self {
-        case .done, .changesPending: .good
-        case .stopped, .interrupted, .terminated, .unknown: .doubtfulHead
+        case .done: .good
+        case .changesPending, .stopped, .interrupted, .terminated, .unknown: .doubtfulHead
         default: .badHead
         }
     }

@@ -21,12 +21,13 @@ extension HTMLReport {
     }
 
     private func rows(of shown: ShownStep, in list: ListedChanges) -> [Markup] {
-        let effects = ShownEffects(list.effects(of: shown.step))
+        let all = list.effects(of: shown.step)
+        let effects = ShownEffects(all)
         let link: Markup = "<a href=\"#\(anchor(shown.index))\">step \(shown.step.number)</a>"
-        let rest = effects.rest.map { words -> Markup in
+        let rest = effects.restInJSON.map { words -> Markup in
             "<li><span class=\"sign\"></span><div class=\"faint\">\(words)</div>\(link)</li>\n"
         }
-        return effects.shown.map { row($0, link) } + [rest].compactMap { $0 }
+        return effects.indices.map { row(all[$0], link) } + [rest].compactMap { $0 }
     }
 
     private func row(_ effect: EffectRecord, _ link: Markup) -> Markup {
@@ -34,7 +35,7 @@ extension HTMLReport {
         let values: Markup = text.values.map { "<span class=\"values\">\($0)</span>" } ?? ""
         let remark: Markup = text.remark.map { " <em>\($0.0)</em>" } ?? ""
         let warning: Markup = effect.isIrreversible ? " <em>irreversible</em>" : ""
-        let lines = (effect.details ?? []).map { line -> Markup in
+        let lines = (effect.details() ?? []).map { line -> Markup in
             "<span class=\"\(line.hasPrefix("+") ? "good" : line.hasPrefix("-") ? "bad" : "faint")\">\(VisibleText.of(line))</span>\n"
         }
         let diff: Markup = lines.isEmpty ? "" : "<pre>\(Markup.joined(lines))</pre>"
@@ -76,7 +77,20 @@ extension HTMLReport {
 
     // MARK: Steps
 
-    var steps: Markup { section("Steps", "steps", .joined(tree.steps.map(card))) }
+    var steps: Markup { section("Steps", "steps", .joined(StepRow.all(of: tree.steps).map(cards))) }
+
+    private func cards(_ row: StepRow) -> Markup {
+        switch row {
+        case .step(let shown): return card(shown)
+        case .folded(let folded):
+            return """
+                <details class="step"><summary><b>\(folded.title)</b> <span class="result">\(folded.result)</span>\
+                </summary>
+                \(Markup.joined(folded.steps.map(card)))</details>
+
+                """
+        }
+    }
 
     private func card(_ shown: ShownStep) -> Markup {
         let body = details(shown)

@@ -49,9 +49,10 @@ package struct HTMLReport {
 
     private var head: Markup {
         let cluster = record.cluster.map { "cluster \($0.words)" } ?? record.absentCluster
+        let tone = isPlanOnly && record.tone == .good ? "planned" : record.tone.markup
         return HTMLPage.header(
             "\(record.subject)\(origin) · \(record.run.started.minute) UTC · \(cluster)", record.name,
-            .init(tone: isPlanOnly ? "planned" : record.verdict.tone.markup, word: word, summary: record.summary))
+            .init(tone: tone, word: word, summary: record.summary))
     }
 
     /// Who started it, and on which host, if known.
@@ -97,6 +98,7 @@ package struct HTMLReport {
         let facts: [(String, String?)] = [
             ("Run", record.run.id), ("Playbook", record.playbook.path),
             ("Started", record.run.started.description), ("Ended", record.run.ended?.description),
+            ("Actor in CI", record.run.actor), ("Commit", record.run.commit),
             ("Verdict", "\(record.verdict.rawValue), exit code \(record.exitCode)"),
             ("SHA-256 of the playbook", record.playbook.digest),
         ]

@@ -3,12 +3,17 @@ package import PlaybookRecord
 /// A record as GitHub-flavoured Markdown, for a pull request, a ticket or a job's summary.
 package struct MarkdownReport {
     let record: RunRecord
+    /// Whether every step and every effect is listed.
+    let isVerbose: Bool
     var text = ""
 
-    private init(_ record: RunRecord) { self.record = record }
+    private init(_ record: RunRecord, isVerbose: Bool = false) {
+        self.record = record
+        self.isVerbose = isVerbose
+    }
 
-    package static func render(_ record: RunRecord) -> String {
-        var report = MarkdownReport(record)
+    package static func render(_ record: RunRecord, isVerbose: Bool = false) -> String {
+        var report = MarkdownReport(record, isVerbose: isVerbose)
         report.addHead()
         report.addSteps()
         report.addMembers()
@@ -27,7 +32,7 @@ package struct MarkdownReport {
     }
 
     private mutating func addHead() {
-        add("## \(record.verdict.tone.mark) \(record.subject) of \(MarkdownText.of(record.name))")
+        add("## \(record.tone.mark) \(record.subject) of \(MarkdownText.of(record.name))")
         add("**\(MarkdownText.of(record.summary))**")
         if let error = record.error {
             let help = error.help.map { "<br>**Help:** \(MarkdownText.of($0))" } ?? ""
@@ -48,6 +53,8 @@ package struct MarkdownReport {
         }
         facts.append((record.kind == .plan ? "Planned" : "Started", "\(record.run.started.minute) UTC"))
         facts.append(("Run", MarkdownText.code(record.run.id)))
+        if let actor = record.run.actor { facts.append(("Actor", MarkdownText.code(actor))) }
+        if let commit = record.run.commit { facts.append(("Commit", MarkdownText.code(commit))) }
         if let quorum = QuorumText(record), quorum.matters {
             facts.append((quorum.title, MarkdownText.of(quorum.detail)))
         }
@@ -70,18 +77,26 @@ extension MarkdownReport {
     mutating func addSteps() {
         guard !record.steps.isEmpty else { return }
         var table = MarkdownTable(titles: ["", "step", "action", "result", "time"], numbers: [4])
-        for shown in StepTree(record).steps.prefix(Self.mostRows) {
-            let reason = shown.error.map { ": \($0.message)" } ?? ""
-            table.rows.append([
-                Self.mark(shown.step),
-                String(repeating: "&emsp;", count: shown.depth)
-                    + "\(shown.step.number). \(MarkdownText.of(shown.title))",
-                MarkdownText.code(shown.step.action), MarkdownText.of(shown.result + reason), shown.time ?? "",
-            ])
-        }
+        let rows = StepRow.all(of: StepTree(record).steps, folds: !isVerbose)
+        // If the table is cut, the steps that fail or make irreversible changes stay in it.
+        let byUrgency = rows.indices.filter { rows[$0].isUrgent } + rows.indices.filter { !rows[$0].isUrgent }
+        table.rows = byUrgency.prefix(mostRows).sorted().map { Self.cells(rows[$0]) }
         add("### Steps")
         add(table.text)
-        addRest(record.steps.count - Self.mostRows, "step")
+        addRest(byUrgency.dropFirst(mostRows).reduce(0) { $0 + rows[$1].count }, "step")
+    }
+
+    private static func cells(_ row: StepRow) -> [String] {
+        switch row {
+        case .folded(let folded): return ["", folded.title, "", folded.result, ""]
+        case .step(let shown):
+            let indent = String(repeating: "&emsp;", count: shown.depth)
+            let reason = shown.error.map { ": \($0.message)" } ?? ""
+            return [
+                mark(shown.step), indent + "\(shown.step.number). \(MarkdownText.of(shown.title))",
+                MarkdownText.code(shown.step.action), MarkdownText.of(shown.result + reason), shown.time ?? "",
+            ]
+        }
     }
 
     mutating func addMembers() {
@@ -132,15 +147,16 @@ extension MarkdownReport {
         guard !changes.isEmpty else { return }
         add("### \(listed.title)")
         var list = ""
-        for (step, effect) in changes.prefix(Self.mostRows) {
+        let shown = ShownEffects(changes.map(\.1), most: mostRows)
+        for (step, effect) in shown.indices.map({ changes[$0] }) {
             let words = EffectText(effect: effect, style: .plain)
             let remark = words.remark.map { " – \(MarkdownText.of($0.0))" } ?? ""
             list += "- `\(words.sign)` \(MarkdownText.of(words.words))\(remark) (step \(step.number))\n"
-            guard let lines = effect.details?.map(VisibleText.of) else { continue }
+            guard let lines = effect.details(isVerbose: isVerbose)?.map(VisibleText.of) else { continue }
             list += MarkdownText.block(lines, language: "diff").map { "  \($0)\n" }.joined()
         }
         add(list)
-        addRest(changes.count - Self.mostRows, "effect")
+        add(shown.restInJSON ?? "")
     }
 
     mutating func addNotes() {
@@ -151,30 +167,30 @@ extension MarkdownReport {
         }
         guard !notes.isEmpty else { return }
         add("### Notes")
-        add(notes.prefix(Self.mostRows).joined())
-        addRest(notes.count - Self.mostRows, "note")
+        add(notes.prefix(mostRows).joined())
+        addRest(notes.count - mostRows, "note")
     }
 
     mutating func addGuards() {
         let guards = record.steps.flatMap { step in CheckedGuard.all(of: step).map { (step: step.number, check: $0) } }
         guard !guards.isEmpty else { return }
         var table = MarkdownTable(titles: ["", "guard", "step", "what was seen"])
-        for (step, check) in guards.prefix(Self.mostRows) {
+        for (step, check) in guards.prefix(mostRows) {
             table.rows.append([
                 check.tone.mark, MarkdownText.of(check.verdict.name), "\(step)", MarkdownText.of(check.verdict.detail),
             ])
         }
         add("<details><summary>\(CheckedGuard.summary(guards.map(\.check)))</summary>")
         add(table.text)
-        addRest(guards.count - Self.mostRows, "guard")
+        addRest(guards.count - mostRows, "guard")
         add("</details>")
     }
 
     mutating func addFindings() {
         guard !record.diagnostics.isEmpty else { return }
         add("### Findings in the playbook")
-        add(record.diagnostics.prefix(Self.mostRows).map { MarkdownFindings.line(ShownFinding($0)) }.joined())
-        addRest(record.diagnostics.count - Self.mostRows, "finding")
+        add(record.diagnostics.prefix(mostRows).map { MarkdownFindings.line(ShownFinding($0)) }.joined())
+        addRest(record.diagnostics.count - mostRows, "finding")
     }
 
     private mutating func addRest(_ count: Int, _ what: String) { add(HumanValue.rest(count, what) ?? "") }
@@ -191,5 +207,16 @@ extension MarkdownReport {
     }
 
     // GitHub limits a job's summary to one mebibyte, and more rows would not be useful.
-    private static let mostRows = 200
+    private var mostRows: Int { isVerbose ? .max : 200 }
+}
+
+extension StepRow {
+    /// Whether its step fails, or has an irreversible effect.
+    fileprivate var isUrgent: Bool {
+        guard case .step(let shown) = self else { return false }
+        return shown.hasFailed || shown.step.effects.contains { $0.kind == .destructive }
+    }
+
+    /// The number of its steps.
+    fileprivate var count: Int { if case .folded(let folded) = self { folded.steps.count } else { 1 } }
 }

@@ -20,6 +20,9 @@ package struct TextReport {
         if style.isBrief, report.addWithoutFrame() { return report.page.text }
         report.addHead()
         if plan == nil { report.addCluster() }
+        if !style.isBrief, record.kind == .run, let starter = record.run.starter {
+            report.page.prose(VisibleText.line(starter), head: "Started by ")
+        }
         if !style.isBrief || record.rehearsal != nil { report.page.line() }
         report.addRehearsal()
         report.addWarnings()
@@ -88,7 +91,7 @@ package struct TextReport {
             page.text.contains($0) ? $0 : nil
         }
         page.result(
-            downtime.map { record.summary.replacing("; " + $0, with: "") } ?? record.summary, record.verdict.tone)
+            downtime.map { record.summary.replacing("; " + $0, with: "") } ?? record.summary, record.tone)
         addPromotion()
     }
 }
@@ -97,7 +100,12 @@ extension TextReport {
     /// A line for each step, and its details below it.
     mutating func addSteps() {
         var lastOpen: Int?
-        for shown in StepTree(record).steps where !isAbandoned(shown) {
+        for row in StepRow.all(of: StepTree(record).steps.filter { !isAbandoned($0) }, folds: style.isBrief) {
+            guard case .step(let shown) = row else {
+                if case .folded(let folded) = row { add(folded) }
+                lastOpen = nil
+                continue
+            }
             let open = openResult(shown)
             // The iterations of a loop that only the run can judge share one line.
             let isBare = open != nil && shown.step.effects.isEmpty && shown.notes.isEmpty
@@ -108,6 +116,12 @@ extension TextReport {
             }
             addDetails(shown, isOpen: open != nil)
         }
+    }
+
+    private mutating func add(_ folded: FoldedSteps) {
+        let margin = 6 + 2 * (folded.steps.map(\.depth).min() ?? 0)
+        let words = "\(folded.title): \(folded.result); see --verbose"
+        page.line(style.paint("." + TextPage.spaces(margin - 1) + words, .faint))
     }
 
     private mutating func addDetails(_ shown: ShownStep, isOpen: Bool) {
@@ -191,19 +205,24 @@ extension TextReport {
     private mutating func addEffects(of step: StepRecord, withRemarks: Bool = true) {
         // The table of the step has the measured sizes of the members that were defragmented.
         let hasTable = step.outputs.contains { $0.name == "members" && !$0.value.records.isEmpty }
-        let effects = ShownEffects(step.effects.filter { !(hasTable && $0.kind == .blocking && $0.outcome == .done) })
-        for (effect, words) in lines(of: effects.shown, in: step)
+        let all = step.effects.filter { !(hasTable && $0.kind == .blocking && $0.outcome == .done) }
+        let effects = ShownEffects(all, most: style.isVerbose ? .max : ShownEffects.mostOfStep)
+        for (effect, words) in lines(of: effects.indices.map { all[$0] }, in: step)
         where !(style.isBrief && withRemarks && effect.outcome == .notReached) {
             let text = EffectText(effect: effect, style: style)
             page.prose(words, head: text.sign + " ", tone: text.tone, indent: indent)
-            for line in effect.details ?? [] {
+            for line in effect.details(isVerbose: style.isVerbose) ?? [] {
                 let tone: ReportStyle.Tone = line.hasPrefix("+") ? .good : line.hasPrefix("-") ? .bad : .faint
                 page.line(TextPage.spaces(indent + 4) + style.paint(VisibleText.of(line), tone))
             }
             guard withRemarks, let (remark, tone) = text.remark else { continue }
             page.prose(remark, head: style.isASCII ? "-- " : "└ ", tone: tone, indent: indent + 2)
         }
-        if let rest = effects.rest { page.line(TextPage.spaces(indent) + style.paint(rest, .faint)) }
+        // A report file has no verbose form.
+        guard let rest = style.isBrief ? effects.rest.map({ $0 + "; see --verbose" }) : effects.restInJSON else {
+            return
+        }
+        page.line(TextPage.spaces(indent) + style.paint(rest, .faint))
     }
 
     private mutating func addError(_ shown: ShownStep) {
