@@ -14,14 +14,16 @@ struct HistoryCommand: Subcommand {
             Examples:
               etcd-playbook history
               etcd-playbook history last
+              etcd-playbook history --since 7d --changed
               etcd-playbook history --since 12h --failed --context 'prod-*'
               etcd-playbook history 20261121T030405Z-8f3a --report html=run.html
               etcd-playbook history --limit 5 --format json
               etcd-playbook history --prune --keep 50 --older-than 30d
 
-            Each run deletes the oldest journals of finished runs if there are more than 500. A run that was \
-            interrupted keeps its journal, so that it can be resumed. --prune deletes it if the same playbook has \
-            finished on the same cluster since then, and the outcome of each change is known.
+            Each run deletes the oldest journals of finished runs if there are more than 500, first those of \
+            successful runs that changed nothing. A run that was interrupted keeps its journal, so that it can be \
+            resumed. --prune deletes it if the same playbook has finished on the same cluster since then, and the \
+            outcome of each change is known.
 
             Exit codes: 0 shown, 64 the id matches several runs, 66 the directory or the journal cannot be read, 73 a \
             report cannot be written, 78 there is no directory to look in.
@@ -40,6 +42,9 @@ struct HistoryCommand: Subcommand {
 
     @Flag(help: "Only runs that did not succeed.")
     var failed = false
+
+    @Flag(help: "Only runs that changed the cluster.")
+    var changed = false
 
     @Option(help: ArgumentHelp("Only runs on these contexts; patterns such as 'prod-*' work, too.", valueName: "names"))
     var context: String?
@@ -67,11 +72,11 @@ struct HistoryCommand: Subcommand {
     func validate() throws {
         if shown.id == nil, !shown.reports.isEmpty { throw ValidationError("--report needs the ID of a run, or last") }
         if shown.id != nil, prune { throw ValidationError("--prune applies to all runs; remove the run ID") }
-        if shown.id != nil || prune, since != nil || failed || context != nil {
+        if shown.id != nil || prune, since != nil || failed || changed || context != nil {
             throw ValidationError(
                 """
-                --since, --failed and --context only filter the list of runs; do not combine them with a run ID or \
-                --prune
+                --since, --failed, --changed and --context only filter the list of runs; do not combine them with a \
+                run ID or --prune
                 """)
         }
         if last ?? 1 < 1 { throw ValidationError("--last must be 1 or greater") }
@@ -93,6 +98,7 @@ struct HistoryCommand: Subcommand {
         let fits = context.map(ContextChoice.list)?.contains { pattern in
             run.context.map { ContextChoice.isName($0, matching: pattern) } == true
         }
+        if changed, run.changes == 0 { return false }
         return fits != false && (!failed || run.hasFailed) && since.map { run.started >= $0 } != false
     }
 
@@ -198,21 +204,3 @@ private func harmed(_ line: Int) -> String {
 }
 
 private let oldFigures = "a prometheus report describes the latest run, so it cannot be written for an earlier run"
-
-extension JournalSummary {
-    /// The summary of a run from its journal.
-    init?(_ run: String, in folder: StateFolder) throws(SessionFailure) {
-        let path = folder.path(of: run)
-        guard let history = RunHistory(try folder.read(run).records) else { return nil }
-        let unfinished = JournalFile.isInUse(path) ? JournalSummary.running : JournalSummary.cutOff
-        self.init(
-            run: run, playbook: history.header.playbook.name, path: history.header.playbook.path,
-            cluster: history.header.cluster?.id, started: history.header.run.started, ended: history.end?.ended,
-            state: history.end?.verdict.rawValue ?? unfinished,
-            changes: history.steps.count { $0.changed && $0.action != StepRecord.groupAction },
-            resumed: history.resumptions.count)
-        // A cluster that was not reached has no record.
-        context = history.header.cluster.map(\.context) ?? history.header.origin.connection.context
-        error = history.end?.error ?? (hasFailed ? history.steps.last { $0.status == .failed }?.error : nil)
-    }
-}
