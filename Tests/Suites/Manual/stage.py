@@ -4,6 +4,7 @@ import base64
 import contextlib
 import json
 import os
+import pwd
 import re
 import shutil
 import signal
@@ -202,6 +203,9 @@ class Stage(contextlib.ExitStack):
         pairs = [(real, shown) for shown, real in self.addresses.items()] + [(str(self.root), "")]
         text = text.replace(f"{self.home}/_var", "_var").replace(str(self.home), "~")
         text = text.replace(f"Z-{socket.gethostname()}", "Z-backup-host")
+        # The column `by` of `history`.
+        user = pwd.getpwuid(os.geteuid()).pw_name
+        text = re.sub(rf"(?m)^(\d{{8}}T\d{{6}}Z-\w+ .*  ){re.escape(user)}(?=  )", rf"\g<1>{'ops':{len(user)}}", text)
         for real, shown in sorted(pairs, key=lambda pair: -len(pair[0])):
             padding = " " * max(0, len(real) - len(shown))
             text = re.sub(rf"{re.escape(real)}(?!\d)(\S*(?: \S+)*?)(?=  )", rf"{real}\1{padding}", text)
