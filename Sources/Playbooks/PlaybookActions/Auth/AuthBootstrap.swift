@@ -98,7 +98,8 @@ struct AuthBootstrap: Action, SetsPasswords {
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> AuthSeen {
         // First, because a plan of a user who may not read users needs no passwords.
-        var seen = try await AuthSeen.read(cluster, permissionsOf: prune ? nil : roles.map(\.name))
+        var seen = try await AuthSeen.read(
+            cluster, users: prune ? nil : await concernedUsers(cluster), permissionsOf: prune ? nil : roles.map(\.name))
         try await seen.tryLogins(passwords(cluster), cluster)
         if seen.isOn || enable { try await seen.addKubernetes(cluster) }
         try await seen.addCertificateUsers(losing: AuthDifference(declared: self, seen: seen).changes, cluster)
@@ -155,6 +156,13 @@ struct AuthBootstrap: Action, SetsPasswords {
     }
 
     func newPassword(of user: String) -> SecretReference? { users.first { $0.name == user }?.password }
+
+    /// The declared users, and those that ``LockoutGuard`` asks about. A loop that read all users in each iteration
+    /// would grow with the square of their number.
+    private func concernedUsers(_ cluster: ClusterReader) async -> [String] {
+        let own = [await cluster.ownUser(), cluster.ownCertificateName].compactMap(\.self)
+        return Set(users.map(\.name) + own + [rootName]).sorted()
+    }
 
     private var rootPassword: SecretReference? { newPassword(of: rootName) }
 
