@@ -46,5 +46,5 @@ extension Catalog {
     ]
 
     /// All actions, in the order of the manual.
-    package static let all = Catalog(jobs.flatMap(\.actions))
+    package static let all = Catalog(jobs.flatMap(\.actions), playbooks: Starter.shipped.map(\.text))
 }

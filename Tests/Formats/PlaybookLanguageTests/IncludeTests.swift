@@ -69,7 +69,7 @@ struct IncludeTests {
             ("- include: none.yaml", [.include]), ("- include: ring.yaml", [.include]),
             ("- include: self.yaml", [.include]), ("- include: a.yaml\n  when: x", [.unknownKey]),
             ("- include: ${{ run.id }}", [.expressionNotAllowed]), ("- include: [a.yaml]", [.wrongKind]),
-            ("- include: list.yaml", [.wrongKind]), ("- include: named.yaml", [.unknownKey]),
+            ("- include: list.yaml", [.wrongKind]), ("- include: inputs.yaml", [.unknownKey]),
             ("- include: many.yaml\n- include: many.yaml", [.limit]), ("- include: deep.yaml", [.tooManySteps]),
         ] as [(String, [DiagnosticCode])])
     func refused(steps: String, codes: [DiagnosticCode]) {
@@ -79,7 +79,7 @@ struct IncludeTests {
             [
                 "a.yaml": file("- action: check-health"), "self.yaml": file("- include: self.yaml"),
                 "ring.yaml": file("- include: back.yaml"), "back.yaml": file("- include: ring.yaml"),
-                "list.yaml": "- action: check-health", "named.yaml": "name: x\n" + file("- action: check-health"),
+                "list.yaml": "- action: check-health", "inputs.yaml": "inputs: {}\n" + file("- action: check-health"),
                 "many.yaml": file("- {action: check-health, with: {ignore-alarms: \(values)}}"),
                 "deep.yaml": file((1...1001).map { _ in "- {action: check-health}" }.joined(separator: "\n")),
             ])
@@ -87,18 +87,25 @@ struct IncludeTests {
         #expect(checked.playbook == nil)
     }
 
-    @Test("No more than 32 files are read")
+    @Test("Many files can be included, but not nested without end")
     func manyFiles() {
-        let step = file("- action: check-health")
-        let names = (1...33).map { "\($0).yaml" }
+        let names = (1...200).map { "\($0).yaml" }
         let checked = check(
             names.map { "- include: \($0)" }.joined(separator: "\n"),
-            Dictionary(uniqueKeysWithValues: names.map { ($0, step) }))
-        #expect(checked.findings.map(\.code) == [.include])
-        #expect(checked.included.count == 32)
-        let again = check(names.map { _ in "- include: a.yaml" }.joined(separator: "\n"), ["a.yaml": step])
-        #expect(again.findings.map(\.code) == [.include])
-        #expect(again.included.count == 1)
+            Dictionary(uniqueKeysWithValues: names.map { ($0, file("- action: check-health")) }))
+        #expect(checked.playbook?.steps.count == 200)
+        let chain = zip(names, names.dropFirst()).map { ($0, file("- include: \($1)")) }
+        let nested = check("- include: 1.yaml", Dictionary(uniqueKeysWithValues: chain))
+        #expect(nested.findings.map(\.code) == [.include])
+        #expect(nested.included.count == 32)
+    }
+
+    @Test("Files that multiply each other are refused")
+    func multiplying() {
+        let files = (1...20).map { ("\($0).yaml", file(String(repeating: "- include: \($0 + 1).yaml\n", count: 50))) }
+        let last = ("21.yaml", file("- action: check-health"))
+        let checked = check("- include: 1.yaml", Dictionary(uniqueKeysWithValues: files + [last]))
+        #expect(checked.findings.contains { $0.code == .limit })
     }
 
     @Test("No more than 4 MiB are read, however many files hold them")

@@ -51,6 +51,17 @@ struct SchemaValidatorTests {
         #expect(zip(texts, found).filter { !$0.1.isEmpty }.map { "\($1): \($0)" } == [])
     }
 
+    @Test("The playbooks of the example repository are accepted, and a misspelt type of a field is not")
+    func composed() async throws {
+        let folder = ShippedPlaybookTests.folder.appending(path: "../examples/team")
+        let texts = try ["playbooks/deploy", "playbooks/nightly", "lib/tenant-check"].map {
+            try String(contentsOf: folder.appending(path: "\($0).yaml"), encoding: .utf8)
+        }
+        let misspelt = texts[0].replacing("name: string", with: "name: strng")
+        let found = try await verdicts(try (texts + [misspelt]).map(document))
+        #expect(found.map(\.isEmpty) == [true, true, true, false], "\(found)")
+    }
+
     @Test("The right example of every finding is accepted")
     func right() async throws {
         let codes = DiagnosticCode.all
@@ -82,7 +93,7 @@ struct SchemaValidatorTests {
         .lookalikeExpression,
         .duplicateStepID, .unknownStep, .noSteps, .unsafeRetry, .tooDeep, .endlessWait, .include, .unknownInput,
         .missingInput,
-        .badInputValue,
+        .badInputValue, .unusedSection, .badSecretWord,
         .tooManyIterations, .largeRequest,
         .badInputDefault, .unusedInput, .mixedEndpoints, .literalSecretAllowed, .conflictingSettings, .insecureSetting,
     ]

@@ -11,9 +11,11 @@ extension GivenInputs {
     static func webhooks(of playbook: Playbook, _ scope: Scope, _ sources: [String]) -> [String] {
         func words(_ text: String) -> [Substring] { text.split { !$0.isLetter && !$0.isNumber && $0 != "_" } }
         let senders = playbook.allSteps.filter { $0.action == "notify" }
-        let inURLs = ([playbook.notify] + senders.map(\.arguments)).compactMap { $0?["url"]?.scalar?.text }
+        func texts(_ node: Node) -> [String] { node.scalar.map { [$0.text] } ?? node.items?.flatMap(texts) ?? [] }
+        let sent = senders.compactMap { step in step.arguments["url"].map(step.withPassedValues) }
+        let inURLs = ([playbook.notify?["url"]].compactMap(\.self) + sent).flatMap(texts)
         let inLoops = playbook.allSteps.filter { $0.withInner.contains { $0.action == "notify" } }
-            .compactMap { $0.loop?.node.scalar?.text }
+            .compactMap { step in step.loop.map { step.withPassedValues($0.node) } }.flatMap(texts)
         let named = Set((inURLs + (inURLs.flatMap(words).contains("item") ? inLoops : [])).flatMap(words))
         let urls = playbook.inputs.filter { named.contains($0.name[...]) }.flatMap { input -> [String] in
             guard case .value(let value) = scope.lookUp(["inputs", input.name]) else { return [] }

@@ -2,14 +2,22 @@
 package enum BuiltInPlaybook {
     package static func path(of name: String) -> String { scheme + name }
 
-    fileprivate static let scheme = "built-in:"
+    /// Whether the path of an include names one, and not a file.
+    static func isNamed(by path: String) -> Bool {
+        path.hasPrefix(scheme) && !path.contains(where: { $0 == "." || $0 == "/" })
+    }
+
+    /// The playbook with this path among these texts.
+    static func text(at path: String, among shipped: [String]) -> [UInt8]? {
+        guard path.hasPrefix(scheme) else { return nil }
+        let line = "name: \(path.dropFirst(scheme.count))"
+        return shipped.first { $0.split(separator: "\n").contains(line[...]) }.map { Array($0.utf8) }
+    }
+
+    private static let scheme = "built-in:"
 }
 
 extension SessionRequest {
     /// The built-in playbook that the path names; nil if it names a file.
-    package var builtIn: [UInt8]? {
-        guard path.hasPrefix(BuiltInPlaybook.scheme) else { return nil }
-        let line = "name: \(path.dropFirst(BuiltInPlaybook.scheme.count))"
-        return shipped.first { $0.split(separator: "\n").contains(line[...]) }.map { Array($0.utf8) }
-    }
+    package var builtIn: [UInt8]? { BuiltInPlaybook.text(at: path, among: shipped) }
 }

@@ -21,14 +21,25 @@ extension CheckedPlaybook {
         if texts.contains(where: { $0.contains(".value") && $0.contains(/["']|inputs\.|item/) }) {
             revealed.append(.partOfValue())
         }
-        let arguments = playbook.allSteps.map(\.arguments) + [playbook.notify].compactMap(\.self)
-        return (revealed + arguments.flatMap(playbook.texts(inArguments:))).contains(where: shown.hides)
+        let own = WrittenTexts(playbook: playbook, calls: [])
+        revealed += playbook.notify.map(own.texts(inArguments:)) ?? []
+        for step in playbook.allSteps {
+            revealed += WrittenTexts(playbook: playbook, calls: step.calls).texts(inArguments: step.arguments)
+            guard let call = step.group?.call, let notify = call.notify else { continue }
+            revealed += WrittenTexts(playbook: playbook, calls: step.calls + [call]).texts(inArguments: notify)
+        }
+        return revealed.contains(where: shown.hides)
     }
 }
 
-extension Playbook {
+/// Finds the texts of a playbook that end up in a value or a webhook.
+private struct WrittenTexts {
+    let playbook: Playbook
+    /// The calls around the arguments, which say what their inputs are.
+    let calls: [PlaybookCall]
+
     /// What the playbook itself says of the webhooks and the values in these arguments.
-    fileprivate func texts(inArguments node: Node) -> [ShownValues.Text] {
+    func texts(inArguments node: Node) -> [ShownValues.Text] {
         guard let entries = node.entries else { return node.items?.flatMap(texts(inArguments:)) ?? [] }
         return entries.flatMap { entry -> [ShownValues.Text] in
             switch entry.key {
@@ -63,19 +74,38 @@ extension Playbook {
         switch name.1 {
         case "steps", "run", "cluster", "member": return []
         case "inputs":
+            if let passed = calls.last?.arguments[String(name.2.prefix { $0 != "[" })] {
+                return WrittenTexts(playbook: playbook, calls: Array(calls.dropLast())).texts(of: passed)
+            }
+            let inputs = calls.last?.inputs ?? playbook.inputs
             guard let input = inputs.first(where: { $0.name == name.2 }) else { return [] }
             if case .string(let text)? = input.byDefault, input.choices.isEmpty {
                 return text.isEmpty ? [] : [.indirect]
             }
             return input.choices.isEmpty && input.byDefault == nil ? [] : [.partOfValue()]
         default:
-            let isWritten = allSteps.compactMap(\.loop?.node).flatMap { $0.items ?? [$0] }.contains { item in
-                // The item of an outer loop is judged with that loop.
-                item.scalar?.text.contains(/^\$\{\{\s*(?!inputs\.)[\w.\[\]]+\s*\}\}$/) != true
-                    && (item.scalar == nil || !texts(of: item).isEmpty)
-            }
-            return isWritten ? [.partOfValue()] : []
+            return playbook.allSteps.contains(where: hasWrittenItems) ? [.partOfValue()] : []
         }
+    }
+
+    private func hasWrittenItems(_ step: PlaybookStep) -> Bool {
+        let written = WrittenTexts(playbook: playbook, calls: step.calls)
+        let loops = [step.loop?.node].compactMap(\.self) + step.arguments.loopsOfEntries
+        return loops.flatMap { $0.items ?? [$0] }.contains { item in
+            // The item of an outer loop is judged with that loop.
+            guard item.scalar?.text.contains(/^\$\{\{\s*(?!inputs\.)[\w.\[\]]+\s*\}\}$/) != true else { return false }
+            // What a caller passes can be an item again.
+            let isPassed = step.calls.last?.arguments.entries?.contains { item.mentions(input: $0.key) } == true
+            return item.scalar == nil || isPassed || !written.texts(of: item).isEmpty
+        }
+    }
+}
+
+extension Node {
+    /// The values of `for-each` in the entries of its lists.
+    fileprivate var loopsOfEntries: [Node] {
+        let own = items?.compactMap { RepeatedEntry($0)?.items } ?? []
+        return own + (items ?? entries?.map(\.value) ?? []).flatMap(\.loopsOfEntries)
     }
 }
 

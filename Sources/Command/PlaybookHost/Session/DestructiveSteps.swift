@@ -29,19 +29,34 @@ struct DestructiveSteps {
             guard let action = catalog.action(named: step.action),
                 action.has(.canDestroy) || action.has(.canDropAccessRules)
             else { return }
-            let written = conditions + [step.arguments.line()]
-            let used = Set(written.joined(separator: " ").matches(of: /inputs\.(\w+)/).map { String($0.1) })
+            let written = conditions + [step.passedArguments.line()]
+            let used = Self.inputs(in: written)
             let defaults = inputs.filter { used.contains($0.key) }.compactMap { input in
                 input.value["default"].map { "the default of \(input.key) is \($0.line())" }
             }
             func text(hiding hidden: String?) -> String {
-                (["\(step.action) \(step.arguments.line(hiding: hidden))"] + conditions + defaults)
-                    .joined(separator: ", ")
+                let own = ["\(step.action) \(step.arguments.line(hiding: hidden))"] + conditions
+                return (own + Self.passedValues(for: own, by: step.calls) + defaults).joined(separator: ", ")
             }
             steps.append(
                 Step(number: step.number, title: step.title, meaning: text(hiding: nil), shown: text(hiding: "value")))
         }
         for step in playbook.steps { add(step, below: []) }
+    }
+
+    private static func inputs(in texts: [String]) -> Set<String> {
+        Set(texts.joined(separator: " ").matches(of: /inputs\.(\w+)/).map { String($0.1) })
+    }
+
+    /// What the callers pass for the inputs in these texts, in words, the innermost call first.
+    private static func passedValues(for texts: [String], by calls: [PlaybookCall]) -> [String] {
+        guard let call = calls.last else { return [] }
+        let used = inputs(in: texts)
+        let passed = call.inputs.filter { used.contains($0.name) }.map { input in
+            let value = call.arguments[input.name]?.line() ?? input.byDefault?.written.line ?? "no value"
+            return "called with \(input.name): \(value)"
+        }
+        return passed + passedValues(for: passed, by: Array(calls.dropLast()))
     }
 
     /// The steps that a run has not finished, and that the new version does not have in the same form; in words.

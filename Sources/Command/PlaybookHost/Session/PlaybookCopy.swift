@@ -80,11 +80,15 @@ package struct PlaybookCopy: Sendable, Codable {
         }
     }
 
+    /// Whether it calls a built-in playbook, which a later release may have changed.
+    var callsBuiltIn: Bool { included.contains { BuiltInPlaybook.isNamed(by: $0.name) } }
+
     /// The files that are missing or have another content now.
     ///
     /// - Parameter path: the playbook's own.
     func changedFiles(_ path: String) -> [String] {
         zip([path] + included.map(\.name), digests).filter { name, digest in
+            guard name == path || !BuiltInPlaybook.isNamed(by: name) else { return false }
             guard let now = try? YAMLFile.read(name) else { return true }
             return PlaybookFiles.digest(
                 name == path ? now : Array(YAMLDocument.parse(now, name: name).source.text.utf8)) != digest

@@ -31,13 +31,18 @@ package enum PlaybookFiles {
     private static func suggestion(for path: String, _ shipped: [String]) -> String? {
         if let file = similar(to: path) { return "did you mean \(file)?" }
         guard path.lastIndex(of: "/") == nil else { return nil }
+        return NearMiss.of(path, among: names(of: shipped)).map { "did you mean the built-in playbook \($0)?" }
+    }
+
+    /// The names of the playbooks with these texts.
+    fileprivate static func names(of shipped: [String]) -> [String] {
         var names: [String] = []
         for text in shipped {
             for line in text.split(separator: "\n") where line.hasPrefix("name: ") {
                 names.append(String(line.dropFirst("name: ".count)))
             }
         }
-        return NearMiss.of(path, among: names).map { "did you mean the built-in playbook \($0)?" }
+        return names
     }
 
     /// A YAML file in the same folder whose name differs in its ending, or by a typing error.
@@ -73,22 +78,37 @@ package enum PlaybookFiles {
     }
 }
 
-/// Reads the files that a playbook includes, which must be in or below its own folder.
+/// Reads what a playbook includes: built-in playbooks, and files below its own folder or the working directory.
 package enum IncludedFiles {
     /// The reader for a playbook at this path; nil for standard input, which has no folder.
-    package static func reader(for path: String) -> IncludedFile.Reader? {
-        guard path != "-", let root = canonical(folder(of: path)) else { return nil }
-        return { path, from in read(path, from: from, root: root) }
+    ///
+    /// - Parameter shipped: the texts of the built-in playbooks.
+    package static func reader(for path: String, shipped: [String] = []) -> IncludedFile.Reader? {
+        guard path != "-", let own = canonical(folder(of: path)) else { return nil }
+        // Services start in the root of the file system, which says nothing about where their playbooks are.
+        let roots = [own] + [canonical(".")].compactMap(\.self).filter { $0 != "/" }
+        return { path, from in
+            BuiltInPlaybook.isNamed(by: path) ? builtIn(path, shipped) : read(path, from: from, roots: roots)
+        }
     }
 
-    private static func read(_ path: String, from: String, root: String) -> Result<IncludedFile, UnreadableContent> {
+    private static func builtIn(_ path: String, _ shipped: [String]) -> Result<IncludedFile, UnreadableContent> {
+        guard let bytes = BuiltInPlaybook.text(at: path, among: shipped) else {
+            let paths = PlaybookFiles.names(of: shipped).map(BuiltInPlaybook.path(of:))
+            let help = NearMiss.of(path, among: paths).map { "did you mean \($0)?" } ?? "etcd-playbook init lists them"
+            return .failure(UnreadableContent("there is no such built-in playbook; \(help)"))
+        }
+        return .success(IncludedFile(name: path, identity: path, bytes: bytes))
+    }
+
+    private static func read(_ path: String, from: String, roots: [String]) -> Result<IncludedFile, UnreadableContent> {
         guard !path.isEmpty, !path.hasPrefix("/"), !path.utf8.contains(0) else {
             return .failure(UnreadableContent("its path must be relative to the file that includes it"))
         }
         let name = name(of: path, from: from)
         guard let identity = canonical(name) else { return .failure(UnreadableContent("no such file")) }
-        guard identity.hasPrefix(root == "/" ? root : root + "/") else {
-            return .failure(UnreadableContent("it is outside the playbook's directory"))
+        guard roots.contains(where: { identity.hasPrefix($0 == "/" ? $0 : $0 + "/") }) else {
+            return .failure(UnreadableContent("it is outside the playbook's directory and the working directory"))
         }
         do throws(UnreadableFile) {
             return .success(IncludedFile(name: name, identity: identity, bytes: try YAMLFile.read(identity)))
@@ -96,7 +116,9 @@ package enum IncludedFiles {
     }
 
     /// The name of an included file: its path from where the playbook's own path begins.
-    static func name(of path: String, from includer: String) -> String { joined(folder(of: includer), path) }
+    static func name(of path: String, from includer: String) -> String {
+        BuiltInPlaybook.isNamed(by: path) ? path : joined(folder(of: includer), path)
+    }
 
     private static func folder(of path: String) -> String {
         guard let slash = path.lastIndex(of: "/") else { return "." }

@@ -68,7 +68,8 @@ package struct Session: Sendable {
         }
         // A saved plan is refused if the operator has edited its playbook since, but not if that is gone.
         if let copy = request.saved.flatMap({ PlaybookCopy($0.files) }),
-            case let changed = copy.changedFiles(request.path), !changed.isEmpty || request.builtIn != nil,
+            case let changed = copy.changedFiles(request.path),
+            !changed.isEmpty || request.builtIn != nil || copy.callsBuiltIn,
             !changed.contains(where: isRegularFile)
                 || PlaybookCopy.isOfPackage(request.path, request.shipped)
         {
@@ -143,7 +144,13 @@ private struct SessionOpening {
             if !request.isOffline || request.showsValues { await secrets.acquaint(playbook.secrets) }
             let inputs = try await InputBinding(request, catalog, environment).bind(playbook, checked)
             if playbook.omitsCluster(in: inputs.scope) { playbook.cluster = nil }
+            let expansion = expand(playbook, in: inputs.scope)
+            if !request.isOffline || request.showsValues { await secrets.acquaint(expansion.secrets) }
             notice = try RunNotice(playbook, inputs.scope, checked.source, secrets)
+            if case let errors = expansion.errors(in: checked), !errors.isEmpty {
+                throw SessionFailure(
+                    .invalid, "the inputs do not match the playbook", findings: errors, sources: checked.sources)
+            }
             let client = try await client(playbook, inputs.scope, checked.source, secrets)
             if client?.client.statefulSet == nil, !request.isOffline, request.rehearsal == nil {
                 try expectWayToHosts(playbook)
@@ -155,12 +162,9 @@ private struct SessionOpening {
                 started: request.history?.header.run.started ?? started, log: log)
             setting.history = request.history
             setting.isOnlyPlanned = request.isOnlyPlanned
-            if playbook.cluster == nil, !request.flags.hasPlace { setting.context = request.context?.name }
-            if let recorded = request.recorded {
-                (setting.recorded, setting.context) = (recorded, request.context?.name ?? recorded.state.context)
-            }
-            setting.context =
-                setting.context ?? (playbook.mentions(run: "context") ? request.saved?.plan.cluster?.context : nil)
+            setting.recorded = request.recorded
+            setting.context = context(of: playbook)
+            setting.composedSecrets = expansion.secrets
             setting.shownValues = request.showsValues ? .all : ShownValues(writtenIn: playbook, checked.scope.version)
             setting.clusters =
                 request.rehearsal == nil
@@ -217,6 +221,24 @@ private struct SessionOpening {
             failure.notice = notice ?? (try? RunNotice(playbook, checked.scope, checked.source, secrets))
             throw failure
         }
+    }
+
+    /// The context that the operator chose for the cluster; nil if there is none.
+    private func context(of playbook: Playbook) -> String? {
+        var context = playbook.cluster == nil && !request.flags.hasPlace ? request.context?.name : nil
+        if let recorded = request.recorded { context = request.context?.name ?? recorded.state.context }
+        return context ?? (playbook.mentions(run: "context") ? request.saved?.plan.cluster?.context : nil)
+    }
+
+    /// Finds the secrets that depend on the inputs and the context, before any program starts that could inherit one.
+    private func expand(_ playbook: Playbook, in inputs: Scope) -> Expansion {
+        var scope = inputs
+        let seesCluster = !request.isOffline || request.recorded != nil
+        if let context = RunSetting.contextOfRun(context(of: playbook), request.history, seesCluster: seesCluster) {
+            scope.set("run.context", .string(context))
+        }
+        let leftOut = StepSelection.leftOut(of: playbook, only: request.only, skip: request.skip)
+        return Expansion(of: playbook, in: scope, actions: catalog.declarations, leftOut: Set(leftOut.keys))
     }
 
     /// When the run starts. If only `run.stamp` keeps its files apart from those of other runs, it waits for a second
@@ -302,7 +324,7 @@ private struct SessionOpening {
         else { return [] }
         let checker = PlaybookChecker(
             actions: catalog.declarations, allowsLiteralSecrets: true,
-            readInclude: IncludedFiles.reader(for: request.path))
+            readInclude: IncludedFiles.reader(for: request.path, shipped: catalog.playbooks))
         let new = checker.check(now, name: PlaybookFiles.name(of: request.path)).playbook
         return DestructiveSteps(playbook, bytes, catalog)
             .edits(in: new.map { DestructiveSteps($0, now, catalog) }, after: history)
@@ -317,7 +339,8 @@ private struct SessionOpening {
     private func check(_ bytes: [UInt8]) -> CheckedPlaybook {
         let checker = PlaybookChecker(
             actions: catalog.declarations, allowsLiteralSecrets: request.allowsLiteralSecrets,
-            readInclude: request.original?.includeReader ?? IncludedFiles.reader(for: request.path))
+            readInclude: request.original?.includeReader
+                ?? IncludedFiles.reader(for: request.path, shipped: catalog.playbooks))
         return checker.check(bytes, name: PlaybookFiles.name(of: request.path))
     }
 
@@ -325,6 +348,11 @@ private struct SessionOpening {
     private func leftOut(of playbook: Playbook) throws(SessionFailure) -> [Int: String] {
         let names = StepSelection.names(in: playbook)
         for name in request.only + request.skip where !names.contains(name) {
+            guard !playbook.allSteps.contains(where: { $0.id == name && !$0.calls.isEmpty }) else {
+                throw SessionFailure(
+                    .usage, "\"\(name)\" is a step of a called playbook, whose ids are private",
+                    help: "give the include an id or a tag, and select that")
+            }
             let isInside = playbook.allSteps.contains { $0.id == name || $0.tags.contains(name) }
             guard !isInside else {
                 throw SessionFailure(

@@ -17,6 +17,8 @@ package struct ActionDeclaration: Sendable {
     package var mayWaitForever: @Sendable (Node) -> Bool
     /// Checks a `with:` node without evaluating anything.
     package var inspect: @Sendable (Node, Scope) -> Inspection
+    /// Reads a `with:` node for what the reader notes on the way.
+    let read: @Sendable (Node, ArgumentReader) -> Void
     /// The outputs of a loop with the argument `batch`; nil if the action has no such loops.
     package var batchOutputs: (any OutputSet.Type)?
     // A playbook uses few of the actions, so the declarations of each are read when they are needed.
@@ -37,6 +39,7 @@ package struct ActionDeclaration: Sendable {
         self.isIdempotent = isIdempotent
         self.mayWaitForever = mayWaitForever
         inspect = { Arguments.inspect($0, in: $1) }
+        read = { _ = Arguments.read($0, by: $1) }
         fields = { Arguments.fields }
         rules = { Arguments.allConstraints }
         results = { Outputs.outputs }

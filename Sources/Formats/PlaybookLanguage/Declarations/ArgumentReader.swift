@@ -18,6 +18,8 @@ package final class ArgumentReader {
     package private(set) var mentions: Set<Mention> = []
     /// Counts the reasons why a value is incomplete: errors, and expressions without a value.
     private(set) var mark = 0
+    /// How many entries of lists `for-each` has made so far.
+    var repeatedEntries = 0
 
     package init(scope: Scope, pass: Pass) {
         self.scope = scope
@@ -43,8 +45,18 @@ package final class ArgumentReader {
     /// Adds the names in an expression.
     func note(_ expression: Expression) { mentions.formUnion(expression.mentions) }
 
-    /// Adds a referenced secret.
-    func note(_ secret: SecretReference) { mentions.insert(.secret(secret)) }
+    /// Adds what else the arguments refer to, such as a secret.
+    func note(_ mention: Mention) { mentions.insert(mention) }
+
+    /// Reads one field of a record, and names it in the findings.
+    func naming<Result>(field: String, _ read: () -> Result) -> Result {
+        let before = findings.count
+        let result = read()
+        for index in findings.indices.dropFirst(before) {
+            findings[index].message = "the field \"\(field)\": \(findings[index].message)"
+        }
+        return result
+    }
 
     /// Adds the findings and names of another reader.
     func take(_ other: ArgumentReader) {
@@ -139,6 +151,7 @@ package final class ArgumentReader {
 extension ArgumentReader {
     /// Reports shell syntax in a path, but not in the values of its expressions.
     func checkPath(_ node: Node, mayBeObject: Bool = false) {
+        for item in node.items ?? [] { checkPath(item, mayBeObject: mayBeObject) }
         guard let scalar = node.scalar else { return }
         let texts = Template.texts(of: scalar)
         let problem = texts.lazy.compactMap { ShellSyntax.problem(in: $0, at: .playbook) }.first

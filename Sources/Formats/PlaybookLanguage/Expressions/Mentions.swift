@@ -8,6 +8,8 @@ package enum Mention: Sendable, Hashable {
     case field(String)
     case function(String)
     case secret(SecretReference)
+    /// A reference to a secret that contains an expression, with the result if that is known.
+    case composedSecret(SecretReference?)
 
     /// What costs a call to every member: quotas, and when members were started.
     static let quota: Set<Mention> = [.field("db_quota"), .field("db_quota_usage"), .field("running_since")]
@@ -20,7 +22,7 @@ package enum Mention: Sendable, Hashable {
         switch self {
         case .path(let path): path == "cluster" || path.hasPrefix("cluster.")
         case .function(let name): name == ExpressionFunction.member
-        case .field, .secret: false
+        case .field, .secret, .composedSecret: false
         }
     }
 
@@ -37,6 +39,24 @@ package enum Mention: Sendable, Hashable {
     var secret: SecretReference? {
         guard case .secret(let reference) = self else { return nil }
         return reference
+    }
+
+    /// Whether it names an input.
+    var isOfInputs: Bool {
+        guard case .path(let path) = self else { return false }
+        return path == "inputs" || path.hasPrefix("inputs.")
+    }
+
+    /// Whether it names this input, or all of them.
+    func isOf(input name: String) -> Bool { self == .path("inputs") || self == .path("inputs.\(name)") }
+
+    /// Whether the value follows from the inputs, the context and the playbook's own text.
+    func isKnownBeforePlan(in scope: Scope) -> Bool {
+        guard case .path(let path) = self else { return !isOfCluster }
+        if isOfItem { return scope.variables["item"]?.isFromRun != true }
+        guard isOfInputs else { return path == "run.context" }
+        let inputs = scope.roots["inputs"]?.fields ?? [:]
+        return !inputs.contains { $0.value.isFromRun && isOf(input: $0.key) }
     }
 
     /// Whether the value depends on the current item of a loop.
@@ -91,7 +111,11 @@ extension Node {
         let files = entries?.filter { $0.key == "file" }.map { entry in
             entry.value.scalar.flatMap { Template.isTemplate($0) ? nil : $0.text }
         }
-        return (files ?? []) + (entries?.flatMap(\.value.namedFiles) ?? []) + (items?.flatMap(\.namedFiles) ?? [])
+        let inner = entries?.flatMap { entry in
+            // No step writes a password, whatever name an expression gives to its file.
+            entry.value.namedFiles.filter { $0 != nil || entry.key != "password" }
+        }
+        return (files ?? []) + (inner ?? []) + (items?.flatMap(\.namedFiles) ?? [])
     }
 
     /// Whether an expression in `${{ }}` uses the cluster.
@@ -107,6 +131,14 @@ extension Node {
 
     /// Whether an expression in `${{ }}` uses the item of a loop.
     var mentionsItem: Bool { holds { $0.mentions(\.isOfItem) } }
+
+    /// Whether an expression in `${{ }}` uses this input.
+    package func mentions(input name: String) -> Bool { holds { $0.mentions { $0.isOf(input: name) } } }
+
+    /// Whether its expressions use nothing from the cluster or from a step.
+    func isKnownBeforePlan(in scope: Scope) -> Bool {
+        !holds { node in node.mentions { !$0.isKnownBeforePlan(in: scope) } }
+    }
 
     fileprivate func mentions(path: String) -> Bool { holds { $0.mentions { $0 == .path(path) } } }
 
@@ -160,8 +192,10 @@ extension Playbook {
 }
 
 extension Playbook {
-    /// Whether the arguments of a step use this field of `run`.
+    /// Whether the arguments or the login of a step use this field of `run`.
     package func mentions(run field: String) -> Bool {
-        allSteps.contains { $0.arguments.mentions(path: "run.\(field)") }
+        allSteps.contains { step in
+            [step.arguments, step.login].contains { $0?.mentions(path: "run.\(field)") == true }
+        }
     }
 }

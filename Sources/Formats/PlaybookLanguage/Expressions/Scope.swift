@@ -1,3 +1,5 @@
+import YAMLSyntax
+
 /// The names that an expression can use, with their types, and their values if known.
 package struct Scope: Sendable {
     /// The roots, by name: `inputs`, `run`, `steps`, `cluster`, `member`.
@@ -46,6 +48,24 @@ package struct Scope: Sendable {
     package mutating func declareVariable(_ name: String, _ type: ValueType) {
         variables[name] = FieldType(type)
         values[name] = nil
+    }
+
+    /// Adds `item` for the value of a `for-each` over a list.
+    mutating func declareItem(of forEach: Node) {
+        var item = FieldType(LoopItems.itemType(forEach, in: self) ?? .anything)
+        item.isFromRun = !forEach.isKnownBeforePlan(in: self)
+        variables["item"] = item
+        values["item"] = nil
+    }
+
+    /// The scope of a called playbook: its own names, and the values of `cluster` and `run`.
+    func calling(_ names: Scope) -> Scope {
+        var scope = self
+        scope.roots = names.roots
+        scope.variables = [:]
+        scope.values = values.filter { $0.key == "cluster" || $0.key.hasPrefix("run.") }
+        scope.emptyInputs = [:]
+        return scope
     }
 
     /// Restores a name and its value from another scope.

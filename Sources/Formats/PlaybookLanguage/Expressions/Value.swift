@@ -69,6 +69,8 @@ package struct FieldType: Sendable, Hashable {
     package var mayBeMissing: String?
     /// The possible strings; nil for any.
     package var choices: [String]?
+    /// Whether an item, or an input of a called playbook, gets its value from the cluster or from a step.
+    var isFromRun = false
 
     package init(_ type: ValueType, mayBeMissing: String? = nil, choices: [String]? = nil) {
         self.type = type

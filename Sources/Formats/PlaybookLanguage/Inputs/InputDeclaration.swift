@@ -28,14 +28,14 @@ package struct InputDeclaration: Sendable, Hashable {
 /// The keys of an input.
 struct InputFields: ArgumentSet {
     @Argument("The type of the input.") var type: InputTypeWord
-    @Argument("The type of the elements of a list.") var of: InputTypeWord?
+    @Argument("The type of the elements of a list, or the fields of its records.") var of: ElementType?
     @Argument("The value if none is set.") var `default`: AnyNode?
     @Argument("The allowed values.") var `enum`: [AnyNode]?
     @Argument("Whether a value must be set; true if there is no default.") var required: Literal<Bool>?
     @Argument("A description of the input.") var description: Literal<String>?
 
     func validate() -> [FieldProblem] {
-        if type == .list, of == nil || of == .list {
+        if type == .list, of == nil || of == .word(.list) {
             return [
                 FieldProblem(
                     of == nil ? "type" : "of", with: ["type", "of"], "a list needs the type of its elements",
@@ -43,15 +43,33 @@ struct InputFields: ArgumentSet {
             ]
         }
         if type != .list, of != nil { return [FieldProblem("of", with: ["type"], "only a list has \"of\"")] }
+        if case .fields? = of, `enum` != nil {
+            return [
+                FieldProblem("enum", with: ["of"], "a list of records has no \"enum\"", help: "move it to a field")
+            ]
+        }
         guard required?.value == true, `default` != nil else { return [] }
         return [
             FieldProblem(
                 "required", with: ["default"], "a required input cannot have a default", help: "remove one of the two")
         ]
     }
+}
 
-    var inputType: InputType? {
-        type == .list ? of.flatMap(\.kind).map(InputType.list) : type.kind.map(InputType.single)
+/// `of:` of an input.
+enum ElementType: ArgumentValue, Equatable {
+    case word(InputTypeWord)
+    /// The mapping that declares the fields of a record.
+    case fields(Node)
+
+    static var shape: ArgumentShape { InputTypeWord.shape }
+    static var placeholder: ElementType { .word(.string) }
+    static var absent: ElementType? { nil }
+    var printed: Value { .string("") }
+
+    static func read(_ node: Node, by reader: ArgumentReader) -> ElementType? {
+        guard node.entries?.isEmpty == false else { return InputTypeWord.read(node, by: reader).map(Self.word) }
+        return .fields(node)
     }
 }
 
@@ -77,9 +95,10 @@ struct InputDeclarationReader {
     private func declaration(_ entry: Node.Entry) -> InputDeclaration? {
         let isNamed = SnakeName.isValid(entry.key)
         if !isNamed { reader.report(.badInputName(entry)) }
-        guard let fields = InputFields.read(entry.value, by: reader), let type = fields.inputType else { return nil }
-        let byDefault = fields.default.map { type.read($0.node, by: reader) }
-        let choices = fields.enum?.map { type.element.read($0.node, by: reader) } ?? []
+        guard let fields = InputFields.read(entry.value, by: reader), let type = inputType(fields) else { return nil }
+        let values = InputValueReader(reader: reader)
+        let byDefault = fields.default.map { values.read($0.node, as: type) }
+        let choices = fields.enum?.map { values.read($0.node, as: type.element) } ?? []
         let allowed = choices.compactMap { $0 }
         if let node = fields.default?.node, let chosen = byDefault ?? nil, !type.allows(chosen, among: allowed) {
             reader.report(
@@ -92,13 +111,32 @@ struct InputDeclarationReader {
             name: entry.key, type: type, help: fields.description?.value, byDefault: byDefault ?? nil,
             choices: allowed, isRequired: fields.required?.value ?? (byDefault == nil), range: entry.keyRange)
     }
+
+    private func inputType(_ fields: InputFields) -> InputType? {
+        switch fields.of {
+        case nil: return fields.type.kind.map(InputType.single)
+        case .word(let word)?: return word.kind.map(InputType.list)
+        case .fields(let node)?:
+            let entries = node.entries ?? []
+            let declared = entries.compactMap { declaration(Self.inFull($0)) }
+            return declared.count == entries.count ? .records(declared) : nil
+        }
+    }
+
+    /// A field of a record is declared like an input, or by its type alone.
+    private static func inFull(_ field: Node.Entry) -> Node.Entry {
+        guard field.value.scalar != nil else { return field }
+        var full = field
+        full.value.content = .mapping([Node.Entry(key: "type", keyRange: field.keyRange, value: field.value)])
+        return full
+    }
 }
 
 extension InputType {
     /// The values in `enum`; for a list, those of its elements.
     var element: InputType {
         switch self {
-        case .single: self
+        case .single, .records: self
         case .list(let kind): .single(kind)
         }
     }

@@ -81,10 +81,7 @@ package struct InputResolver: Sendable {
         }
         resolution.values[declaration.name] = nil
         resolution.refused.insert(declaration.name)
-        guard let value = declaration.type.read(entry.value, by: reader) else { return }
-        guard declaration.type.allows(value, among: declaration.choices) else {
-            return reader.report(.notAllowed(declaration, at: entry.value.range.firstLine))
-        }
+        guard let value = InputValueReader(reader: reader).read(entry.value, for: declaration) else { return }
         resolution.values[declaration.name] = value
         resolution.given.insert(declaration.name)
     }
@@ -158,7 +155,7 @@ extension Diagnostic {
             help: "set it with --set \(declaration.name)=…, in a file with --inputs, or with \(declaration.variable)")
     }
 
-    fileprivate static func notAllowed(_ declaration: InputDeclaration, at range: SourceRange) -> Diagnostic {
+    static func notAllowed(_ declaration: InputDeclaration, at range: SourceRange) -> Diagnostic {
         Diagnostic(
             .badInputValue, at: range, "this value of the input \"\(declaration.name)\" is not allowed",
             choices: .init("allowed", declaration.choices.compactMap(\.text)))

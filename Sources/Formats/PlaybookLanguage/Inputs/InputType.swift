@@ -4,6 +4,8 @@ import YAMLSyntax
 package enum InputType: Sendable, Hashable {
     case single(Kind)
     case list(Kind)
+    /// A list of records with these fields.
+    case records([InputDeclaration])
 
     package enum Kind: String, Sendable, CaseIterable {
         case string, integer, number, boolean, duration, size, percent, path, url
@@ -11,45 +13,48 @@ package enum InputType: Sendable, Hashable {
 
     package var valueType: ValueType {
         switch self {
-        case .single(let kind): kind.valueType
-        case .list(let kind): .list(kind.valueType)
+        case .single(let kind): return kind.valueType
+        case .list(let kind): return .list(kind.valueType)
+        case .records(let fields):
+            let types = Dictionary(fields.map { ($0.name, $0.fieldType) }) { first, _ in first }
+            return .list(.record(RecordType(types)))
         }
-    }
-
-    /// Reads a value from a playbook or a file of inputs.
-    func read(_ node: Node, by reader: ArgumentReader) -> Value? {
-        guard case .list(let kind) = self else { return kind.read(node, by: reader) }
-        guard let items = node.items else {
-            reader.reportKind(node, wanted: "a list")
-            return nil
-        }
-        let values = items.map { kind.read($0, by: reader) }
-        let read = values.compactMap { $0 }
-        return read.count == values.count ? .list(read) : nil
     }
 
     /// Reads a value from the command line or the environment. A list is `[a, b]`, or `a,b`.
     package func parse(_ text: String) throws(ScalarProblem) -> Value {
-        guard case .list(let kind) = self else { return try kind.parse(text) }
+        if case .single(let kind) = self { return try kind.parse(text) }
         guard !text.isEmpty else { return .list([]) }
+        guard case .list(let kind) = self else { return try parseRecords(text) }
         var values: [Value] = []
         for item in try Self.items(of: text) { values.append(try kind.parse(item)) }
         return .list(values)
     }
 
-    private var kind: Kind {
-        switch self {
-        case .single(let kind), .list(let kind): kind
+    private func parseRecords(_ text: String) throws(ScalarProblem) -> Value {
+        let document = Self.document(text)
+        guard document.problems.isEmpty, let root = document.root, root.items != nil else {
+            throw ScalarProblem(
+                .wrongType, "this is not a list of records",
+                help: "write [{name: a}, {name: b}], or put the list in a file for --inputs")
         }
+        let reader = ArgumentReader(scope: Scope(), pass: .check)
+        if let value = InputValueReader(reader: reader).read(root, as: self) { return value }
+        let finding = reader.findings.first
+        throw ScalarProblem(.wrongType, finding?.message ?? "the list is not valid", help: finding?.help)
+    }
+
+    private static func document(_ text: String) -> YAMLDocument {
+        var options = YAMLOptions.strict
+        options.seesTypography = false
+        return YAMLDocument.parse(text, name: "", options: options)
     }
 
     private static func items(of text: String) throws(ScalarProblem) -> [String] {
         guard text.hasPrefix("[") else {
             return text.split(separator: ",", omittingEmptySubsequences: false).map(String.init)
         }
-        var options = YAMLOptions.strict
-        options.seesTypography = false
-        let document = YAMLDocument.parse(text, name: "", options: options)
+        let document = document(text)
         let scalars = document.root?.items?.map { $0.scalar?.text } ?? [nil]
         let items = scalars.compactMap { $0 }
         guard document.problems.isEmpty, items.count == scalars.count else {
@@ -64,6 +69,7 @@ extension InputType: CustomStringConvertible {
         switch self {
         case .single(let kind): kind.rawValue
         case .list(let kind): "list of \(kind.rawValue)"
+        case .records: "list of records"
         }
     }
 }
@@ -81,7 +87,8 @@ extension InputType.Kind {
         }
     }
 
-    fileprivate func read(_ node: Node, by reader: ArgumentReader) -> Value? {
+    /// Reads a value that has no expression.
+    func read(_ node: Node, by reader: ArgumentReader) -> Value? {
         switch self {
         case .string: Literal<String>.read(node, by: reader)?.printed
         case .path: Literal<PathText>.read(node, by: reader)?.printed
@@ -95,7 +102,7 @@ extension InputType.Kind {
         }
     }
 
-    fileprivate func parse(_ text: String) throws(ScalarProblem) -> Value {
+    func parse(_ text: String) throws(ScalarProblem) -> Value {
         let scalar = Scalar(text, style: .plain, start: .start)
         return switch self {
         case .string: .string(text)

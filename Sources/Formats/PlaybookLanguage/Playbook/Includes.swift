@@ -1,11 +1,11 @@
 import YAMLSyntax
 
-/// Replaces every `include:` by the steps of its file before the playbook is checked. The positions of those steps
-/// refer to their own files.
+/// Reads every `include:` before the playbook is checked. The steps of a file replace their include, and a called
+/// playbook replaces its path. The positions in both refer to their own files.
 struct IncludeResolver {
-    /// The maximum number of included files. Nested includes count, and repeated ones count each time.
-    static let mostFiles = 32
-    /// The maximum total size of these files in bytes.
+    /// The maximum nesting depth of included files.
+    static let deepest = 32
+    /// The maximum total size of the included files in bytes. Repeated ones count each time.
     static let mostBytes = 4 << 20
 
     private(set) var findings: [Diagnostic] = []
@@ -14,7 +14,8 @@ struct IncludeResolver {
     /// The version of the playbook; nil if it has no valid one.
     private var version: LanguageVersion?
     private var size = 0
-    private var count = 0
+    /// How many of the open files are called playbooks.
+    private var calls = 0
     private var bytes = 0
     /// The numbers of the files that have been read, by identity; a problem in one of them is reported once.
     private var numbers: [String: Int] = [:]
@@ -26,7 +27,7 @@ struct IncludeResolver {
     /// A playbook with the included steps.
     mutating func resolve(_ root: Node, of name: String) -> Node {
         size = root.size
-        version = root["version"].flatMap { LanguageVersion.read($0, by: ArgumentReader(scope: Scope(), pass: .check)) }
+        version = Self.version(of: root)
         return replacing(["steps"], in: root) { resolver, list in resolver.expand(list, in: name) }
     }
 
@@ -65,16 +66,12 @@ struct IncludeResolver {
     // MARK: One file
 
     private mutating func steps(of include: Node, _ item: Node, in name: String) -> [Node] {
-        let reader = ArgumentReader(scope: Scope(), pass: .check)
-        let fields = IncludeFields.read(item, by: reader)
-        findings += reader.findings
-        guard let path = fields?.include.value else { return [item.faulty] }
+        guard let path = checked({ Literal<String>.read(include, by: $0) })?.value else { return [item.faulty] }
         guard let read else { return refuse(include, "only a playbook that is a file can include others") }
-        count += 1
-        guard count <= Self.mostFiles else {
-            return refuse(include, "a playbook can include at most \(Self.mostFiles) files")
+        guard open.count < Self.deepest else {
+            return refuse(include, "included files can be nested at most \(Self.deepest) deep")
         }
-        guard bytes <= Self.mostBytes else { return [include.faulty] }
+        guard bytes <= Self.mostBytes, size <= YAMLLimits().nodes else { return [include.faulty] }
         switch read(path, name) {
         case .failure(let error): return refuse(include, "cannot include \"\(path)\": \(error.reason)")
         case .success(let file):
@@ -82,48 +79,81 @@ struct IncludeResolver {
                 let ring = (open[index...].map(\.name) + [file.name]).joined(separator: ", which includes ")
                 return refuse(include, "\(ring): files must not include each other")
             }
-            return steps(of: file, include)
+            guard let root = root(of: file, include) else { return [include.faulty] }
+            guard root["name"] != nil else { return steps(of: root, file, item, include) }
+            let entry = replacing(["rescue", "always"], in: item) { $0.expand($1, in: name) }
+            return call(root, file, entry, include)
         }
     }
 
-    private mutating func steps(of file: IncludedFile, _ include: Node) -> [Node] {
+    /// The content of a file; nil after a finding.
+    private mutating func root(of file: IncludedFile, _ include: Node) -> Node? {
         bytes += file.bytes.count
         guard bytes <= Self.mostBytes else {
-            return refuse(
+            refuse(
                 include, "with \"\(file.name)\" the included files have more than \(Self.mostBytes >> 20) MiB together",
                 .limit, help: "split the playbook, or move large values to files with {file: PATH}")
+            return nil
         }
         let document = YAMLDocument.parse(file.bytes, name: file.name)
         let number = numbers[file.identity] ?? sources.count + 1
         if numbers.updateValue(number, forKey: file.identity) == nil { sources.append(document.source) }
         findings += document.problems.map { Diagnostic($0).inFile(number) }
-        guard let root = document.root?.inFile(number) else { return [include.faulty] }
+        guard let root = document.root?.inFile(number) else { return nil }
         size += root.size
         guard size <= YAMLLimits().nodes else {
-            return refuse(
-                include, "with \"\(file.name)\" the playbook has more than \(YAMLLimits().nodes) values", .limit)
+            refuse(include, "with \"\(file.name)\" the playbook has more than \(YAMLLimits().nodes) values", .limit)
+            return nil
         }
-        let reader = ArgumentReader(scope: Scope(), pass: .check)
-        let fields = IncludedFields.read(root, by: reader)
-        findings += reader.findings
-        guard let list = fields?.steps.node else { return [include.faulty] }
-        if let version, let own = fields?.version, own > version {
-            return refuse(
-                include, "\"\(file.name)\" has version \(own.rawValue), and the playbook has \(version.rawValue)",
-                .version, help: "write \"version: \(own.rawValue)\" in the playbook: its rules apply to all steps")
-        }
-        open.append((file.identity, file.name))
-        defer { open.removeLast() }
-        let expanded = expand(list, in: file.name)
-        guard let items = expanded.items else {
-            let reader = ArgumentReader(scope: Scope(), pass: .check)
-            reader.reportKind(list, wanted: "a list")
-            findings += reader.findings
-            return [include.faulty]
-        }
-        return items
+        guard let version, let own = Self.version(of: root), own > version else { return root }
+        refuse(
+            include, "\"\(file.name)\" has version \(own.rawValue), and the playbook has \(version.rawValue)",
+            .version, help: "write \"version: \(own.rawValue)\" in the playbook: its rules apply to all steps")
+        return nil
     }
 
+    /// The steps of a file without a name.
+    private mutating func steps(of root: Node, _ file: IncludedFile, _ item: Node, _ include: Node) -> [Node] {
+        if let other = item.entries?.first(where: { $0.key != "include" }) {
+            findings.append(.keyOfCall(other, file.name))
+            return [include.faulty]
+        }
+        guard let list = checked({ IncludedFields.read(root, by: $0) })?.steps.node else { return [include.faulty] }
+        open.append((file.identity, file.name))
+        defer { open.removeLast() }
+        if let items = expand(list, in: file.name).items { return items }
+        checked { $0.reportKind(list, wanted: "a list") }
+        return [include.faulty]
+    }
+
+    /// The entry with the called playbook in place of its path.
+    private mutating func call(_ root: Node, _ file: IncludedFile, _ item: Node, _ include: Node) -> [Node] {
+        guard calls < PlaybookCall.deepest else {
+            return refuse(
+                include, "calls can be nested at most \(PlaybookCall.deepest) deep", .tooDeep,
+                help: "call some of the playbooks one after another")
+        }
+        open.append((file.identity, file.name))
+        calls += 1
+        let playbook = replacing(["steps"], in: root) { $0.expand($1, in: file.name) }
+        calls -= 1
+        open.removeLast()
+        return [replacing(["include"], in: item) { _, _ in playbook }]
+    }
+
+    private static func version(of root: Node) -> LanguageVersion? {
+        root["version"].flatMap { LanguageVersion.read($0, by: ArgumentReader(scope: Scope(), pass: .check)) }
+    }
+
+    /// Reads something, and keeps the findings.
+    private mutating func checked<Result>(_ read: (ArgumentReader) -> Result) -> Result {
+        let reader = ArgumentReader(scope: Scope(), pass: .check)
+        let result = read(reader)
+        findings += reader.findings
+        return result
+    }
+
+    @discardableResult
     private mutating func refuse(
         _ include: Node, _ message: String, _ code: DiagnosticCode = .include, help: String? = nil
     ) -> [Node] {
@@ -153,11 +183,6 @@ package struct IncludedFile: Sendable {
     }
 }
 
-/// The keys of an entry that includes a file.
-struct IncludeFields: ArgumentSet {
-    @Argument("A file whose steps are inserted here; its path is relative to this file.") var include: Literal<String>
-}
-
 /// The keys of an included file.
 struct IncludedFields: ArgumentSet {
     @Argument("The version of the playbook language: 2, or 1.", in: 1...2) var version: LanguageVersion
@@ -175,9 +200,19 @@ extension Node {
 
     /// The value of `include:`, if the entry includes a file.
     fileprivate var include: Node? { self["action"] == nil && self["block"] == nil ? self["include"] : nil }
+
+    /// The playbook that the resolver has put in place of the path, if the entry is a call.
+    var calledPlaybook: Node? { include.flatMap { $0.entries == nil ? nil : $0 } }
 }
 
 extension Diagnostic {
+    fileprivate static func keyOfCall(_ entry: Node.Entry, _ file: String) -> Diagnostic {
+        Diagnostic(
+            .unknownKey, at: entry.keyRange,
+            "\"\(file)\" has no name, so its steps are inserted, and the include cannot have \"\(entry.key)\"",
+            help: "to call the file as a playbook, give it a name; or put the include in a block")
+    }
+
     fileprivate func inFile(_ file: Int) -> Diagnostic {
         var copy = self
         copy.range = range.inFile(file)

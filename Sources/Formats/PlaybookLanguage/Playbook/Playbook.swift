@@ -22,6 +22,8 @@ package struct Playbook: Sendable {
 
     /// All secrets that it refers to.
     package var secrets: Set<SecretReference>
+    /// Whether a reference contains an expression. ``Expansion`` finds out what such references name.
+    var composesSecrets = false
 
     /// All steps, including those inside groups, in the order of their numbers.
     package var allSteps: [PlaybookStep] { steps.flatMap(\.withInner) }

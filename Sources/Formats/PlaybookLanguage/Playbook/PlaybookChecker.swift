@@ -52,43 +52,20 @@ package struct PlaybookChecker: Sendable {
                     help: "begin the playbook with version: 2 and name:, and put its steps below steps:"))
             return nil
         }
-        let reader = ArgumentReader(scope: Scope(), pass: .check)
-        let fields = PlaybookFields.read(root, by: reader)
-        if let fields { scope.version = fields.version }
-        let inputs = root["inputs"].map { InputDeclarationReader(reader: reader).read($0) } ?? []
-        // An input with an invalid declaration has an unknown type, and using it causes no further findings.
-        for entry in root["inputs"]?.entries ?? [] { scope.declare("inputs", entry.key, FieldType(.anything)) }
-        for input in inputs { scope.declare("inputs", input.name, input.fieldType) }
-        findings += reader.findings
-
-        var mentions: Set<Mention> = []
-        let cluster = root["cluster"]
-        if let cluster {
-            let inspection = ClusterSettings.inspect(cluster, in: Self.clusterScope(scope, for: cluster))
-            findings += inspection.findings
-            mentions.formUnion(inspection.mentions)
-        }
-        let notify = root["notify"].flatMap { $0.isEmptyValue ? nil : $0 }
-        if let notify {
-            let inspection = NotifySettings.inspect(notify, in: Self.clusterScope(scope))
-            findings += inspection.findings
-            mentions.formUnion(inspection.mentions)
-        }
-        var checker = StepsChecker(actions: actions, scope: scope, included: included)
+        let head = PlaybookHead(root, declaringIn: &scope)
+        var checker = StepsChecker(actions: actions, scope: scope, root: root, included: included)
         if let defaults = root["defaults"], !defaults.isEmptyValue { checker.takeDefaults(defaults) }
         if let steps = root["steps"] { checker.check(steps) }
         scope = checker.scope
-        findings += checker.findings
-        mentions.formUnion(checker.mentions)
-        if !findings.contains(where: \.hidesMentions) {
-            let unused = inputs.filter { !mentions.contains(.path("inputs.\($0.name)")) }
-            findings += unused.prefix(Diagnostic.soughtAtMost).map(Diagnostic.unusedInput)
-        }
-        guard let fields else { return nil }
+        findings += head.findings + checker.findings
+        findings += head.unusedInputs(besides: checker.mentions, after: findings)
+        guard let fields = head.fields else { return nil }
+        let mentions = head.mentions.union(checker.mentions)
         var playbook = Playbook(
-            name: fields.name.value, description: fields.description?.value, inputs: inputs, cluster: cluster,
-            window: fields.window, lock: fields.lock ?? LockSettings(), notify: notify, steps: checker.steps,
+            name: fields.name.value, description: fields.description?.value, inputs: head.inputs, cluster: head.cluster,
+            window: fields.window, lock: fields.lock ?? LockSettings(), notify: head.notify, steps: checker.steps,
             mentionsQuota: !mentions.isDisjoint(with: Mention.quota), secrets: Set(mentions.compactMap(\.secret)))
+        playbook.composesSecrets = mentions.contains { if case .composedSecret = $0 { true } else { false } }
         playbook.mentionsBackupAge = mentions.contains(.path(Scope.backupAge))
         playbook.mentionedResults = mentions.filter(\.isOfSteps)
         return playbook
@@ -116,21 +93,18 @@ extension Playbook {
 
 extension Node {
     /// The name in `endpoints: ${{ inputs.NAME }}`, if this is such a `cluster:`.
-    fileprivate var inputOfEndpoints: String? {
-        guard let scalar = self["endpoints"]?.scalar, Template.isTemplate(scalar),
-            let path = Template.parse(scalar).template.whole?.path, path.count == 2, path[0] == "inputs"
+    fileprivate var inputOfEndpoints: String? { self["endpoints"]?.wholeInput }
+
+    /// The name in `${{ inputs.NAME }}`, if that is the whole value.
+    var wholeInput: String? {
+        guard let scalar, Template.isTemplate(scalar), let path = Template.parse(scalar).template.whole?.path,
+            path.count == 2, path[0] == "inputs"
         else { return nil }
         return path[1]
     }
 }
 
 extension Diagnostic {
-    /// Whether a part that could not be read may use a name, which is then not reported as unused.
-    fileprivate var hidesMentions: Bool {
-        guard isError else { return false }
-        return ["EP00", "EP01", "EP03"].contains { code.id.hasPrefix($0) } || code == .unknownAction || code == .include
-    }
-
     /// The only finding about a file of Ansible or Kubernetes; nil for other files.
     ///
     /// It reads lines, because such files often have several documents or templates, and then have no tree.
@@ -148,9 +122,5 @@ extension Diagnostic {
         return Diagnostic(
             .wrongKind, at: .fileStart, "this is an Ansible file",
             help: "use it with Ansible; \(start), with steps: of action: and with:")
-    }
-
-    fileprivate static func unusedInput(_ input: InputDeclaration) -> Diagnostic {
-        Diagnostic(.unusedInput, at: input.range, "the input \"\(input.name)\" is not used", help: "remove it")
     }
 }

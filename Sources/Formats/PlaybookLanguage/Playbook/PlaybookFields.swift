@@ -78,6 +78,20 @@ struct GroupFields: ArgumentSet {
     static let otherNames = CommonFields.otherNames
 }
 
+/// The keys of an include that calls a playbook.
+struct CallFields: ArgumentSet {
+    @Argument("A file of steps to insert, or a playbook to call: a path relative to this file, or built-in:NAME.")
+    var include: AnyNode
+    @Argument("The inputs of the called playbook.") var with: AnyNode?
+    @Argument("Steps that run if the called playbook fails, but not after a refusal by a guard.") var rescue: AnyNode?
+    @Argument("Steps that always run at the end of the call.") var always: AnyNode?
+    @ArgumentGroup var common: CommonFields
+    @Argument("The timeout of the call; with retry, of each attempt.") var timeout: TimeLimit?
+    @Argument("Retry the call after temporary failures.") var retry: StepRetry?
+
+    static let otherNames = CommonFields.otherNames.merging(["inputs": "with", "vars": "with"]) { own, _ in own }
+}
+
 extension GroupFields {
     /// Whether no action has this key.
     static func isOfGroupsAlone(_ key: String) -> Bool { ["block", "rescue", "always"].contains(key) }

@@ -4,7 +4,7 @@ package enum LanguageKeys {
     package static var all: [(place: String, fields: [FieldDeclaration])] {
         [
             ("a playbook", PlaybookFields.fields), ("a step", StepFields.fields), ("a group", GroupFields.fields),
-            ("an include", IncludeFields.fields),
+            ("an include", CallFields.fields),
         ].map { ($0.0, $0.1.map(shaped)) }
     }
 
@@ -18,7 +18,7 @@ package enum LanguageKeys {
         let shapes = [
             "inputs": InputFields.shape, "cluster": ClusterSettings.shape, "defaults": DefaultFields.shape,
             "notify": NotifySettings.shape, "for-each": LoopItems.shape, "confirm": String.shape,
-            "as": LoginFields.shape,
+            "as": LoginFields.shape, "include": Literal<String>.shape,
         ]
         var field = field
         field.shape = shapes[field.name] ?? field.shape

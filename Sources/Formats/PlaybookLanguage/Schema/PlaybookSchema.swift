@@ -24,10 +24,22 @@ package enum PlaybookSchema {
     }
 
     private static func inputsSchema(_ definitions: inout SchemaDefinitions) -> JSONValue {
+        let input = SchemaDefinitions.reference("InputFields")
+        let word = definitions.schema(for: InputTypeWord.shape)
+        let fields = named(.object([("anyOf", .array([word, input]))]))
+        let element = JSONValue.object([("anyOf", .array([word, fields]))])
+        let keys = definitions.object(
+            fields: InputFields.fields, constraints: InputFields.allConstraints, overriding: ["of": element])
+        definitions.define("InputFields", .object(keys))
+        return named(input)
+    }
+
+    /// A mapping whose keys are names for expressions.
+    private static func named(_ value: JSONValue) -> JSONValue {
         .object([
             ("type", .string("object")),
             ("propertyNames", .object([("pattern", .string("^[a-z][a-z0-9_]{0,63}$"))])),
-            ("additionalProperties", definitions.schema(for: InputFields.shape)),
+            ("additionalProperties", value),
         ])
     }
 
@@ -79,21 +91,23 @@ package enum PlaybookSchema {
                 ("type", .string("object")), ("if", isInclude), ("then", SchemaDefinitions.reference("include")),
                 ("else", groupOrAction),
             ]))
-        definitions.define(
-            "include", .object(definitions.object(fields: IncludeFields.fields, constraints: [])))
+        definitions.define("include", groupSchema(CallFields.fields, &definitions))
         definitions.define("action", actionSchema(declarations, &definitions))
-        definitions.define("group", groupSchema(&definitions))
+        definitions.define("group", groupSchema(GroupFields.fields, &definitions))
     }
 
-    private static func groupSchema(_ definitions: inout SchemaDefinitions) -> JSONValue {
+    /// A group, or an include, which has the keys of a group if it calls a playbook.
+    private static func groupSchema(_ fields: [FieldDeclaration], _ definitions: inout SchemaDefinitions) -> JSONValue {
         let rescue = definitions.object(
             fields: RescueFields.fields, constraints: RescueFields.allConstraints, overriding: ["steps": list()])
+        let path = definitions.schema(for: Literal<String>.shape)
         return .object(
             definitions.object(
-                fields: GroupFields.fields, constraints: GroupFields.allConstraints,
+                fields: fields, constraints: CommonFields.allConstraints,
                 overriding: commonSchemas(&definitions).merging(
                     [
-                        "block": list(), "always": list(),
+                        "block": list(), "always": list(), "include": path,
+                        "with": .object([("type", .string("object"))]),
                         "rescue": .object([("anyOf", .array([list(), .object(rescue)]))]),
                     ], uniquingKeysWith: { _, own in own })))
     }

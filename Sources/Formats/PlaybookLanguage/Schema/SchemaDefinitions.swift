@@ -76,7 +76,10 @@ struct SchemaDefinitions {
     }
 
     private mutating func list(of element: ArgumentShape, _ takesExpressions: Bool) -> JSONValue {
-        let items = schema(for: element, takesExpressions: takesExpressions)
+        let items =
+            if case .set(let set) = element { reference(to: set, adding: [RepeatedEntry.field]) } else {
+                schema(for: element, takesExpressions: takesExpressions)
+            }
         let list = JSONValue.object([("type", .string("array")), ("items", items)])
         return switch element {
         case .scalar, .text, .choice, .bytes: orExpression(list, takesExpressions)
@@ -84,12 +87,13 @@ struct SchemaDefinitions {
         }
     }
 
-    private mutating func reference(to set: SetShape) -> JSONValue {
+    /// - Parameter keys: the keys that the language adds to those of the set.
+    private mutating func reference(to set: SetShape, adding keys: [FieldDeclaration] = []) -> JSONValue {
         let name = set.name()
         if sets[name] == nil {
             // Set it first, because a set can contain itself.
             sets[name] = .null
-            sets[name] = .object(object(fields: set.fields(), constraints: set.constraints()))
+            sets[name] = .object(object(fields: set.fields() + keys, constraints: set.constraints()))
         }
         return Self.reference(name)
     }

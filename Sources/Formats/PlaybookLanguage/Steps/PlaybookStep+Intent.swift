@@ -46,12 +46,23 @@ private struct IntentWords {
 
     private func words(of node: Node) -> String? {
         if let scalar = node.scalar { return text(of: scalar) }
-        if let items = node.items {
+        if let items = node.items?.flatMap(repeated) {
             let rest = items.count > 20 ? ["and \(items.count - 20) more"] : []
-            return "[" + (items.prefix(20).compactMap(words) + rest).joined(separator: ", ") + "]"
+            let shown = items.prefix(20).compactMap {
+                IntentWords(scope: $0.scope, showsValues: showsValues).words(of: $0.node)
+            }
+            return "[" + (shown + rest).joined(separator: ", ") + "]"
         }
         let fields = fields(of: node)
         return fields.isEmpty ? nil : "{" + fields.joined(separator: ", ") + "}"
+    }
+
+    /// An entry of a list, once for each item of its `for-each`; once without an item if these are not known.
+    private func repeated(_ node: Node) -> [(node: Node, scope: Scope)] {
+        guard let entry = RepeatedEntry(node) else { return [(node, scope)] }
+        var withoutItem = scope
+        withoutItem.declareItem(of: entry.items)
+        return (LoopItems.scopes(entry.items, in: scope) ?? [withoutItem]).map { (entry.body, $0) }
     }
 
     /// With the values of its expressions if all are known, otherwise as it is written.

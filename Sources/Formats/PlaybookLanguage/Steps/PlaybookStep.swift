@@ -22,6 +22,10 @@ package struct PlaybookStep: Sendable {
     package var question: Question?
     /// The value of `as:`, from the step or a group around it; nil for the run's own user.
     package var login: Node?
+    /// The calls through which the run comes to the step, the outermost first.
+    package var calls: [PlaybookCall] = []
+    /// How many of them lie between the `as:` and the step.
+    var callsInsideLogin = 0
     /// The lease to keep alive during the step; nil for none.
     package var keptLease: KeptLease?
     /// The ids of steps that must have succeeded.
@@ -75,6 +79,8 @@ package struct StepGroup: Sendable {
     package var rescueContinues: Bool
     /// Runs whatever the results of the block and its rescue are.
     package var always: [PlaybookStep]
+    /// The call, if the block is another playbook.
+    package var call: PlaybookCall?
 
     package init(
         steps: [PlaybookStep], rescue: [PlaybookStep] = [], rescueContinues: Bool = false,

@@ -36,7 +36,15 @@ struct StepDefaults {
 
     /// The step with the defaults for its missing keys.
     func completing(_ step: Node) -> Node {
-        guard let action = step["action"]?.scalar?.text, let entries = step.entries else { return step }
+        guard let entries = step.entries else { return step }
+        guard let action = step["action"]?.scalar?.text else {
+            // A called playbook has its own defaults, but must not run as another user than the steps around it.
+            var node = step
+            if step.calledPlaybook != nil {
+                node.content = .mapping(Self.adding(keys.filter { $0.key == "as" }, to: entries))
+            }
+            return node
+        }
         var completed = Self.adding(keys, to: entries)
         if let defaults = arguments[action] {
             if let index = completed.firstIndex(where: { $0.key == "with" }) {

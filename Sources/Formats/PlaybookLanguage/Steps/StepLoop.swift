@@ -83,6 +83,17 @@ package enum LoopItems: ArgumentValue {
         return true
     }
 
+    /// The scope for each item of a list; nil if the items are not known.
+    static func scopes(_ node: Node, in outer: Scope) -> [Scope]? {
+        guard case .bound(.values(let values)) = bind(node, in: outer) else { return nil }
+        var scope = outer
+        scope.declareItem(of: node)
+        return values.map { value in
+            scope.set("item", value)
+            return scope
+        }
+    }
+
     /// The type of `item`; nil for members, and if it is unknown.
     static func itemType(_ node: Node, in scope: Scope) -> ValueType? {
         if let items = node.items { return ElementForm(items).type }

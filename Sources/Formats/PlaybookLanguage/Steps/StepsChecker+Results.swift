@@ -105,11 +105,13 @@ extension StepsChecker {
 
 /// The sections of a group, and which results they can use from each other.
 extension StepsChecker {
-    mutating func checkParts(of node: Node) -> StepGroup {
+    mutating func checkParts(of node: Node, _ number: Int) -> StepGroup {
         let start = ids.count
         let isTimed = self.isTimed
         self.isTimed = isTimed || node["timeout"] != nil
-        var group = StepGroup(steps: node["block"].map { checkList($0, named: "this block") } ?? [])
+        var group =
+            node.calledPlaybook.map { checkCall(of: $0, node, number) }
+            ?? StepGroup(steps: node["block"].map { checkList($0, named: "this block") } ?? [])
         self.isTimed = isTimed
         let inBlock = ids[start...]
         let known = inBlock.compactMap { earlier[$0] }
@@ -161,7 +163,7 @@ extension StepsChecker {
         let isOverMembers = forEach.entries != nil || forEach.scalar?.text == "members"
         let item: ValueType? = isOverMembers ? nil : LoopItems.itemType(forEach, in: scope) ?? .anything
         let open = OpenLoop(loop: StepLoop(node: forEach, item: item), outside: scope, start: ids.count)
-        if let item { scope.declareVariable("item", item) } else { scope = scope.withMember() }
+        if isOverMembers { scope = scope.withMember() } else { scope.declareItem(of: forEach) }
         return open
     }
 

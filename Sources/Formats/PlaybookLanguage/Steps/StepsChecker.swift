@@ -2,7 +2,8 @@ import YAMLSyntax
 
 /// Checks `steps:` in order, because each step can use the outputs of earlier ones.
 struct StepsChecker {
-    /// The maximum number of steps in a playbook, including groups and the steps inside them.
+    /// The maximum number of steps in a playbook, including groups and the steps inside them, but not those of
+    /// the playbooks that it calls.
     static let limit = 1000
     /// The maximum nesting depth of groups.
     static let deepest = 4
@@ -16,30 +17,40 @@ struct StepsChecker {
     var earlier: [String: KnownStep] = [:]
     var ids: [String] = []
     private var count = 0
+    /// The number of the latest step. Unlike `count`, it includes the steps of callers and of called playbooks.
+    var lastNumber = 0
     private var depth = 0
     var defaults = StepDefaults()
     // The settings that a step inherits from the groups around it.
-    private var tags: [String] = []
-    private var login: Node?
+    var tags: [String] = []
+    private(set) var login: Node?
     /// Whether a group around the step has a timeout.
     var isTimed = false
 
     /// The names of the included files; positions count them from 1.
-    private let included: [String]
+    let included: [String]
+    /// The playbook that is run.
+    let root: Node
 
-    init(actions: [String: ActionDeclaration], scope: Scope, included: [String] = []) {
+    init(actions: [String: ActionDeclaration], scope: Scope, root: Node, included: [String]) {
+        self.root = root
         self.included = included
         self.actions = actions
         self.scope = scope
     }
 
     mutating func check(_ node: Node) {
+        checkSteps(node)
+        let iterations = steps.reduce(0) { $0 + $1.iterations }
+        if iterations > StepLoop.mostSteps { findings.append(.tooManyIterations(node.range, count: iterations)) }
+    }
+
+    /// Checks the steps of one playbook, but not the limits of the whole run.
+    mutating func checkSteps(_ node: Node) {
         scope.laterSteps = Self.ids(in: node)
         steps = checkList(node, named: "this playbook")
         scope.laterSteps = []
         if count > Self.limit { findings.append(.tooManySteps(node.range, count: count)) }
-        let iterations = steps.reduce(0) { $0 + $1.iterations }
-        if iterations > StepLoop.mostSteps { findings.append(.tooManyIterations(node.range, count: iterations)) }
     }
 
     /// The steps of one list.
@@ -74,18 +85,19 @@ struct StepsChecker {
     private mutating func checkStep(_ written: Node) -> PlaybookStep? {
         let node = defaults.completing(written)
         count += 1
+        lastNumber += 1
         guard count <= Self.limit, !node.isFaulty else { return nil }
         guard node.entries != nil else {
             reportNoStep(node)
             return nil
         }
-        let number = count
+        let number = lastNumber
         let needs = checkedNeeds(node)
         for id in needs { replaceType(of: id) { $0.typeWhenNeeded } }
         let loop = enterLoop(node)
         let outer = (tags, login)
         take(node)
-        let isGroup = node["block"] != nil && node["action"] == nil
+        let isGroup = node["action"] == nil && (node["block"] != nil || node.calledPlaybook != nil)
         var (step, outputs) = isGroup ? checkGroup(node, number) : checkAction(node, number)
         let file = (step?.range.start.file ?? 0) - 1
         if included.indices.contains(file) { step?.file = included[file] }
@@ -147,17 +159,21 @@ struct StepsChecker {
     }
 
     private mutating func checkGroup(_ node: Node, _ number: Int) -> (PlaybookStep?, ValueType) {
-        depth += 1
-        defer { depth -= 1 }
+        let called = node.calledPlaybook
+        // A call has no steps of its own to nest.
+        let level = called == nil ? 1 : 0
+        depth += level
+        defer { depth -= level }
         if depth > Self.deepest { findings.append(.tooDeep(node.range)) }
-        let fields = readFields(node, as: GroupFields.self)
-        let group = checkParts(of: node)
+        let fields = groupFields(of: node)
+        let group = checkParts(of: node, number)
         guard let fields else { return (nil, .record(RecordType([:]))) }
         var step = PlaybookStep(
             number: number, action: PlaybookStep.groupAction,
-            arguments: Node(.mapping([]), range: node.range.firstLine),
+            arguments: group.call?.arguments ?? Node(.mapping([]), range: node.range.firstLine),
             range: (node.entries?.first?.keyRange ?? node.range).firstLine)
         step.take(fields.common)
+        step.name = step.name ?? called?["name"]?.scalar?.text
         step.group = group
         step.timeout = fields.timeout
         step.retry = fields.retry
@@ -165,6 +181,15 @@ struct StepsChecker {
         findings += StepRules.findings(
             ReadStep(node: node, arguments: step.arguments, block: block, retry: step.retry))
         return (step, .record(RecordType([:])))
+    }
+
+    /// The keys that a group and a call have in common.
+    private mutating func groupFields(of node: Node) -> (common: CommonFields, timeout: TimeLimit?, retry: StepRetry?)?
+    {
+        guard node.calledPlaybook != nil else {
+            return readFields(node, as: GroupFields.self).map { ($0.common, $0.timeout, $0.retry) }
+        }
+        return readFields(node, as: CallFields.self).map { ($0.common, $0.timeout, $0.retry) }
     }
 
     /// A separate function, so that the reader releases the scope here; otherwise the next change would copy it.
@@ -315,8 +340,9 @@ extension PlaybookStep {
 extension PlaybookStep {
     /// How often its actions run at least, as far as the playbook lists the items of its loops.
     fileprivate var iterations: Int {
-        // No overflow: there are at most four groups of a thousand items around a step, and a thousand steps.
-        (loop?.node.items?.count ?? 1) * (group?.steps.reduce(0) { $0 + $1.iterations } ?? 1)
+        let inside = group?.steps.reduce(0) { $0 + $1.iterations } ?? 1
+        // Nested loops could overflow.
+        return (loop?.node.items?.count ?? 1) * min(inside, Int(Int32.max))
     }
 }
 

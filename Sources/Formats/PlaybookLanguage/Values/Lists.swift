@@ -28,10 +28,18 @@ extension Array: ArgumentValue where Element: ArgumentValue {
     package static func read(_ node: Node, by reader: ArgumentReader) -> [Element]? {
         guard let items = node.items else { return readWhole(node, by: reader) }
         var read: [Element] = []
+        var isComplete = true
         for item in items where !reader.isFull {
-            if let element = Element.read(item, by: reader) { read.append(element) }
+            let elements: [Element]?
+            if let entry = RepeatedEntry(item), case .set = Element.shape {
+                elements = entry.read(by: reader) { Element.read($0, by: reader) }
+            } else {
+                elements = Element.read(item, by: reader).map { [$0] }
+            }
+            read += elements ?? []
+            isComplete = isComplete && elements != nil
         }
-        return read.count == items.count ? read : nil
+        return isComplete && !reader.isFull ? read : nil
     }
 
     /// A list that a single `${{ }}` returns.

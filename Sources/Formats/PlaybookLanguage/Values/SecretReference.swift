@@ -46,7 +46,13 @@ extension SecretReference: ArgumentValue {
 
     package static func read(_ node: Node, by reader: ArgumentReader) -> SecretReference? {
         let reference = reference(at: node, by: reader)
-        if let reference { reader.note(reference) }
+        if let reference { reader.note(.secret(reference)) }
+        let source = node.entries?.first?.value
+        let parts = (source?.items ?? [source].compactMap(\.self)).compactMap(\.scalar)
+        guard parts.contains(where: Template.isTemplate) else { return reference }
+        reader.note(.composedSecret(reference))
+        // Its written words can give a credential away, whatever the expressions add.
+        if node["command"] != nil, reader.pass == .check { reader.note(.secret(.command(parts.map(\.text)))) }
         return reference
     }
 
@@ -57,10 +63,10 @@ extension SecretReference: ArgumentValue {
             return nil
         }
         switch entry.key {
-        case "env": return plainText(entry.value, by: reader).map(Self.environment)
+        case "env": return SecretText(reader: reader, place: .name).read(entry.value).map(Self.environment)
         case "file":
             reader.checkPath(entry.value)
-            return plainText(entry.value, by: reader).map(Self.file)
+            return SecretText(reader: reader, place: .name).read(entry.value).map(Self.file)
         case "command": return readCommand(entry.value, by: reader)
         default:
             let known = ["env", "file", "command"]
@@ -89,29 +95,10 @@ extension SecretReference: ArgumentValue {
                     help: "it does not run in a shell: write [program, argument, …]"))
             return nil
         }
-        let words = items.compactMap { plainText($0, by: reader) }
+        let words = items.enumerated().compactMap { index, item in
+            SecretText(reader: reader, place: index == 0 ? .program : .argument).read(item)
+        }
         return words.count == items.count ? .command(words) : nil
-    }
-
-    /// A name or path must be written in the playbook itself, without expressions.
-    private static func plainText(_ node: Node, by reader: ArgumentReader) -> String? {
-        guard let scalar = reader.scalar(node, wanted: "text") else { return nil }
-        guard !Template.isTemplate(scalar) else {
-            reader.report(
-                Diagnostic(
-                    .expressionNotAllowed, at: node.range.firstLine,
-                    "an expression is not allowed in a reference to a secret",
-                    help: "write the name itself"))
-            return nil
-        }
-        guard !scalar.text.isEmpty else {
-            reader.report(Diagnostic(.emptyValue, at: node.range, "the reference to a secret is empty"))
-            return nil
-        }
-        do { return try String.parse(scalar) } catch {
-            reader.report(error.diagnostic(at: node.range))
-            return nil
-        }
     }
 
     private static func wrongForm(at range: SourceRange) -> Diagnostic {

@@ -12,6 +12,8 @@ package struct KeyFileSource: Sendable {
     private var file: KeyFileReader
     /// The files of a folder that are not read yet; nil for a single file.
     private var folder: [String]?
+    /// The pairs of several layers, until they are returned.
+    private var merged: KeyPairs?
     /// What is put in front of each key.
     package var addedPrefix: [UInt8] = []
     /// Stands for all pairs in a saved plan; known after the last of them.
@@ -40,6 +42,36 @@ package struct KeyFileSource: Sendable {
         self.init(name, copy, KeyFileReader(path: copy.path, name: name), ValueDigest(ofFile: copy))
     }
 
+    /// The keys of several sources, which must fit into memory. A later source decides the value of a key.
+    package init(layers: [KeyFileSource], name: String) async throws(StepFailure) {
+        var pairs: [KeyFile.Pair] = []
+        var places: [[UInt8]: Int] = [:]
+        var size = 0
+        var isCut = false
+        for var layer in layers {
+            while let part = try await layer.next() {
+                for pair in part {
+                    size += pair.key.count + pair.value.count
+                    if let place = places[pair.key] {
+                        pairs[place] = pair
+                    } else {
+                        places[pair.key] = pairs.count
+                        pairs.append(pair)
+                    }
+                }
+                guard size <= KeyFile.largest else {
+                    throw StepFailure(.file, "\(name) hold more than \(KeyFile.largest >> 20) MiB together")
+                }
+            }
+            isCut = isCut || layer.isCut
+        }
+        var all = KeyPairs(pairs)
+        all.isCut = isCut
+        self.init(name, nil, KeyFileReader(path: name), ValueDigest(ofPairs: all))
+        folder = []
+        merged = all
+    }
+
     private init(_ from: String, _ local: LocalBackup?, _ file: KeyFileReader, _ digest: ValueDigest) {
         (self.from, self.local, self.file, self.digest) = (from, local, file, digest)
     }
@@ -56,7 +88,10 @@ package struct KeyFileSource: Sendable {
 
     private mutating func read() throws(StepFailure) -> KeyPairs? {
         let found: KeyPairs?
-        if let files = folder {
+        if let pairs = merged {
+            merged = nil
+            found = pairs.isEmpty ? nil : pairs
+        } else if let files = folder {
             folder = []
             found = files.isEmpty ? nil : try Self.read(files, from)
             if let found { digest = ValueDigest(ofPairs: found) }

@@ -21,6 +21,8 @@ struct Import: Action, ReadsFiles, ReadsKeys {
         - the output of etcdctl get -w json, or of consul kv export
         - a directory with such files
 
+        If from is a list, its entries are layers, as for sync: the last one that has a key decides its value.
+
         A value is stored as it is written: 007, 1.10, yes and 2024-05-01 keep their form. Other bytes are \
         {base64: …} or {hex: …}. Keys that already hold their value stay unchanged, and so do keys that are not in \
         the file. To delete those, use sync.
@@ -42,7 +44,10 @@ struct Import: Action, ReadsFiles, ReadsKeys {
             """)
     ]
 
-    @Argument("The file or directory to read, or s3://BUCKET/NAME.", isPath: true, mayBeObject: true) var from: String
+    @Argument(
+        "The file or directory to read, or s3://BUCKET/NAME. In a list of them, a later one overrides the earlier ones.",
+        isPath: true, mayBeObject: true)
+    var from: PathList
     @Argument("A prefix to add to each key in the file, for example for a .env file.") var addPrefix: ByteText?
     @Argument("What to do with a key that exists with another value.") var existing = ExistingKeys.overwrite
     @Argument("The number of keys in one transaction; fewer if the server accepts fewer.", in: 1...10_000)
@@ -53,24 +58,24 @@ struct Import: Action, ReadsFiles, ReadsKeys {
     typealias Outputs = WrittenKeys
 
     static let traits: Set<ActionTrait> = [.comparesBeforeWriting]
-    var reads: [Subject] { [.keys([], end: [0]), .file(from)] }
+    var reads: [Subject] { [.keys([], end: [0])] + from.paths.map(Subject.file) }
     var secretReferences: [SecretReference] { place.secretReferences }
 
     func validate() -> [FieldProblem] {
-        from.isEmpty ? [FieldProblem("from", "the file name is empty", code: .invalidText)] : []
+        from.problems("from")
     }
 
     var writer: PairWriter {
         PairWriter(
-            source: from, existing: existing, batch: batch, eachPart: eachPart,
+            source: "\(from)", existing: existing, batch: batch, eachPart: eachPart(_:_:),
             isParallel: parallel)
     }
 
-    var sourceFiles: [String] { [from] }
+    var sourceFiles: [String] { from.paths }
 
     func content(of file: String, _ cluster: ClusterReader) async throws(StepFailure) -> String {
         var keys = KeyTally()
-        _ = try await eachPart(cluster) { for index in $0.indices { keys.add(Array($0.key(at: index))) } }
+        _ = try await eachPart(of: [file], cluster) { for index in $0.indices { keys.add(Array($0.key(at: index))) } }
         return keys.words
     }
 
@@ -106,12 +111,18 @@ struct Import: Action, ReadsFiles, ReadsKeys {
     @Sendable private func eachPart(
         _ cluster: ClusterReader, _ take: (KeyPairs) async throws(StepFailure) -> Void
     ) async throws(StepFailure) -> PairWriter.Whole {
-        var file = try await place.keys(in: from, adding: addPrefix, cluster)
+        try await eachPart(of: from.paths, cluster, take)
+    }
+
+    private func eachPart(
+        of layers: [String], _ cluster: ClusterReader, _ take: (KeyPairs) async throws(StepFailure) -> Void
+    ) async throws(StepFailure) -> PairWriter.Whole {
+        var file = try await place.keys(in: layers, adding: addPrefix, cluster)
         while let pairs = try await file.next() {
-            guard !file.isCut || !cluster.version.has(.cutImport) else { throw .cut(from) }
+            guard !file.isCut || !cluster.version.has(.cutImport) else { throw .cut("\(from)") }
             try await take(pairs)
         }
-        let notes = file.isCut ? ["\(StepFailure.cut(from).message); with version: 2, the step is refused"] : []
+        let notes = file.isCut ? ["\(StepFailure.cut("\(from)").message); with version: 2, the step is refused"] : []
         return PairWriter.Whole(digest: file.digest, notes: notes)
     }
 }

@@ -17,6 +17,9 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
         the file. It never changes other keys: if the file has a key outside the prefix, the step fails. A file \
         without keys is refused unless allow-empty is true.
 
+        If from is a list, its entries are layers: they are merged first, and the last one that has a key decides its \
+        value. Each key is written once. Every layer must exist, and all of them must fit into memory.
+
         The plan lists every change like a diff: + is added, ~ is changed, - is deleted. Values are shown only with \
         show-values: true, or plan --show-values. If there are many changes, the plan also counts them by prefix, and more than 1,000 are \
         reported together.
@@ -36,7 +39,10 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
     static let traits: Set<ActionTrait> = [.canDestroy, .findsKeysToDelete]
 
     @Argument("The prefix of the keys to change.") var prefix: KeyArgument<ByteText>
-    @Argument("The file or directory to read, or s3://BUCKET/NAME.", isPath: true, mayBeObject: true) var from: String
+    @Argument(
+        "The file or directory to read, or s3://BUCKET/NAME. In a list of them, a later one overrides the earlier ones.",
+        isPath: true, mayBeObject: true)
+    var from: PathList
     @Argument("A prefix to add to each key in the file, for example for a .env file.") var addPrefix: ByteText?
     @Argument("Delete every key under the prefix if the file has none.") var allowEmpty = false
     @Argument("The number of keys in one transaction; fewer if the server accepts fewer.", in: 1...10_000)
@@ -50,23 +56,24 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
         @Output("The number of keys that were already equal.") var unchanged: Int64?
     }
 
-    var reads: [Subject] { [.keys(range.key, end: range.rangeEnd), .file(from)] }
+    var reads: [Subject] { [.keys(range.key, end: range.rangeEnd)] + from.paths.map(Subject.file) }
     var secretReferences: [SecretReference] { place.secretReferences }
 
     func validate() -> [FieldProblem] {
         if prefix.isEmpty { return [FieldProblem("prefix", "the prefix must not be empty")] }
         if let problem = prefix.shortened("prefix") { return [problem] }
-        return from.isEmpty ? [FieldProblem("from", "the file name is empty", code: .invalidText)] : []
+        return from.problems("from")
     }
 
-    var sourceFiles: [String] { [from] }
+    var sourceFiles: [String] { from.paths }
 
     func content(of file: String, _ cluster: ClusterReader) async throws(StepFailure) -> String {
-        var source = KeySource(try await place.keys(in: from, adding: addPrefix, cluster), below: prefix.bytes)
+        var source = KeySource(try await place.keys(in: [file], adding: addPrefix, cluster), below: prefix.bytes)
         var keys = KeyTally()
         while let pair = try await source.next() { keys.add(pair.key) }
-        guard keys.count > 0 || allowEmpty else {
-            throw StepFailure(.file, StepFailure.empty(from, KeyWords.range(range)).message)
+        // One of several layers may well be empty.
+        guard keys.count > 0 || allowEmpty || from.paths.count > 1 else {
+            throw StepFailure(.file, StepFailure.empty(file, KeyWords.range(range)).message)
         }
         return keys.words
     }
@@ -86,7 +93,7 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
 
     func predict(_ seen: SyncChanges) throws(StepFailure) -> Prediction<Outputs> {
         let difference = seen.difference
-        guard difference.count > 0 || allowEmpty else { throw .empty(from, KeyWords.range(range)) }
+        guard difference.count > 0 || allowEmpty else { throw .empty("\(from)", KeyWords.range(range)) }
         var outputs = Outputs()
         (outputs.written, outputs.deleted) = (difference.writes, difference.surplus)
         outputs.unchanged = difference.equal
@@ -122,7 +129,7 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
                 }
                 try await writer.write(part, as: effects, at: revision, &done, of: total)
             }
-            guard again == seen.difference else { throw .changedMeanwhile(from) }
+            guard again == seen.difference else { throw .changedMeanwhile("\(from)") }
         }
         var outputs = prediction.outputs
         (outputs.written, outputs.deleted) = (writer.written, writer.deleted)
@@ -150,13 +157,13 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
         request.countOnly = true
         let revision = revision == 0 ? try await cluster.get(request).header.revision : revision
         var comparison = MirrorComparison(
-            source: KeySource(try await place.keys(in: from, adding: addPrefix, cluster), below: prefix.bytes),
+            source: KeySource(try await place.keys(in: from.paths, adding: addPrefix, cluster), below: prefix.bytes),
             target: KeySource(RangeReader(range, revision: revision), of: cluster),
             renaming: MirrorRenaming(from: [], to: []), leavingOut: cluster.lockKey)
         (comparison.comparable, comparison.changedKeys) = (cluster.comparable, cluster.changedKeys)
         do throws(StepFailure) {
             let difference = try await comparison.run(revision: revision, take)
-            guard !comparison.isCut || difference.surplus == 0 else { throw .cut(from) }
+            guard !comparison.isCut || difference.surplus == 0 else { throw .cut("\(from)") }
             return difference
         } catch {
             guard error.code == .compacted else { throw error }

@@ -114,11 +114,15 @@ struct OldBackupArguments: ArgumentSet {
         } catch { throw StepFailure(error) }
     }
 
-    /// The files of keys at an address.
-    func keys(in name: String, adding prefix: ByteText?, _ cluster: ClusterReader) async throws(StepFailure)
+    /// The files of keys at some addresses; a later one decides the value of a key.
+    func keys(in names: [String], adding prefix: ByteText?, _ cluster: ClusterReader) async throws(StepFailure)
         -> KeyFileSource
     {
-        var source = try await KeyFileSource(name, try await reader(of: name, cluster))
+        var layers: [KeyFileSource] = []
+        for name in names { layers.append(try await KeyFileSource(name, try await reader(of: name, cluster))) }
+        var source =
+            layers.count == 1
+            ? layers[0] : try await KeyFileSource(layers: layers, name: names.joined(separator: " + "))
         source.addedPrefix = prefix?.bytes ?? []
         return source
     }

@@ -227,7 +227,8 @@ extension Runner {
     func context(of step: PlaybookStep) -> StepContext? {
         setting.client.map { client in
             StepContext(
-                client: client, clusterID: plan.view?.id, step: step.number, scope: scope.current, log: setting.log,
+                client: client, clusterID: plan.view?.id, step: step.number, scope: scope.names(of: step),
+                log: setting.log,
                 run: RunServices(setting), showsValues: false)
         }
     }

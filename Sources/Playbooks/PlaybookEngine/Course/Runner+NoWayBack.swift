@@ -42,7 +42,8 @@ extension Runner {
     private func hasActedOnFailure(of step: PlaybookStep) -> Bool {
         guard step.onFailure == .continue else { return true }
         guard let id = step.id else { return false }
-        let dependent = setting.playbook.allSteps.filter {
+        let siblings = setting.playbook.allSteps.filter { $0.calls.last?.number == step.calls.last?.number }
+        let dependent = siblings.filter {
             $0.needs.contains(id) || $0.when?.source.contains("steps.\(id).") == true
         }
         return course.hasReached(dependent)

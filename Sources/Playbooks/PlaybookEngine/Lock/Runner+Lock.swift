@@ -100,9 +100,10 @@ extension Runner {
     /// not rule out.
     private var mayChangeCluster: Bool {
         guard setting.history != nil else { return plan.hasChanges }
+        let inputs = RunScope(setting.scope, run: setting.runID, started: setting.started)
         return setting.playbook.allSteps.contains { step in
             step.group == nil && setting.leftOut[step.number] == nil
-                && step.when?.evaluate(in: setting.scope) != .value(.bool(false))
+                && step.when?.evaluate(in: inputs.names(of: step)) != .value(.bool(false))
                 && setting.catalog.action(named: step.action)?.changesCluster ?? true
         }
     }

@@ -81,7 +81,8 @@ extension Planner {
     ) {
         let step = planned.step
         let happens = model.isComplete ? step.expectedError == nil : !place.isConditional
-        let ofRun = step.arguments.mentionsRun ? [setting.runID, setting.started.stamp, "\(setting.started)"] : []
+        let ofRun =
+            step.passedArguments.mentionsRun ? [setting.runID, setting.started.stamp, "\(setting.started)"] : []
         let isComplete = model.apply(
             happens ? ready.effects + possible : [], happens ? ready.edits : .unknown, of: step.title,
             isKnown: { value in !ofRun.contains { value.firstRange(of: $0.utf8) != nil } })

@@ -14,6 +14,9 @@ extension Planner {
                 }
             try checkTime(of: step)
             try await checkLease(of: step)
+            do throws(StepFailure) { try certainScope.checkInputs(of: step) } catch {
+                throw StepOutcome(error).whereItRuns(uncertainties)
+            }
             var head = PlannedStep(step, place)
             head.uncertainties = uncertainties
             head.record.status = uncertainties.isEmpty ? .planned : .may
@@ -42,7 +45,7 @@ extension Planner {
             place.failureEffect,
             hasRescue && group.rescueContinues ? .isRescued : isCaught ? .failsRunAtEnd : .endsRun)
         let start = planned.count
-        _ = await walkSteps(group.steps, inBlock)
+        await planBlock(of: group, inBlock)
         let known = (scope, uncertainSteps)
         let unsure = ids(inBlockOf: step, planned[start...])
         let beforeRescue = group.rescue.isEmpty ? nil : (touched, uncertain)
@@ -66,10 +69,26 @@ extension Planner {
         if !group.rescueContinues, let beforeRescue { forgetRescue(beforeRescue, keeping: planned[last...]) }
     }
 
+    /// Plans a block. What is known about the ids of a called playbook stays inside its call.
+    private mutating func planBlock(of group: StepGroup, _ place: Placement) async {
+        guard group.call != nil else {
+            _ = await walkSteps(group.steps, place)
+            return
+        }
+        // Results that others may still change are passed as unknown values.
+        let known = certainScope
+        let caller = (uncertainSteps: uncertainSteps, answers: answers)
+        uncertainSteps = [:]
+        answers = []
+        _ = await walkBlock(of: group, place, from: known)
+        uncertainSteps = caller.uncertainSteps
+        answers = caller.answers
+    }
+
     /// The ids of the steps in a block that may fail or not be reached.
     private func ids(inBlockOf group: PlaybookStep, _ block: ArraySlice<PlannedStep>) -> [String] {
         guard let first = block.firstIndex(where: \.mayFail) else { return [] }
-        return block[first...].compactMap(\.step.id) + (group.id.map { [$0] } ?? [])
+        return block[first...].compactMap { scope.id(of: $0.step) } + (group.id.map { [$0] } ?? [])
     }
 
     /// Makes the results of these steps unknown.
@@ -86,7 +105,7 @@ extension Planner {
         var inRescue = place.inside(step, .rescue)
         inRescue.uncertainties = ["it runs only if the block fails"]
         inRescue.isConditional = true
-        for inner in group.steps.flatMap(\.withInner) { if let id = inner.id { scope.reset(id) } }
+        for inner in group.steps.flatMap(\.withInner) { if let id = scope.id(of: inner) { scope.reset(id) } }
         let before = (simulation, model)
         _ = await walkSteps(group.rescue, inRescue)
         (simulation, model) = before

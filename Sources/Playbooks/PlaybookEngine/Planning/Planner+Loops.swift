@@ -24,7 +24,7 @@ extension Planner {
             if values.isEmpty, loop.node.mentionsCluster, let earlier = uncertain.step(touching: Self.clusterState) {
                 throw .unlikely("its items are chosen during the run, after step \"\(earlier)\"")
             }
-            if estimatedItems == nil, loop.node.readsTheRun,
+            if estimatedItems == nil, step.withPassedValues(loop.node).readsTheRun,
                 let earlier = touched.step(touching: [.storage, .revision])
             {
                 estimatedItems = (loop, earlier)
@@ -94,7 +94,7 @@ extension Planner {
         planned.record.status = place.uncertainties.isEmpty ? .planned : .may
         (planned.record.notes, planned.record.doubt) = (["for-each has no items"], place.uncertainties.first)
         for step in step.withInner {
-            if let id = step.id { uncertainSteps[id, default: []].formUnion(place.uncertainties) }
+            if let id = scope.id(of: step) { uncertainSteps[id, default: []].formUnion(place.uncertainties) }
         }
         finish(planned)
     }

@@ -38,7 +38,7 @@ extension Planner {
     private func doubt(about open: OpenValues, _ effects: [Effect], _ step: PlaybookStep) -> String? {
         guard !effects.isEmpty else { return nil }
         if let id = open.doubtfulStep { return "it uses a result of step \"\(id)\"" }
-        let mentionsRun = step.arguments.mentionsRun
+        let mentionsRun = step.passedArguments.mentionsRun
         let mayBeEqual = effects.contains { effect in
             guard case .key = effect.change else { return open.mayBeOld }
             guard let old = effect.contents.old, effect.after != nil else { return false }
@@ -171,7 +171,8 @@ extension Planner {
     /// Why a value that the step writes may be another one in the run; nil if the run will write the planned one.
     func valueMayDiffer(_ step: PlaybookStep) -> String? {
         let hasRun =
-            step.arguments.mentionsRun && step.arguments.replacingFields { $0.key == "key" ? "" : nil }.mentionsRun
+            step.passedArguments.mentionsRun
+            && step.withPassedValues(step.arguments.replacingFields { $0.key == "key" ? "" : nil }).mentionsRun
         let reason =
             argumentsMayDiffer(step)
             ?? (hasRun ? "it contains the run's id or time" : nil)

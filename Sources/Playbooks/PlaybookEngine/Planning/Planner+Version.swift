@@ -5,7 +5,7 @@ import PlaybookRecord
 extension Planner {
     /// Why version 2 would reject the arguments of a step; nil if it would not. Only an empty input can cause that.
     func refusalInVersion2(of step: PlaybookStep) -> StepFailure? {
-        guard !setting.scope.version.has(.emptyDefault), !setting.scope.emptyInputs.isEmpty else { return nil }
+        guard !setting.scope.version.has(.emptyDefault), !scope.current.emptyInputs.isEmpty else { return nil }
         var strict = scope.current
         // Files are not read a second time for this.
         (strict.version, strict.readFile) = (.latest, nil)

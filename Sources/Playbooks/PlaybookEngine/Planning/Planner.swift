@@ -205,7 +205,7 @@ package struct Planner: PlaybookWalk {
                 planned.action = ready
                 // A run can reuse only an observation of the cluster itself.
                 let isFixed =
-                    uncertainties.isEmpty && step.login == nil && !step.arguments.readsTheRun
+                    uncertainties.isEmpty && step.login == nil && !step.passedArguments.readsTheRun
                     && touched.step(touching: reads) == nil
                 planned.isCertain = isFixed && !place.isRepeated
                 planned.isCertainIteration = isFixed && place.iteration != nil && place.hasFixedItems
@@ -218,6 +218,7 @@ package struct Planner: PlaybookWalk {
             planned.lacksCluster = error.lacksCluster
             if error.lacksCluster, let bound { await addIntent(of: bound, to: &planned) }
         }
+        if let bound { planned.record.notes += composedSecrets(of: bound, step) }
         if waitsForOthers(step) { waitedFor = step.title }
         letOthersAct(during: planned)
         // If a retry succeeds, another client has changed something.
@@ -266,7 +267,7 @@ package struct Planner: PlaybookWalk {
             }
             if mayAddVoter { mayHaveAddedVoter = step.title }
         }
-        if let id = step.id {
+        if let id = scope.id(of: step) {
             statuses[id] = planned.record.status
             uncertainSteps[id, default: []].formUnion(planned.successUncertainties)
         }
@@ -285,7 +286,7 @@ package struct Planner: PlaybookWalk {
 
     /// - Parameter arguments: what to use instead of the step's own.
     func bind(_ step: PlaybookStep, _ arguments: Node? = nil) throws(StepOutcome) -> any Action {
-        switch setting.catalog.bind(step.action, arguments ?? step.arguments, in: scope.current) {
+        switch setting.catalog.bind(step.action, arguments ?? step.arguments, in: scope.names(of: step)) {
         case .bound(let action)?: return action
         case .unknown(let names)?:
             throw .undetermined(Self.uses(names))
@@ -359,9 +360,10 @@ package struct Planner: PlaybookWalk {
 
     /// Finds the keys that the steps after this one read, as far as their arguments are known now.
     private func keysRead(after step: PlaybookStep) -> @Sendable () -> [KeyRange] {
-        { [playbook = setting.playbook, catalog = setting.catalog, scope = scope.current] in
-            playbook.allSteps.filter { $0.number > step.number }.flatMap { later in
-                catalog.bind(later.action, later.arguments, in: scope)?.value?.reads.compactMap(\.keyRange) ?? []
+        { [playbook = setting.playbook, catalog = setting.catalog, scope] in
+            playbook.allSteps.filter { $0.number > step.number }.flatMap { later -> [KeyRange] in
+                let action = catalog.bind(later.action, later.arguments, in: scope.names(of: later))?.value
+                return action?.reads.compactMap(\.keyRange) ?? []
             }
         }
     }
@@ -414,6 +416,16 @@ package struct Planner: PlaybookWalk {
 
     /// The notes about the prompt before a step and the lease during it.
     func notes(around step: PlaybookStep) -> [String] { question(before: step) + keptAlive(during: step) }
+
+    /// The secrets of a step that the playbook does not spell out, as a note.
+    private func composedSecrets(of action: any Action, _ step: PlaybookStep) -> [String] {
+        guard !setting.composedSecrets.isEmpty else { return [] }
+        let references = action.secretReferences + [scope.login(of: step)?.value?.password].compactMap(\.self)
+        var seen: Set<SecretReference> = []
+        let names = references.filter { setting.composedSecrets.contains($0) && seen.insert($0).inserted }
+            .map(ShownValues.words(for:))
+        return names.isEmpty ? [] : ["reads secrets from \(names.joined(separator: ", "))"]
+    }
 
     /// The prompt before a step, as a note.
     private func question(before step: PlaybookStep) -> [String] {

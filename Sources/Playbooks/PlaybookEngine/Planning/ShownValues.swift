@@ -78,6 +78,12 @@ extension ShownValues {
         }
     }
 
+    /// A reference to a secret, with the arguments of its command unless they may contain a credential.
+    static func words(for reference: SecretReference) -> String {
+        guard case .command(let words) = reference, !all.hides(.command(words)) else { return "\(reference)" }
+        return "command \(words.joined(separator: " "))"
+    }
+
     /// Whether every value of this key is hidden, even with the flag.
     package static func isSecretOfKubernetes(_ change: Change) -> Bool { all.hides(.stored([], change)) }
 

@@ -164,11 +164,11 @@ extension Runner {
             for inner in group.steps { addUnreached(inner, inside) }
             return error
         }
-        return await walkSteps(group.steps, inside)
+        return await walkBlock(of: group, inside, from: scope)
     }
 
     private mutating func startAnew(_ steps: [PlaybookStep]) {
-        for id in steps.flatMap(\.withInner).compactMap(\.id) {
+        for id in steps.flatMap(\.withInner).compactMap(scope.id(of:)) {
             statuses[id] = nil
             scope.reset(id)
         }

@@ -42,6 +42,7 @@ extension Runner {
         let group = try await decide(\.group, at: path) { runner in
             do throws(StepFailure) {
                 let reason = try await runner.reasonToSkip(step, place)
+                if reason == nil { try runner.scope.checkInputs(of: step) }
                 let words = reason.map { FailureRecord(kind: "skipped", message: $0) }
                 var group = JournalGroup(path, record, reason == nil ? .entered : .skipped, words)
                 if step.retry != nil { group.hasAttempts = true }
@@ -166,7 +167,7 @@ extension Runner {
         for (step, place) in steps.flatMap({ $0.placed(place) }) {
             var record = StepRecord(step, place)
             skip(step, because: reason, in: &record)
-            if let id = step.id { statuses[id] = .skipped }
+            if let id = scope.id(of: step) { statuses[id] = .skipped }
             let path = place.path(of: step)
             records.put(keep(record, of: step, at: path), at: path)
         }

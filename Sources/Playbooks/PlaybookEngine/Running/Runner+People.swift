@@ -6,16 +6,13 @@ import PlaybookRecord
 extension Runner {
     /// The logins that are known before the first step.
     var logins: [LoginFields] {
-        plan.steps.filter { $0.record.status != .skipped }.compactMap(\.step.login).compactMap { node in
-            guard case .bound(let login) = LoginFields.bind(node, in: scope.current) else { return nil }
-            return login
-        }
+        plan.steps.filter { $0.record.status != .skipped }.compactMap { scope.login(of: $0.step)?.value }
     }
 
     /// The client for a step.
     func client(of step: PlaybookStep, _ own: EtcdClient) async throws(StepFailure) -> EtcdClient {
-        guard let node = step.login else { return own }
-        switch LoginFields.bind(node, in: scope.current) {
+        guard let binding = scope.login(of: step) else { return own }
+        switch binding {
         case .bound(let login):
             let secret = try await setting.secrets.resolve(login.password)
             guard let password = secret.revealText(), !password.isEmpty else {

@@ -253,7 +253,7 @@ package struct Runner: PlaybookWalk {
 
     /// Returns why the steps after this one must not run; nil if they may.
     mutating func judge(_ step: PlaybookStep, _ record: StepRecord) -> StepFailure? {
-        if let id = step.id { statuses[id] = record.status }
+        if let id = scope.id(of: step) { statuses[id] = record.status }
         let hasWaited = setting.catalog.action(named: step.action)?.has(.waitsForOthers) == true
         if record.changed || record.status == .unknown || hasWaited { seenAt = nil }
         setting.log.addWarnings(record.notes, step: record.number)
@@ -320,7 +320,7 @@ package struct Runner: PlaybookWalk {
         guard let client = setting.client else { throw StepFailure(.configuration, "this playbook needs a cluster") }
         var context = StepContext(
             client: try await self.client(of: step, client), overview: client, clusterID: plan.view?.id,
-            step: step.number, scope: scope.current, log: setting.log, run: RunServices(setting),
+            step: step.number, scope: scope.names(of: step), log: setting.log, run: RunServices(setting),
             showsValues: step.showsValues, approval: setting.approval)
         context.need = setting.needs[step.number] ?? .members
         context.expectsError = step.expectedError != nil
@@ -387,7 +387,7 @@ package struct Runner: PlaybookWalk {
     /// Makes the status of a step that is not reached visible to `rescue` and `always` sections.
     mutating func forgo(_ step: PlaybookStep) {
         scope.record(step, status: .notReached, outputs: [:])
-        if let id = step.id { statuses[id] = .notReached }
+        if let id = scope.id(of: step) { statuses[id] = .notReached }
     }
 
     /// The record of a step that is not reached: without the predictions of the plan, once the run has started.

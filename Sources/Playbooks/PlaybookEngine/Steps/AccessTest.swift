@@ -13,7 +13,7 @@ extension Planner {
         // Older saved plans have the effects of such a step.
         guard setting.approval?.saved?.savedPlan ?? .max > 2, case .success(let ready) = outcome,
             uncertain.step(touching: [.auth]) == nil,
-            let login = step.login.flatMap({ LoginFields.bind($0, in: scope.current).value }),
+            let login = scope.login(of: step)?.value,
             case let user = login.username,
             let rules = try? await rules(of: user, ClusterReader(modelContext(of: step)))
         else {
@@ -61,7 +61,7 @@ extension Planner {
 extension Runner {
     /// Whether the run has deleted the step's user or changed its password, so that a rejected login is what it tests.
     func hasRevokedLogin(of step: PlaybookStep) -> Bool {
-        guard let user = step.login.flatMap({ LoginFields.bind($0, in: scope.current).value })?.username else {
+        guard let user = scope.login(of: step)?.value?.username else {
             return false
         }
         return records.all.flatMap(\.changes).contains { $0.setsPassword(of: user) || $0.id == "user:\(user):delete" }

@@ -5,8 +5,11 @@ package import YAMLSyntax
 package struct Catalog: Sendable {
     package let actions: [any Action.Type]
     private let byName: [String: any Action.Type]
+    /// The texts of the built-in playbooks, which other playbooks can call.
+    package let playbooks: [String]
 
-    package init(_ actions: [any Action.Type]) {
+    package init(_ actions: [any Action.Type], playbooks: [String] = []) {
+        self.playbooks = playbooks
         self.actions = actions
         byName = Dictionary(actions.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
     }

@@ -75,11 +75,25 @@ extension PlaybookWalk {
         return failure
     }
 
+    /// Walks through the block of a group. That of a call has its own names.
+    ///
+    /// - Parameter known: the scope in which the inputs of a call are evaluated.
+    mutating func walkBlock(of group: StepGroup, _ place: Placement, from known: RunScope) async -> StepFailure? {
+        guard let call = group.call else { return await walkSteps(group.steps, place) }
+        let caller = (scope: scope, statuses: statuses)
+        scope.enter(call, from: known)
+        statuses = [:]
+        let failure = await walkSteps(group.steps, place)
+        scope.leave(to: caller.scope)
+        statuses = caller.statuses
+        return failure
+    }
+
     private mutating func walkStep(_ step: PlaybookStep, _ place: Placement) async -> StepFailure? {
         if let reason = setting.leftOut[step.number] {
             leaveOut(step, place, because: reason)
             for step in step.withInner where setting.assumed.contains(step.number) {
-                if let id = step.id { statuses[id] = .succeeded }
+                if let id = scope.id(of: step) { statuses[id] = .succeeded }
             }
             return nil
         }
@@ -102,7 +116,7 @@ extension PlaybookWalk {
         do throws(LoopProblem) {
             rest = try await begin(loop, of: step, &place)
             if case .members = rest { place.hasFixedItems = false }
-            if loop.node.readsTheRun { place.hasFixedItems = false }
+            if step.withPassedValues(loop.node).readsTheRun { place.hasFixedItems = false }
             if rest.isEmpty { visitEmpty(step, place) }
             while !rest.isEmpty {
                 let path = StepPath(step.number, place.iterations + [iteration + 1])

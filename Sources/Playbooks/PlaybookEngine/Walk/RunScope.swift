@@ -7,6 +7,10 @@ package struct RunScope: Sendable {
     private var scope: Scope
     // The outputs of the steps that have ended, by id; lists after a loop.
     private var outputs: [String: Value] = [:]
+    /// The number of the call whose playbook these names belong to; 0 for the playbook that is run.
+    private var call = 0
+    /// The scopes of the callers, and of the calls that have ended, by the same numbers.
+    private var others: [Int: Scope] = [:]
 
     /// - Parameters:
     ///   - scope: the playbook's names with their types, including inputs and files.
@@ -29,7 +33,7 @@ package struct RunScope: Sendable {
 
     /// Adds the status and outputs of a step.
     package mutating func record(_ step: PlaybookStep, status: StepRecord.Status, outputs: [String: Value]) {
-        guard let id = step.id else { return }
+        guard let id = id(of: step) else { return }
         scope.set("steps.\(id).status", .string(status.word))
         for (name, value) in outputs { scope.set("steps.\(id).outputs.\(name)", value) }
         self.outputs[id] = .record(outputs)
@@ -41,9 +45,55 @@ package struct RunScope: Sendable {
 
     /// Adds the outputs that a plan can predict; the others remain unknown.
     package mutating func expect(_ step: PlaybookStep, outputs: [String: Value]) {
-        guard let id = step.id else { return }
+        guard let id = id(of: step) else { return }
         for (name, value) in outputs { scope.set("steps.\(id).outputs.\(name)", value) }
         self.outputs[id] = .record(outputs)
+    }
+
+    // MARK: Calls
+
+    /// The id of a step of the current playbook. The ids of the playbooks that it calls are private.
+    func id(of step: PlaybookStep) -> String? { (step.calls.last?.number ?? 0) == call ? step.id : nil }
+
+    /// The scope for the expressions of a step, also while the walk is in another playbook.
+    func names(of step: PlaybookStep) -> Scope { names(in: step.calls[...]) }
+
+    /// The user of a step; nil for the run's own. Its `as:` can be written in a caller.
+    func login(of step: PlaybookStep) -> Binding<LoginFields>? {
+        step.login.map { LoginFields.bind($0, in: names(in: step.callsOfLogin)) }
+    }
+
+    private func names(in calls: ArraySlice<PlaybookCall>) -> Scope {
+        let number = calls.last?.number ?? 0
+        if number == call { return scope }
+        return others[number] ?? calls.last?.enter(from: names(in: calls.dropLast())).scope ?? scope
+    }
+
+    /// Throws if a step passes a value that the called playbook does not accept.
+    func checkInputs(of step: PlaybookStep) throws(StepFailure) {
+        guard let errors = step.group?.call?.enter(from: scope).errors, !errors.isEmpty else { return }
+        throw StepFailure(errors)
+    }
+
+    /// Starts a called playbook.
+    ///
+    /// - Parameter known: the scope in which its inputs are evaluated.
+    mutating func enter(_ called: PlaybookCall, from known: RunScope) {
+        others[call] = scope
+        call = called.number
+        scope = called.enter(from: known.scope).scope
+        outputs = [:]
+    }
+
+    /// Returns to the caller, which keeps the latest state of the cluster.
+    mutating func leave(to caller: RunScope) {
+        let called = scope
+        others[call] = called
+        call = caller.call
+        scope = caller.scope
+        outputs = caller.outputs
+        scope.restore("cluster", from: called)
+        scope.findMember = called.findMember
     }
 
     // MARK: Loops
@@ -62,7 +112,7 @@ package struct RunScope: Sendable {
 
     /// Records that an output of a successful step is not available, and why.
     mutating func lose(_ output: String, of step: PlaybookStep, because reason: String) {
-        guard let id = step.id else { return }
+        guard let id = id(of: step) else { return }
         scope.setMissing("steps.\(id).outputs.\(output)", because: reason)
     }
 

@@ -19,6 +19,8 @@ package struct RunSetting: Sendable {
     /// The context that the operator chose for the cluster; nil if there is none.
     package var context: String?
     package var secrets: any SecretResolving
+    /// The references to secrets that expressions have put together. A plan lists them, as the playbook does not.
+    package var composedSecrets: Set<SecretReference> = []
     /// Opens other clusters that steps name; nil if there are none.
     package var clusters: (any ClusterOpening)?
     /// Runs the commands for members; nil if none can run.
@@ -116,9 +118,12 @@ package struct RunSetting: Sendable {
 
 extension RunSetting {
     /// `run.context`: empty without a context, and unknown in an offline plan.
-    var contextOfRun: String? {
+    var contextOfRun: String? { Self.contextOfRun(context, history, seesCluster: client != nil || recorded != nil) }
+
+    /// The same before there is a setting.
+    package static func contextOfRun(_ chosen: String?, _ history: RunHistory?, seesCluster: Bool) -> String? {
         if let history { return history.header.cluster?.context ?? "" }
-        return context ?? (client == nil && recorded == nil ? nil : "")
+        return chosen ?? (seesCluster ? "" : nil)
     }
 
     /// Whether an expression or a report needs all keys that a step reads, and whether it needs their values.

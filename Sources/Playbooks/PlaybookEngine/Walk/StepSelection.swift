@@ -18,7 +18,7 @@ package struct StepSelection: Sendable {
     package static func names(in playbook: Playbook) -> Set<String> { names(of: playbook.steps) }
 
     private static func names(of steps: [PlaybookStep]) -> Set<String> {
-        Set(steps.flatMap { $0.tags + [$0.id].compactMap { $0 } + names(of: $0.group?.steps ?? []) })
+        Set(steps.flatMap { $0.selectors + names(of: $0.group?.steps ?? []) })
     }
 
     private init(only: Set<String>, skip: Set<String>) {
@@ -28,7 +28,7 @@ package struct StepSelection: Sendable {
 
     /// Whether the step, or one inside its block, runs.
     private mutating func choose(_ step: PlaybookStep, isChosen: Bool) -> Bool {
-        let names = Set(step.tags + [step.id].compactMap { $0 })
+        let names = Set(step.selectors)
         if let name = names.intersection(skip).min() {
             leaveOut(step, "skipped by --skip \(name)")
             return false
@@ -49,4 +49,9 @@ package struct StepSelection: Sendable {
     }
 
     private static let notNamed = "not selected by --only"
+}
+
+extension PlaybookStep {
+    /// Its tags, and its id unless that is private to a called playbook.
+    fileprivate var selectors: [String] { tags + [calls.isEmpty ? id : nil].compactMap(\.self) }
 }

@@ -3,6 +3,7 @@
 extension DiagnosticCode {
     static let ofClusters = [
         badEndpoint, mixedEndpoints, literalSecret, literalSecretAllowed, conflictingSettings, insecureSetting,
+        badSecretWord,
     ]
 
     package static let badEndpoint = error(
@@ -61,6 +62,18 @@ extension DiagnosticCode {
         """,
         wrong: cluster("endpoints: [https://10.0.0.1:2379]\n  insecure-skip-tls-verify: true"),
         right: cluster("endpoints: [https://10.0.0.1:2379]\n  trusted-ca-file: /etc/etcd/ca.pem"))
+
+    package static let badSecretWord = error(
+        "EP0607", "a value that cannot be part of a reference to a secret",
+        """
+        An expression in a reference to a secret must give one plain word: letters, digits, _, - and ., with a letter \
+        or a digit first. Any other value could leave the directory of the secrets, or become an option of the \
+        program. Values from inputs are checked before the plan is made.
+        """,
+        wrong: cluster(
+            "endpoints: [https://10.0.0.1:2379]\n  username: root\n  password: {file: \"secrets/${{ '../root' }}\"}"),
+        right: cluster(
+            "endpoints: [https://10.0.0.1:2379]\n  username: root\n  password: {file: \"secrets/${{ 'root' }}\"}"))
 
     private static func cluster(_ settings: String, arguments: [String] = PageExample.validate) -> PageExample {
         PageExample(

@@ -153,8 +153,9 @@ extension DiagnosticCode {
         "EP0313", "an expression where none is allowed",
         """
         Some values must be written directly in the playbook, so that a reader can see them: the action, the name of \
-        a step, its timeout, and references to secrets. To write the characters ${{ literally, double the dollar \
-        sign: $${{.
+        a step, and the beginning of a reference to a secret. The rest of such a reference can use only inputs, \
+        run.context and their items. The inputs of a call cannot use the cluster. To write the characters ${{ \
+        literally, double the dollar sign: $${{.
         """,
         wrong: .steps("- action: check-health\n  name: Health at ${{ run.stamp }}"),
         right: .steps("- action: check-health\n  name: Health before anything is done"))

@@ -58,8 +58,9 @@ extension DiagnosticCode {
     package static let tooManySteps = error(
         "EP0405", "too many steps",
         """
-        A playbook can have at most 1000 steps. Split it into several playbooks. To write many keys, use txn or \
-        import.
+        A playbook can have at most 1000 steps, besides those of the playbooks that it calls. A for-each can have at \
+        most 1000 items, and make at most 10000 entries in the lists of one step. Split the work into several \
+        playbooks. To write many keys, use txn or import.
         """,
         wrong: .steps("- action: check-health", repetitions: 1001),
         right: .steps("- action: check-health"))
@@ -105,7 +106,7 @@ extension DiagnosticCode {
 // EP042x and above: composing steps.
 
 extension DiagnosticCode {
-    static let ofComposing = [unsafeRetry, tooDeep, include, endlessWait]
+    static let ofComposing = [unsafeRetry, tooDeep, include, endlessWait, unusedSection]
 
     package static let unsafeRetry = warning(
         "EP0420", "a retry of an action that is not idempotent",
@@ -152,10 +153,13 @@ extension DiagnosticCode {
     package static let include = error(
         "EP0422", "a file that cannot be included",
         """
-        The steps of the included file replace the include. Its path is relative to the file that includes it, and \
-        must lead to a file in the playbook's directory or below it. A file must not include itself, directly or \
-        through other files. Only a playbook that is a file can include others, because standard input has no \
-        directory.
+        An include inserts the steps of a file, or calls a playbook. Its path is relative to the file that includes \
+        it, and must lead to a file below the playbook's directory or the working directory. built-in:NAME calls a \
+        built-in playbook. A file must not include itself, directly or through other files. Only a playbook that is \
+        a file can include others, because standard input has no directory.
+
+        A run has one cluster and one maintenance window. If a called playbook has such a section, the playbook that \
+        is run must have the same one.
         """,
         wrong: .steps("- include: ../look.yaml", files: ["look.yaml": included]),
         right: .steps("- include: look.yaml", files: ["look.yaml": included]))
@@ -169,6 +173,15 @@ extension DiagnosticCode {
         """,
         wrong: .steps("- action: wait-for\n  with: {until: cluster.healthy}"),
         right: .steps("- action: wait-for\n  with: {until: cluster.healthy}\n  timeout: 5m"))
+
+    package static let unusedSection = warning(
+        "EP0424", "a section of a called playbook that does not apply",
+        """
+        A run has one lock and one webhook: those of the playbook that is run. A called playbook has other settings, \
+        which are not used. If you need them, write the same section in the calling playbook.
+        """,
+        wrong: .steps("- include: look.yaml", files: ["look.yaml": "name: look\nlock: {ttl: 3m}\n" + included]),
+        right: .steps("- include: look.yaml", files: ["look.yaml": "name: look\n" + included]))
 
     private static let included = "version: 2\nsteps:\n  - action: check-health\n"
 }

@@ -1,0 +1,85 @@
+package import YAMLSyntax
+
+/// The call of another playbook: a group whose block has a scope of its own.
+package struct PlaybookCall: Sendable {
+    /// The maximum nesting depth of calls.
+    package static let deepest = 4
+
+    /// The number of the calling step.
+    package let number: Int
+    /// The value of `with:`; an empty mapping if it is missing.
+    package let arguments: Node
+    /// The inputs of the called playbook.
+    package let inputs: [InputDeclaration]
+    /// Its `notify:`, which the run does not use.
+    package let notify: Node?
+    /// Its names with their types.
+    let names: Scope
+
+    /// The scope of the called playbook. An input whose value is not known yet, or is not valid, has none there.
+    ///
+    /// - Returns: also the errors in the values.
+    package func enter(from caller: Scope) -> (scope: Scope, errors: [Diagnostic]) {
+        let reader = ArgumentReader(scope: caller, pass: .bind)
+        var scope = caller.calling(names)
+        for input in inputs {
+            let path = "inputs.\(input.name)"
+            let written = arguments[input.name]
+            let value: Value?
+            if let written {
+                value = InputValueReader(reader: reader, takesExpressions: true).read(written, for: input)
+            } else {
+                value = input.byDefault
+            }
+            if let value {
+                scope.set(path, value)
+            } else if written == nil {
+                scope.setMissing(path, because: "the input \"\(input.name)\" is not set")
+            }
+            if value?.hasNoText ?? true { scope.emptyInputs[input.name] = written == nil ? .notSet : .accident }
+        }
+        return (scope, reader.findings.filter(\.isError))
+    }
+}
+
+extension PlaybookStep {
+    /// The calls around the place where its `as:` is written.
+    package var callsOfLogin: ArraySlice<PlaybookCall> { calls.dropLast(callsInsideLogin) }
+
+    /// The arguments, and what the callers pass for the inputs in them.
+    package var passedArguments: Node { withPassedValues(arguments) }
+
+    /// A value of this step together with what the callers pass for the inputs in it. Whatever asks what the value
+    /// depends on then sees through the calls.
+    package func withPassedValues(_ node: Node) -> Node {
+        guard !calls.isEmpty else { return node }
+        var all = [node]
+        var used = [node]
+        for call in calls.reversed() {
+            let passed = (call.arguments.entries ?? []).filter { entry in
+                used.contains { $0.mentions(input: entry.key) }
+            }
+            used = passed.map(\.value)
+            all += used
+        }
+        return Node(.sequence(all), range: node.range)
+    }
+
+    /// The step as a part of a call, with the steps inside it.
+    ///
+    /// - Parameter login: the `as:` of the call, or of a group around it.
+    func inside(_ call: PlaybookCall, login: Node?) -> PlaybookStep {
+        var step = self
+        step.calls.insert(call, at: 0)
+        if step.login == nil, let login {
+            step.login = login
+            step.callsInsideLogin = step.calls.count
+        }
+        guard var group else { return step }
+        group.steps = group.steps.map { $0.inside(call, login: login) }
+        group.rescue = group.rescue.map { $0.inside(call, login: login) }
+        group.always = group.always.map { $0.inside(call, login: login) }
+        step.group = group
+        return step
+    }
+}

@@ -1,0 +1,4 @@
+/config:
+  log-level: info
+  limits:
+    requests: 100

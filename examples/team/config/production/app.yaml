@@ -1,0 +1,3 @@
+/config:
+  limits:
+    requests: 5000

@@ -1,0 +1,2 @@
+/config:
+  log-level: debug

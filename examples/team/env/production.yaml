@@ -1,0 +1,4 @@
+tenants:
+  - name: orders
+  - name: reports
+    reads: [orders]

@@ -1,0 +1,16 @@
+version: 2
+name: tenant-check
+inputs:
+  tenant: {type: string}
+defaults:
+  as:
+    username: ${{ inputs.tenant }}
+    password: {file: "secrets/${{ run.context }}/${{ inputs.tenant }}"}
+steps:
+  - name: The tenant can read its keys
+    action: get
+    with: {prefix: "/tenants/${{ inputs.tenant }}/", count-only: true}
+  - name: The tenant cannot read the configuration
+    action: get
+    with: {prefix: /config/, count-only: true}
+    expect-error: {class: denied}

@@ -1,0 +1,15 @@
+version: 2
+name: nightly
+inputs:
+  keep: {type: integer, default: 8}
+  tenants: {type: list, of: {name: string, reads: {type: list, of: string, default: []}}}
+steps:
+  - include: built-in:backup
+    with: {folder: "backups/${{ run.context }}", keep: "${{ inputs.keep }}"}
+  - action: delete
+    with: {prefix: /jobs/done/}
+  - include: built-in:rolling-defragmentation
+    when: len(cluster.voters) >= 3
+  - include: ../lib/tenant-check.yaml
+    for-each: ${{ inputs.tenants }}
+    with: {tenant: "${{ item.name }}"}
