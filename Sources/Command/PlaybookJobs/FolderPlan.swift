@@ -125,7 +125,7 @@ package struct FolderPlan: Sendable {
         for path in folder.own + folder.nested {
             let checker = PlaybookChecker(
                 actions: Catalog.all.declarations, allowsLiteralSecrets: request.allowsLiteralSecrets,
-                readInclude: IncludedFiles.reader(for: path))
+                readInclude: IncludedFiles.reader(for: path, shipped: Catalog.all.playbooks))
             let checked = (try? await PlaybookFiles.read(path)).map { checker.check($0, name: path) }
             included.formUnion(checked?.included.map { absolutePath($0.name) } ?? [])
             all.append((path, checked?.playbook))

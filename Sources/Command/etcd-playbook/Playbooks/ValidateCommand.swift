@@ -202,7 +202,7 @@ private struct Validation {
     private func checked(_ path: String) async throws(SessionFailure) -> CheckedPlaybook {
         let checker = PlaybookChecker(
             actions: actions, allowsLiteralSecrets: options.allowLiteralSecrets,
-            readInclude: IncludedFiles.reader(for: path))
+            readInclude: IncludedFiles.reader(for: path, shipped: Catalog.all.playbooks))
         return checker.check(try await PlaybookFiles.read(path), name: PlaybookFiles.name(of: path))
     }
 
@@ -216,6 +216,7 @@ private struct Validation {
             playbook: checked.source.name, settings: options.settings.map { ($0.name, $0.text) }, file: merged.document,
             environment: environment.variables, withoutText: environment.namesWithoutText)
         return resolution.findings.filter { given || $0.code != .missingInput }
+            + PlaybookChecker(actions: actions).errors(in: checked, with: resolution)
     }
 
     func record(strict: Bool) -> ValidationRecord {

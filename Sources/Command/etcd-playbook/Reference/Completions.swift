@@ -46,7 +46,8 @@ extension CompletionKind {
     static let stepName = offering { words in
         guard let (path, bytes) = playbook(in: words) else { return [] }
         let checker = PlaybookChecker(
-            actions: Catalog.all.declarations, allowsLiteralSecrets: true, readInclude: IncludedFiles.reader(for: path))
+            actions: Catalog.all.declarations, allowsLiteralSecrets: true,
+            readInclude: IncludedFiles.reader(for: path, shipped: Catalog.all.playbooks))
         return checker.check(bytes, name: path).playbook.map { StepSelection.names(in: $0).sorted() } ?? []
     }
 
