@@ -112,7 +112,20 @@ def bench_plans(table, options, folder):
         loop = f"  - action: put\n    for-each: {list(range(1000))}\n    with: "
         return "".join(f"{loop}{{key: '{i}/${{{{ item }}}}', value: x}}\n" for i in range(count // 1000))
 
+    tenant = "name: 't${{ item }}'"
+
+    def bootstrap_loop(count):
+        return (f"  - action: auth-bootstrap\n    for-each: {list(range(count))}\n"
+                f"    with: {{enable: false, roles: [{{{tenant}}}], users: [{{{tenant}, no-password: true}}]}}\n")
+
+    def bootstrap_entries(count):
+        entry = f"for-each: {list(range(count))}, {tenant}"
+        return ("  - action: auth-bootstrap\n"
+                f"    with: {{enable: false, prune: true, roles: [{{{entry}}}], users: [{{{entry}, no-password: true}}]}}\n")
+
     for what, sizes, steps, flags in (
+            ("a plan of {} and {} tenants in a loop of auth-bootstrap", (50, 500), bootstrap_loop, []),
+            ("a plan of {} and {} tenants in one auth-bootstrap", (50, 500), bootstrap_entries, []),
             ("a plan of {:,} and {:,} steps", (100, 1000), lambda count: put_steps(count, "x"), []),
             ("a plan of {} and {} tenants", (10, 100), lambda count: tenant_steps(f"t{i}" for i in range(count)), []),
             ("a saved plan of {:,} and {:,} puts", (1000, 9000), loops, ["--out", f"{folder}/saved"])):

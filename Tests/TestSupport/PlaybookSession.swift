@@ -13,6 +13,8 @@ package struct PlaybookSession: Sendable {
     package var secrets: [String: String]
     /// A line before the steps.
     package var head = ""
+    /// The texts of the files that the steps can include, by their paths.
+    package var included: [String: String] = [:]
     /// The version of the playbook language.
     package var version = 1
     /// Restarts members; nil if no command can run.
@@ -36,7 +38,11 @@ package struct PlaybookSession: Sendable {
     ) async throws -> PlannedSession {
         let lines = steps.split(separator: "\n", omittingEmptySubsequences: false).map { "  \($0)\n" }
         let text = "version: \(version)\nname: test\n\(head)\nsteps:\n" + lines.joined()
-        let checked = PlaybookChecker(actions: catalog.declarations).check(Array(text.utf8), name: "test.yaml")
+        let checker = PlaybookChecker(actions: catalog.declarations) { [included] path, _ in
+            guard let text = included[path] else { return .failure(UnreadableContent("no such file")) }
+            return .success(IncludedFile(name: path, identity: path, bytes: Array(text.utf8)))
+        }
+        let checked = checker.check(Array(text.utf8), name: "test.yaml")
         guard let playbook = checked.playbook else {
             throw WrongPlaybook(
                 description: checked.findings.map { "\($0.range): \($0.message)" }.joined(separator: "\n"))

@@ -59,6 +59,14 @@ STEPS = {
     "alarm-disarm": "alarm: NOSPACE",
     "lease-revoke": "id: 'a#'",
 }
+# Steps that are only planned, for N new tenants.
+TENANT = "name: 'new${{ item }}'"
+PLANS = {
+    "a loop of auth-bootstrap": "action: auth-bootstrap, for-each: NUMBERS, with: {enable: false, "
+    f"roles: [{{{TENANT}}}], users: [{{{TENANT}, no-password: true}}]}}",
+    "auth-bootstrap with repeated entries": "action: auth-bootstrap, with: {enable: false, prune: true, "
+    f"roles: [{{for-each: NUMBERS, {TENANT}}}], users: [{{for-each: NUMBERS, {TENANT}, no-password: true}}]}}",
+}
 NOT_COUNTED = {
     "they work on members, and poll for as long as these take": "rebuild restart member-add member-promote "
     "member-remove member-update move-leader downgrade check-upgrade check-release check-certificates",
@@ -97,13 +105,15 @@ def counts_at(size):
             loop = f", for-each: {numbers}" if "#" in arguments else ""
             arguments = arguments.replace("#", "${{ item }}").replace("USERS", users)
             yield count(folder, [f"action: {action}, timeout: 5m, with: {{{arguments}}}{loop}"])
+        for step in PLANS.values():
+            yield count(folder, [step.replace("NUMBERS", str(numbers))], words=["plan"])
 
 
 def main():
     manual = subprocess.run([TOOL, "actions", "--format", "markdown"], capture_output=True, text=True, check=True)
     known = set(STEPS) | set(" ".join(NOT_COUNTED.values()).split())
     assert not (odd := known ^ set(re.findall(r"^#+ `?([a-z0-9-]+)`?$", manual.stdout, re.M))), f"list these: {odd}"
-    rows = zip(STEPS, list(counts_at(SMALL)), list(counts_at(LARGE)), strict=True)
+    rows = zip(STEPS | PLANS, list(counts_at(SMALL)), list(counts_at(LARGE)), strict=True)
     faults = [f"{name}: {few} and {many} calls" for name, few, many in rows if many > few * LARGE / SMALL + SLACK]
     with tempfile.TemporaryDirectory() as folder:
         idle = ["action: defragment, with: {min-reclaim: 1GiB}", "action: check-hash"]

@@ -32,6 +32,17 @@ extension Command {
             }
         }
 
+        @Test("Calls and repeated entries make the same history as the playbook written out")
+        func composed() async throws {
+            try await withEtcdCluster(.one) { cluster in
+                let seeds = Repetitions.first(12, of: 0..<240).count
+                let script = "python3 -B '\(DocumentedPage.root)/Tests/Suites/Plans/composed.py' \"$ETCD_PLAYBOOK\""
+                let ended = try await PlaybookFolder().shell(
+                    "\(script) \(cluster.endpoints[0]) \(Self.seed) \(seeds)", within: .seconds(40 * seeds))
+                ended.expect(0, "\(seeds) seeds")
+            }
+        }
+
         @Test("The calls of an action grow no faster than its work")
         func calls() async throws {
             var options = ClusterOptions.one

@@ -23,17 +23,32 @@ extension OnRealClusters {
             try await stopEverywhere(standingSeed &* 1_002 &+ number, oneIn: 1)
         }
 
+        @Test(
+            "With calls and repeated entries, it leads to the result of the playbook written out",
+            arguments: Repetitions.first(1, of: UInt64(0)..<12))
+        func composed(number: UInt64) async throws {
+            try await stopEverywhere(standingSeed &* 1_002 &+ number, oneIn: 3, isComposed: true)
+        }
+
         /// - Parameter oneIn: the share of the reads to stop at.
-        private func stopEverywhere(_ seed: UInt64, oneIn: Int) async throws {
+        private func stopEverywhere(_ seed: UInt64, oneIn: Int, isComposed: Bool = false) async throws {
             try await withEtcdCluster(.one) { cluster in
                 try await withEtcdClient(cluster.clientConfiguration) { client in
-                    let (playbook, server) = (InventedPlaybook(seed: seed), GRPCTransport())
+                    let invented = InventedPlaybook(seed: seed)
+                    let playbook = isComposed ? invented.inBothForms.composed : invented
+                    let server = GRPCTransport()
                     defer { server.shutdown() }
                     var random = SeededGenerator(seed: seed)
                     var calm = try await AdviceTrial(playbook, "calm/", cluster, client, server)
                     let (record, calls) = try await calm.run(stopping: nil)
                     try #require(record?.verdict == .done, "seed \(seed): \(record?.problems ?? "")\n\(playbook.steps)")
                     let expected = try await calm.writes()
+                    if isComposed {
+                        var written = try await AdviceTrial(
+                            invented.inBothForms.written, "written/", cluster, client, server)
+                        _ = try await written.run(stopping: nil)
+                        try #require(try await written.writes() == expected, "seed \(seed):\n\(invented.steps)")
+                    }
                     for (call, isChange) in calls.enumerated() where isChange || random.once(in: oneIn) {
                         for how in StoppingTransport.Stop.allCases where isChange || how.mattersForReads {
                             var trial = try await AdviceTrial(playbook, "\(call)-\(how)/", cluster, client, server)
@@ -91,10 +106,12 @@ private struct AdviceTrial {
         let isQuiet = playbook.repeatsBlocks && stop?.how == .lostRequest
         let transport = StoppingTransport(server, stopping: stop) { [self] in if !isQuiet { try await application() } }
         let steps = playbook.steps.replacing("@", with: prefix).replacing("#", with: folder.file(""))
+        let called = playbook.called.mapValues { $0.replacing("#", with: folder.file("")) }
         let before = RunHistory(try journal.records)
         let record = try await withEtcdClient(configuration, over: transport) { [journal, playbook] client in
             var session = PlaybookSession(client: client)
             session.version = playbook.version
+            session.included = called
             let (signals, signal) = AsyncStream.makeStream(of: Void.self)
             let process = Task { [session] in
                 for await _ in signals {}

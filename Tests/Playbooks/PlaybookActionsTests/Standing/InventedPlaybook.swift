@@ -6,6 +6,10 @@ import TestSupport
 /// after they were deleted. The steps of a block below `flag/N` write values that start with `under-N`.
 struct InventedPlaybook {
     private(set) var steps = ""
+    /// The playbooks that the steps call, by their paths.
+    private(set) var called: [String: String] = [:]
+    /// The entries of `steps`.
+    private var list: [String] = []
     /// The keys that exist before the run, with their values.
     private(set) var seeded: [String: String] = [:]
     /// The files to import, by their names.
@@ -23,7 +27,31 @@ struct InventedPlaybook {
         version = random.number(1...2)
         // Each kind of group comes in one of six consecutive seeds.
         let list = [action(""), group(Int(seed % 6), "", depth: 1), step("", depth: 1)]
-        steps = list.shuffled(using: &random).map { "- " + $0 }.joined(separator: "\n")
+        self.list = list.shuffled(using: &random)
+        steps = self.list.map { "- " + $0 }.joined(separator: "\n")
+    }
+
+    /// The playbook with further transactions, written out; and the same with calls and repeated entries.
+    var inBothForms: (written: InventedPlaybook, composed: InventedPlaybook) {
+        func put(_ key: String) -> String { "put: {key: '@order/\(key)', value: v}" }
+        var written = self
+        for name in ["x", "y"] {
+            written.steps += "\n- {action: txn, with: {then: [{\(put(name + "a"))}, {\(put(name + "b"))}]}}"
+        }
+        let repeated = "{action: txn, with: {then: [{for-each: [a, b], \(put("${{ item }}"))}]}}"
+        var composed = self
+        let calls = list.enumerated().map { composed.call("\($0).yaml", of: $1, passing: "@") }
+        let inLoop = composed.call(
+            "loop.yaml", of: repeated.replacing("@order/", with: "@"), passing: "@order/${{ item }}")
+        composed.steps = (calls + ["for-each: [x, y], " + inLoop]).map { "- {\($0)}" }.joined(separator: "\n")
+        return (written, composed)
+    }
+
+    /// Moves a step to a playbook of its own, whose input replaces `@`; returns the keys of the call.
+    private mutating func call(_ path: String, of step: String, passing prefix: String) -> String {
+        let steps = step.replacing("@", with: "${{ inputs.prefix }}")
+        called[path] = "version: \(version)\nname: part\ninputs: {prefix: {type: string}}\nsteps: [\(steps)]\n"
+        return "include: \(path), with: {prefix: '\(prefix)'}"
     }
 
     private mutating func name() -> String {
