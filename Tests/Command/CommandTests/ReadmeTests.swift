@@ -13,7 +13,7 @@ struct ReadmeTests {
 
     @Test("Its picture shows what a run of its playbook prints")
     func playbook() async throws {
-        try #require(readme.blocks("yaml").count == 1)
+        try #require(readme.blocks("yaml").count == 2)
         let folder = try PlaybookFolder()
         try folder.write(readme.blocks("yaml")[0], to: "weekly.yaml")
         // Warnings depend on the release.
@@ -34,6 +34,14 @@ struct ReadmeTests {
             ran.expect(0)
             expect(ran.output, shows: rows.joined(separator: "\n"))
         }
+    }
+
+    @Test("Its calls are valid steps")
+    func calls() async throws {
+        let folder = try PlaybookFolder()
+        try folder.playbook("calls", version: 2, try #require(readme.blocks("yaml").last))
+        try folder.write(try ReadmePage.file("examples/team/lib/tenant-check.yaml"), to: "lib/tenant-check.yaml")
+        (try await folder.run("validate", "--strict", "calls.yaml")).expect(0, "valid")
     }
 
     @Test("The commands it names are there")

@@ -216,6 +216,18 @@ def keys(stage):
     stage.run("--detailed-exitcode", code=2)
 
 
+@guide("team.md")
+def team(stage):
+    stage.cluster(tls=False)
+    shutil.copytree(REPOSITORY / "examples/team", stage.home, dirs_exist_ok=True)
+    for user in "root", "orders":
+        stage.write(f"secrets/staging/{user}", os.urandom(16).hex())
+        (stage.home / "secrets/staging" / user).chmod(0o600)
+    endpoints = stage.environment.pop("ETCDCTL_ENDPOINTS")
+    stage.write(".config/etcd-playbook/contexts.yaml", f"contexts:\n  staging:\n    endpoints: [{endpoints}]\n")
+    stage.run("--inputs env/staging.yaml")
+
+
 @guide("kubernetes.md")
 def kubernetes(stage):
     """The files of a kubeadm node, without Kubernetes."""

@@ -72,6 +72,13 @@ package enum LanguageManual {
             for-each: [a, b]
             with: {key: "/cache/${{ item }}"}
         """,
+        "include": """
+        steps:
+          - include: built-in:backup
+            with: {folder: "backups/${{ run.context }}", keep: 30}
+          - include: built-in:rolling-defragmentation
+            when: len(cluster.voters) >= 3
+        """,
         "when": """
         steps:
           - action: defragment

@@ -1,0 +1,209 @@
+import EtcdClient
+import EtcdSandbox
+import Foundation
+import TestSupport
+import Testing
+
+extension Command {
+    @Suite("Playbooks that call others, repeat entries and layer files", .startsProcesses)
+    struct Composition {
+        /// Runs a script in a folder with these files, against a new cluster. The command is `tool` there.
+        private func run(_ script: String, files: [String: String]) async throws -> Ended {
+            let folder = try PlaybookFolder()
+            for (name, text) in files { try folder.write(text, to: name) }
+            return try await withEtcdCluster(.one) { cluster in
+                let head = """
+                    set -eu; export ETCDCTL_ENDPOINTS=\(cluster.endpoints[0]) XDG_STATE_HOME=$PWD/state
+                    tool() { "$ETCD_PLAYBOOK" "$@"; }
+                    fails() { local code=0; "${@:2}" || code=$?; [ "$code" = "$1" ]; }
+
+                    """
+                return try await folder.shell(head + script, within: .seconds(240))
+            }
+        }
+
+        private static let stamp = """
+            version: 2
+            name: stamp
+            inputs: {text: {type: string}}
+            steps: [{id: inner, action: put, with: {key: /stamp, value: "${{ inputs.text }}"}}]
+            """
+
+        @Test("A saved plan carries what it calls, and the run passes its own time")
+        func savedPlan() async throws {
+            let main = """
+                version: 2
+                name: main
+                steps:
+                  - {include: "built-in:backup", with: {folder: saved}}
+                  - {id: mark, include: ../lib/stamp.yaml, with: {text: "at ${{ run.id }}"}}
+                """
+            let ended = try await run(
+                """
+                fails 64 tool plan playbooks/main.yaml --only inner
+                tool plan playbooks/main.yaml --only mark
+                tool plan playbooks/main.yaml --out first.plan
+                tool plan playbooks/main.yaml --out second.plan
+                tool run first.plan --yes 2>&1 | tee first.log
+                fails 1 grep 'no longer exists' first.log
+                rm -r playbooks lib
+                tool del /stamp
+                tool run second.plan --yes
+                ls saved/*.db
+                tool get /stamp
+                """, files: ["playbooks/main.yaml": main, "lib/stamp.yaml": Self.stamp])
+            ended.expect(0, "whose ids are private", "not selected by --only", "/stamp at 2")
+        }
+
+        @Test("resume notices that the caller now passes another prefix to a deletion, and otherwise continues")
+        func resume() async throws {
+            let tidy = """
+                version: 2
+                name: tidy
+                inputs: {prefix: {type: string}}
+                steps:
+                  - {action: watch, with: {key: go, from-revision: 1}, timeout: 1h}
+                  - {action: delete, with: {prefix: "${{ inputs.prefix }}"}}
+                """
+            let main = """
+                version: 2
+                name: main
+                steps: [{include: "built-in:backup"}, {include: tidy.yaml, with: {prefix: /old/}}]
+                """
+            let ended = try await run(
+                """
+                tool put /old/key value
+                "$ETCD_PLAYBOOK" run main.yaml --confirm main --events events &
+                until grep -s -A9 '"action":"watch"' events | grep -q '"waiting"'; do kill -0 $!; sleep 0.1; done
+                kill $!; fails 143 wait $!
+                tool put go now
+                sed -i s,/old/,/new/, main.yaml
+                fails 3 tool resume
+                sed -i s,/new/,/old/, main.yaml
+                tool resume
+                [ -z "$(tool get /old/key)" ]
+                """, files: ["main.yaml": main, "tidy.yaml": tidy])
+            ended.expect(0, "step 5, \"delete\", was delete", "called with prefix: /old/", "called with prefix: /new/")
+            #expect(!"\(ended)".contains("no longer exists"))
+        }
+
+        @Test("A saved plan does not carry a webhook that a call is given")
+        func hiddenInput() async throws {
+            let tell = """
+                version: 2
+                name: tell
+                inputs: {hook: {type: string}}
+                steps: [{action: notify, with: {url: "${{ inputs.hook }}"}}]
+                """
+            let main = "version: 2\nname: main\nsteps: [{include: tell.yaml, with: {hook: 'http://127.0.0.1:9/t0ken'}}]"
+            let ended = try await run(
+                """
+                tool plan main.yaml --out main.plan
+                python3 -c 'import json; print(len(json.load(open("main.plan"))["files"]), "files")'
+                """, files: ["main.yaml": main, "tell.yaml": tell])
+            ended.expect(0, "0 files")
+        }
+
+        @Test("The user of a call is the caller's, also if the called playbook has an input with the same name")
+        func login() async throws {
+            let main = """
+                version: 2
+                name: main
+                inputs: {text: {type: string, default: ann}}
+                steps:
+                  - action: auth-bootstrap
+                    with:
+                      users: [{name: root, password: {env: P_root}}, {name: ann, password: {env: P_ann}}]
+                  - include: stamp.yaml
+                    with: {text: root}
+                    as: {username: "${{ inputs.text }}", password: {env: "P_${{ inputs.text }}"}}
+                """
+            let ended = try await run(
+                "P_root=Zx81kqpw P_ann=Yw70jpov fails 77 tool plan main.yaml",
+                files: ["main.yaml": main, "stamp.yaml": Self.stamp])
+            ended.expect(0, "no role of user \"ann\" allows writing /stamp", "reads secrets from env P_ann")
+        }
+
+        @Test("Tenants come from a file, their secrets stay out of programs, and their deletion must be confirmed")
+        func tenants() async throws {
+            let access = """
+                version: 2
+                name: access
+                inputs: {tenants: {type: list, of: {name: string}}}
+                steps:
+                  - action: auth-bootstrap
+                    with:
+                      enable: false
+                      prune: true
+                      users:
+                        - {name: admin, password: {command: [sh, secret.sh]}}
+                        - {for-each: "${{ inputs.tenants }}", name: "${{ item.name }}", password: {env: "P_${{ item.name }}"}}
+                """
+            let ended = try await run(
+                """
+                export P_ann=Yw70jpov
+                tool plan access.yaml --offline --set 'tenants=[{name: ann}]'
+                fails 65 tool validate access.yaml --set 'tenants=[{name: ..}]'
+                fails 65 tool run access.yaml --allow-command --set 'tenants=[{name: ann}, {name: a/b}]'
+                tool run access.yaml --allow-command --set 'tenants=[{name: ann}]' --yes
+                fails 1 grep P_ann seen
+                fails 3 tool run access.yaml --allow-command --set tenants= --yes
+                """, files: ["access.yaml": access, "secret.sh": "env > seen; echo Zx81kqpw"])
+            ended.expect(
+                0, "reads secrets from env P_ann", "access.yaml:11", "EP0607", "- user ann", "--confirm access")
+            #expect(!"\(ended)".contains("Yw70jpov"))
+        }
+
+        @Test(
+            "A later layer wins, each key is written once, and a missing layer changes nothing",
+            arguments: ["sync", "import"])
+        func layers(action: String) async throws {
+            let prefix = action == "sync" ? "prefix: /c/, " : ""
+            let main =
+                "version: 2\nname: main\nsteps: [{action: \(action), with: {\(prefix)from: [base, none.json, 'a,b.yaml']}}]"
+            let ended = try await run(
+                """
+                mv a,b.yaml away.yaml
+                tool plan main.yaml --offline
+                if tool run main.yaml --yes; then exit 9; fi
+                mv away.yaml a,b.yaml
+                tool run main.yaml --yes
+                tool plan main.yaml --detailed-exitcode
+                tool run once.yaml
+                tool get --prefix /c/
+                tool do import from=a,b.yaml
+                """,
+                files: [
+                    "main.yaml": main, "base/keys.yaml": "/c: {kept: base, mode: base}", "none.json": "{}",
+                    "a,b.yaml": "/c: {mode: later}",
+                    "once.yaml": """
+                    version: 2
+                    name: once
+                    steps:
+                      - {id: once, action: txn, with: {if: [{prefix: /c/, version: {eq: 1}}], then: [{get: {key: k}}]}}
+                      - {action: assert, with: {that: [steps.once.outputs.succeeded]}}
+                    """,
+                ])
+            ended.expect(0, "a,b.yaml does not exist on this host", "/c/kept base /c/mode later")
+        }
+
+        @Test("The example repository passes its own test on real clusters")
+        func example() async throws {
+            let etcd = (try EtcdBinary.system.resolve() as NSString).deletingLastPathComponent
+            let line = "PATH=\"${ETCD_PLAYBOOK%/*}:\(etcd):$PATH\" '\(DocumentedPage.root)/examples/team/test.sh'"
+            let ended = try await PlaybookFolder().shell(line, within: .seconds(480))
+            ended.expect(0, "role reports: read on prefix /tenants/orders/", "file secrets/production/reports")
+        }
+
+        @Test("The guide shows the files of the example as they are")
+        func guide() throws {
+            let blocks = try DocumentedPage("team.md").blocks("yaml")
+            #expect(!blocks.isEmpty)
+            for block in blocks {
+                let head = try #require(block.prefixMatch(of: /# (\S+)\n/))
+                let file = try String(contentsOfFile: "\(DocumentedPage.root)/examples/team/\(head.1)", encoding: .utf8)
+                #expect(block == head.0 + file)
+            }
+        }
+    }
+}
