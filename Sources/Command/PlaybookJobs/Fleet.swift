@@ -39,7 +39,7 @@ extension Fleet {
 
     /// The path with the name of the context instead of `{context}`.
     package static func path(_ path: String, of context: String?) -> String {
-        context.map { path.replacing(placeholder, with: $0) } ?? path
+        context.map { path.replacingBytes(of: placeholder, with: $0) } ?? path
     }
 
     /// The warning for a path with `{context}` in a command without a context; nil if there is no such path.

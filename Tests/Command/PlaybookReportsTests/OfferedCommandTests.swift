@@ -38,6 +38,12 @@ import Testing
         #expect(commands(in: text) == [] && text.contains("help: use \"do rebuild\"; or wait"), "\(text)")
     }
 
+    @Test("A document only names the command", arguments: [ReportFormat.markdown, .html])
+    func documents(format: ReportFormat) throws {
+        let document = try format.render(record(naming: .disarmAlarm), Redactor())
+        #expect(document.contains("do alarm-disarm") && !document.contains("etcd-playbook do"))
+    }
+
     @Test("Among several clusters, a command gets the context of its own cluster")
     func severalClusters() {
         var failed = ClustersRecord.Cluster(context: "b", exitCode: 1)

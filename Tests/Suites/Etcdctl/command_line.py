@@ -358,6 +358,10 @@ def contexts():
         assert values() == [b"saved/{context}"] * 2
         cluster.tool("run", "backup", "--set", "folder=saved/{context}", *both)
         assert sorted(path.parent.name for path in cluster.folder.glob("saved/*/*.db")) == ["a", "b"]
+        call = 'steps: [{include: "built-in:backup", with: {folder: "${{ inputs.to }}"}}]'
+        write(cluster, {"call.yaml": f"version: 2\nname: call\ninputs: {{to: {{type: string}}}}\n{call}\n"})
+        cluster.tool("run", "call.yaml", "--set", "to=called/{context}", "--context", "b")
+        assert (cluster.folder / "called/b").is_dir()
         cluster.env["ETCD_PLAYBOOK_CONTEXT"] = "b"
         cluster.tool("do", "restart", "allow-downtime=true", "command=[echo, {context}, x]", "--dry-run", says="echo b x")
         ended = cluster.run(TOOL, "do", "auth-bootstrap", "users=[{name: root, password: a,Hunter2x}]", "--dry-run")

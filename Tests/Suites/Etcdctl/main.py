@@ -181,7 +181,7 @@ def members():
             cluster.tool("--endpoints", cluster.urls[0], "--command-timeout=30s", *line.split(), "-v", says="m2")
         assert cluster.tool("alarm", "list") == b""
         cluster.tool("alarm", "disarm")
-        cluster.tool("member", "update", ids["m0"], "--peer-urls", cluster.peers["m0"], says="already has")
+        cluster.tool("member", "update", ids["m0"], "--peer-urls", cluster.peers["m0"], "-v", says="already has")
         promoted = cluster.run(TOOL, "member", "promote", ids["m0"])
         assert promoted.returncode == 0 and b"forever" not in promoted.stderr, promoted
         cluster.tool("move-leader", ids["m1"], "even-if-worse=true")

@@ -78,7 +78,7 @@ struct InputBinding {
             guard let context = request.contextInPaths, playbook.usesAsPath(input: name, catalog) else {
                 return GivenInputs.Setting(name: name, text: text)
             }
-            return GivenInputs.Setting(name: name, text: text.replacing("{context}", with: context))
+            return GivenInputs.Setting(name: name, text: text.replacingBytes(of: "{context}", with: context))
         }
     }
 
@@ -109,23 +109,25 @@ extension SessionFailure {
 extension Playbook {
     /// Whether an input is a part of a path: in an argument that is one, in a command, or below a key such as `file` or `ca-file`.
     fileprivate func usesAsPath(input name: String, _ catalog: Catalog) -> Bool {
-        func uses(_ node: Node, isPath: Bool) -> Bool {
-            if let text = node.scalar?.text {
-                let words = text.split { !$0.isLetter && !$0.isNumber && !"._".contains($0) }
-                return isPath && words.contains("inputs.\(name)"[...])
-            }
-            if let items = node.items { return items.contains { uses($0, isPath: isPath) } }
-            return (node.entries ?? []).contains {
-                uses($0.value, isPath: $0.key == "file" || $0.key.hasSuffix("-file"))
-            }
-        }
-        return cluster.map { uses($0, isPath: false) } == true
+        let connection = cluster.map { Self.files(in: $0) } ?? []
+        return connection.contains { $0.mentions(input: name) }
             || allSteps.contains { step in
-                let paths = (catalog.action(named: step.action)?.declaration.arguments ?? []).filter {
-                    $0.isPath || $0.name == "command"
+                let fields = catalog.action(named: step.action)?.declaration.arguments ?? []
+                var used = fields.filter { $0.isPath || $0.name == "command" }.compactMap { step.arguments[$0.name] }
+                used += Self.files(in: step.arguments)
+                // In a called playbook, the inputs are what each caller passes.
+                for call in step.calls.reversed() {
+                    let passed = call.arguments.entries ?? []
+                    used = passed.filter { entry in used.contains { $0.mentions(input: entry.key) } }.map(\.value)
                 }
-                return uses(step.arguments, isPath: false)
-                    || paths.contains { step.arguments[$0.name].map { uses($0, isPath: true) } == true }
+                return used.contains { $0.mentions(input: name) }
             }
+    }
+
+    private static func files(in node: Node) -> [Node] {
+        let own = (node.entries ?? []).flatMap { entry in
+            entry.key == "file" || entry.key.hasSuffix("-file") ? [entry.value] : files(in: entry.value)
+        }
+        return own + (node.items ?? []).flatMap(files)
     }
 }

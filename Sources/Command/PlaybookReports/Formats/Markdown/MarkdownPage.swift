@@ -63,7 +63,7 @@ extension String {
 enum MarkdownText {
     /// The text on one line, without markup, links or mentions, and safe in a table cell.
     static func of(_ text: String) -> String {
-        let escaped = VisibleText.line(text).unicodeScalars.map { scalar -> String in
+        let escaped = RepairCommand.onlyNamed(in: VisibleText.line(text)).unicodeScalars.map { scalar -> String in
             switch scalar {
             case "\\", "`", "*", "_", "[", "]", "|", "~": "\\\(scalar)"
             case "&": "&amp;"

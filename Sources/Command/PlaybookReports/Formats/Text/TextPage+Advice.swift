@@ -32,6 +32,15 @@ extension TextPage {
 }
 
 extension RepairCommand {
+    /// The text with only the names of these commands. A document is read far from the operator's connection flags, and
+    /// a command that is pasted from it could reach another cluster.
+    static func onlyNamed(in text: String) -> String {
+        guard text.contains("etcd-playbook ") else { return text }
+        var text = text
+        for repair in allCases { _ = repair.extract(from: &text) }
+        return text
+    }
+
     /// Replaces this command in a sentence by its name.
     ///
     /// - Returns: the arguments of each command that was replaced.
