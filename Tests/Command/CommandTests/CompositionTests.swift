@@ -55,6 +55,84 @@ extension Command {
             ended.expect(0, "whose ids are private", "not selected by --only", "/stamp at 2")
         }
 
+        @Test("An empty value widens neither a prefix through a call, nor the path of a layer")
+        func emptyValues() async throws {
+            let files = [
+                "wipe.yaml": """
+                version: 2
+                name: wipe
+                inputs: {prefix: {type: string}}
+                steps: [{action: delete, with: {prefix: "${{ inputs.prefix }}"}}]
+                """,
+                "main.yaml": """
+                version: 2
+                name: main
+                inputs: {tenant: {type: string}}
+                steps: [{include: wipe.yaml, with: {prefix: "/tenants/${{ inputs.tenant }}"}}]
+                """,
+                "layers.yaml": """
+                version: 2
+                name: layers
+                steps: [{action: sync, with: {prefix: /config/, from: [base, "config/${{ run.context }}"]}}]
+                """,
+                "base/app.yaml": "mode: green", "config/staging/app.yaml": "debug: on",
+            ]
+            let ended = try await run(
+                """
+                for tenant in a b; do tool put /tenants/$tenant/key value; done
+                ! tool run main.yaml --set tenant= --confirm main || exit 1
+                tool run main.yaml --set tenant=a --confirm main
+                ! tool run layers.yaml --confirm layers || exit 1
+                [ "$(tool get / --prefix --keys-only)" = /tenants/b/key ]
+                """, files: files)
+            ended.expect(0, "more keys than intended", "this layer has no text")
+        }
+
+        @Test("Secrets in records and in steps that are left out reach no journal and no program")
+        func hiddenValues() async throws {
+            let main = """
+                version: 2
+                name: main
+                inputs: {teams: {type: list, of: {name: string, hook: url}}}
+                steps:
+                  - {id: users, for-each: "${{ inputs.teams }}", action: user-add, with: {user: "${{ item.name }}", password: {env: "PW_${{ item.name }}"}}}
+                  - {id: tell, for-each: "${{ inputs.teams }}", action: notify, with: {url: "${{ item.hook }}", message: done}}
+                  - {id: spy, action: user-add, with: {user: spy, password: {command: [sh, -c, "env >seen; echo Kq7vXw2mZp9s"]}}}
+                """
+            let ended = try await run(
+                """
+                PW_a=Hunter2x tool run main.yaml --inputs teams.yaml --only spy --allow-command
+                grep -q PATH seen
+                fails 1 grep -r Hunter2x seen state/etcd-playbook/runs
+                """,
+                files: ["main.yaml": main, "teams.yaml": "teams: [{name: a, hook: 'http://127.0.0.1:1/Hunter2x-1'}]"])
+            ended.expect(0)
+        }
+
+        @Test("Entries that repeat in a loop have a limit, and a saved plan with a call runs from another directory")
+        func limitsAndDirectories() async throws {
+            let square = """
+                version: 2
+                name: square
+                inputs: {names: {type: list, of: string}}
+                steps:
+                  - for-each: ${{ inputs.names }}
+                    action: auth-bootstrap
+                    with: {enable: false, roles: [{for-each: "${{ inputs.names }}", name: "${{ item }}"}]}
+                """
+            let main = "version: 2\nname: main\nsteps: [{include: ../lib/stamp.yaml, with: {text: x}}]"
+            let ended = try await run(
+                """
+                fails 65 tool validate square.yaml --set names="$(seq -s, -f 'n%g' 1000)"
+                tool plan "$PWD/playbooks/main.yaml" --out main.plan
+                cd playbooks && tool run ../main.plan
+                today=$(tool history --format json | grep -o '20[0-9][0-9]-[0-9][0-9]-[0-9][0-9]T' | head -1 | tr -d T)
+                tool history --since "$today" --until "$today" | grep main
+                tool history --until 2020-01-01 | fails 1 grep main
+                """, files: ["square.yaml": square, "playbooks/main.yaml": main, "lib/stamp.yaml": Self.stamp])
+            ended.expect(0, "100000 entries together")
+        }
+
         @Test("resume notices that the caller now passes another prefix to a deletion, and otherwise continues")
         func resume() async throws {
             let tidy = """

@@ -401,6 +401,22 @@ struct ResumableRunTests {
         #expect(try state.list().count == 701)
     }
 
+    @Test("The run that keeps an interrupted one from being resumed is not evicted early")
+    func keepsSuccessor() async throws {
+        let step = StepRecord(
+            number: 1, id: nil, title: "put", action: "put", place: .start, status: .succeeded, changed: true)
+        try await run("20300101T000000Z", "change", .done, [.step(JournalStep(StepPath(1), step))])
+        try await run("20300102T000000Z", "stale", .interrupted)
+        try await run("20300103T000000Z", "stale", .done)
+        for time in (100..<200).map({ "20300104T000\($0)Z" }) {
+            try FileManager.default.copyItem(
+                atPath: state.path(of: "20300101T000000Z-change"), toPath: state.path(of: "\(time)-change"))
+        }
+        var limits = JournalLimits.ofRuns
+        limits.most = 102
+        #expect(state.prune(limits, now: now) == ["20300101T000000Z-change"])
+    }
+
     @Test("Successful runs that changed nothing are evicted before an older change, but not the newest hundred")
     func keepsChanges() async throws {
         let step = StepRecord(

@@ -378,19 +378,36 @@ extension StateFolder {
             guard !isNeeded(run), !JournalFile.isInUse(path(of: run)) else { continue }
             if isRecent(run), ends(of: run)?.isDone != true { continue }
             let isWorthKeeping = !spares.isEmpty && run.prefix(Self.stampLength) >= oldest && hasChanged(run)
-            let evicted = isWorthKeeping ? takeUnchanged(from: &spares) ?? run : run
+            let evicted = isWorthKeeping ? takeUnchanged(from: &spares, among: runs) ?? run : run
             if delete(evicted) { deleted.append(evicted) }
         }
         return deleted
     }
 
     /// Finds the oldest successful run that changed nothing, and removes it and all older ones from `runs`.
-    private func takeUnchanged(from runs: inout ArraySlice<String>) -> String? {
+    private func takeUnchanged(from runs: inout ArraySlice<String>, among all: [String]) -> String? {
         while let run = runs.popLast() {
-            guard !mentionsChange(run), ends(of: run)?.isDone == true else { continue }
-            if !hasChanged(run), !JournalFile.isInUse(path(of: run)) { return run }
+            guard !mentionsChange(run), let history = ends(of: run), history.isDone else { continue }
+            guard !hasChanged(run), !JournalFile.isInUse(path(of: run)) else { continue }
+            if !supersedesAlone(run, task(of: history.header), among: all) { return run }
         }
         return nil
+    }
+
+    /// Whether only this run shows that an older, interrupted run of its playbook must not be resumed any more.
+    private func supersedesAlone(_ run: String, _ own: Task, among all: [String]) -> Bool {
+        func isOfTask(_ other: String, where condition: (RunHistory) -> Bool) -> Bool {
+            ends(of: other).map { condition($0) && task(of: $0.header) == own } == true
+        }
+        let hasInterrupted = all.contains { $0 < run && !mentionsSuccess($0) && isOfTask($0, where: \.wasInterrupted) }
+        return hasInterrupted && !all.reversed().contains { $0 > run && isOfTask($0, where: \.isDone) }
+    }
+
+    /// Whether the last line of a journal says that the run is done. As in ``mentionsChange(_:)``, nothing is decoded.
+    private func mentionsSuccess(_ run: String) -> Bool {
+        guard isRegularFile(path(of: run)), let end = readFile(path(of: run), limit: 1 << 10) else { return false }
+        let line = String(end.split(separator: "\n").last ?? "")
+        return strstr(line, #""verdict":"done""#) != nil
     }
 
     /// Whether a step of the run has changed the cluster.

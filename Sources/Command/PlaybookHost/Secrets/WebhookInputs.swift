@@ -5,7 +5,7 @@ import YAMLSyntax
 /// The URLs of webhooks that a run got as inputs. Whoever knows one can post to it, and journals are kept for long. So
 /// the journal has marks in their place, and the URLs are with the copy of the playbook until the run is done.
 extension GivenInputs {
-    /// The values of those inputs that are the URL of a webhook, a list of such URLs, or a part that nothing else uses.
+    /// The values of those inputs that are the URL of a webhook, such URLs in lists and records, or a part that nothing else uses.
     ///
     /// - Parameter sources: the texts of the playbook.
     static func webhooks(of playbook: Playbook, _ scope: Scope, _ sources: [String]) -> [String] {
@@ -24,8 +24,7 @@ extension GivenInputs {
             }
             // A mark whose text is lost becomes empty, which must not change any other step.
             if case .string(let text) = value, text.count >= 8, uses(in: sources) == uses(in: inURLs) { return [text] }
-            let items = if case .list(let items) = value { items } else { [value] }
-            return items.compactMap(\.text).filter { WebhookURL(text: $0)?.host.isEmpty == false }
+            return value.texts.filter { WebhookURL(text: $0)?.host.isEmpty == false }
         }
         // One can be the beginning of another.
         return Set(urls).sorted { ($0.count, $0) > ($1.count, $1) }
@@ -61,5 +60,16 @@ extension GivenInputs {
         inputs.environment = environment.mapValues(change)
         if let file { inputs.file?.text = change(file.text) }
         return inputs
+    }
+}
+
+extension Value {
+    /// Its text, or all texts inside it.
+    fileprivate var texts: [String] {
+        switch self {
+        case .list(let items): items.flatMap(\.texts)
+        case .record(let fields): fields.values.flatMap(\.texts)
+        default: [text].compactMap(\.self)
+        }
     }
 }

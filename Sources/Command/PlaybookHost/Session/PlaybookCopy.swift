@@ -80,8 +80,9 @@ package struct PlaybookCopy: Sendable, Codable {
         }
     }
 
-    /// Whether it calls a built-in playbook, which a later release may have changed.
-    var callsBuiltIn: Bool { included.contains { BuiltInPlaybook.isNamed(by: $0.name) } }
+    /// Whether it includes others. A later release may change a built-in playbook, and another working directory may
+    /// not allow a file.
+    var hasIncludes: Bool { !included.isEmpty }
 
     /// The files that are missing or have another content now.
     ///

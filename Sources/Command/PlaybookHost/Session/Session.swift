@@ -69,7 +69,7 @@ package struct Session: Sendable {
         // A saved plan is refused if the operator has edited its playbook since, but not if that is gone.
         if let copy = request.saved.flatMap({ PlaybookCopy($0.files) }),
             case let changed = copy.changedFiles(request.path),
-            !changed.isEmpty || request.builtIn != nil || copy.callsBuiltIn,
+            !changed.isEmpty || request.builtIn != nil || copy.hasIncludes,
             !changed.contains(where: isRegularFile)
                 || PlaybookCopy.isOfPackage(request.path, request.shipped)
         {

@@ -26,6 +26,9 @@ package struct Scope: Sendable {
     package var version = LanguageVersion.latest
     /// Why inputs have no text, by their names.
     package var emptyInputs: [String: EmptyCause] = [:]
+    /// The texts that a caller has passed, and that end with an expression without text. As a prefix, each would select
+    /// too many keys.
+    var shortenedTexts: Set<String> = []
 
     private enum Known: Sendable {
         case value(Value)

@@ -7,8 +7,16 @@ package struct Expansion {
     private var findings: Set<Diagnostic> = []
     private let actions: [String: ActionDeclaration]
     private let leftOut: Set<Int>
-    private let composesSecrets: Bool
+    /// False while the entries are only counted, which is much faster.
+    private var readsArguments = false
+    /// False inside a step that will not run. Its secrets must still be kept from programs.
+    private var willRun = true
     private var visits = 0
+    private var visitsOfSkipped = 0
+    private var entries = 0
+
+    /// The maximum number of entries that `for-each` can make in all steps together.
+    package static let mostEntries = 100_000
 
     /// - Parameters:
     ///   - scope: the playbook's names, with the values of its inputs and of `run.context`.
@@ -16,11 +24,16 @@ package struct Expansion {
     package init(of playbook: Playbook, in scope: Scope, actions: [ActionDeclaration], leftOut: Set<Int> = []) {
         self.actions = Dictionary(actions.map { ($0.name, $0) }) { first, _ in first }
         self.leftOut = leftOut
-        composesSecrets = playbook.composesSecrets
-        guard composesSecrets || playbook.allSteps.contains(where: { $0.group?.call != nil }) else { return }
         var scope = scope
         scope.readFile = nil
         scope.knowsOutcomes = true
+        if playbook.allSteps.contains(where: { $0.group?.call != nil || $0.arguments.hasRepeatedEntry }) {
+            visit(playbook.steps, in: scope)
+        }
+        guard playbook.composesSecrets, entries <= Self.mostEntries else { return }
+        readsArguments = true
+        visits = 0
+        visitsOfSkipped = 0
         if let cluster = playbook.cluster { read(in: scope) { _ = ClusterSettings.read(cluster, by: $0) } }
         if let notify = playbook.notify { read(in: scope) { _ = NotifySettings.read(notify, by: $0) } }
         visit(playbook.steps, in: scope)
@@ -33,11 +46,16 @@ package struct Expansion {
     }
 
     private mutating func visit(_ steps: [PlaybookStep], in scope: Scope) {
-        for step in steps where !leftOut.contains(step.number) {
+        let isReached = willRun
+        defer { willRun = isReached }
+        for step in steps where entries <= Self.mostEntries {
             // A plan or a run fails at this number of steps.
             for scope in iterations(of: step, in: scope) where visits < StepLoop.mostSteps {
-                visits += 1
-                if step.when?.evaluate(in: scope) != .value(.bool(false)) { visit(step, in: scope) }
+                willRun =
+                    isReached && !leftOut.contains(step.number)
+                    && step.when?.evaluate(in: scope) != .value(.bool(false))
+                if willRun { visits += 1 } else { visitsOfSkipped += 1 }
+                if willRun || readsArguments && visitsOfSkipped < StepLoop.mostSteps { visit(step, in: scope) }
             }
         }
     }
@@ -48,12 +66,25 @@ package struct Expansion {
         }
         guard let group = step.group else {
             guard let action = actions[step.action] else { return }
+            if !readsArguments { countEntries(in: step.arguments, scope) }
             return read(in: scope) { action.read(step.arguments, $0) }
         }
         let entered = group.call?.enter(from: scope)
         keep(entered?.errors ?? [])
         visit(group.steps, in: entered?.scope ?? scope)
         visit(group.rescue + group.always, in: scope)
+    }
+
+    private mutating func countEntries(in node: Node, _ scope: Scope) {
+        guard entries <= Self.mostEntries, node.hasRepeatedEntry else { return }
+        guard let entry = RepeatedEntry(node) else {
+            for inner in node.items ?? node.entries?.map(\.value) ?? [] { countEntries(in: inner, scope) }
+            return
+        }
+        let scopes = LoopItems.scopes(entry.items, in: scope) ?? []
+        entries += scopes.count
+        if entries > Self.mostEntries { keep([.tooManyEntriesInAll(at: entry.items.range)]) }
+        for scope in entry.body.hasRepeatedEntry ? scopes : [] { countEntries(in: entry.body, scope) }
     }
 
     /// The scope of each iteration. Items that only the run knows count as one, without a value.
@@ -66,7 +97,7 @@ package struct Expansion {
     }
 
     private mutating func read(in scope: Scope, _ read: (ArgumentReader) -> Void) {
-        guard composesSecrets else { return }
+        guard readsArguments else { return }
         let reader = ArgumentReader(scope: scope, pass: .bind)
         read(reader)
         for case .composedSecret(let reference?) in reader.mentions { secrets.insert(reference) }
@@ -75,6 +106,7 @@ package struct Expansion {
 
     /// Other errors are left to the plan, which knows the results of the earlier steps.
     private mutating func keep(_ found: [Diagnostic]) {
+        guard willRun else { return }
         findings.formUnion(found.filter { [.badSecretWord, .badInputValue, .tooManySteps].contains($0.code) })
     }
 }
@@ -86,5 +118,20 @@ extension PlaybookChecker {
         var scope = checked.scope
         inputs.apply(to: &scope, playbook.inputs)
         return Expansion(of: playbook, in: scope, actions: Array(actions.values)).errors(in: checked)
+    }
+}
+
+extension Node {
+    fileprivate var hasRepeatedEntry: Bool {
+        self[RepeatedEntry.key] != nil || (items ?? entries?.map(\.value) ?? []).contains(where: \.hasRepeatedEntry)
+    }
+}
+
+extension Diagnostic {
+    fileprivate static func tooManyEntriesInAll(at range: SourceRange) -> Diagnostic {
+        Diagnostic(
+            .tooManySteps, at: range.firstLine,
+            "with for-each, the lists of all steps have more than \(Expansion.mostEntries) entries together",
+            help: "repeat either the step or the entry, or split the inputs")
     }
 }

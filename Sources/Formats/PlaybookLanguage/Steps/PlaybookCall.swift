@@ -22,6 +22,7 @@ package struct PlaybookCall: Sendable {
     package func enter(from caller: Scope) -> (scope: Scope, errors: [Diagnostic]) {
         let reader = ArgumentReader(scope: caller, pass: .bind)
         var scope = caller.calling(names)
+        scope.shortenedTexts.formUnion(reader.shortenedTexts(in: arguments))
         for input in inputs {
             let path = "inputs.\(input.name)"
             let written = arguments[input.name]

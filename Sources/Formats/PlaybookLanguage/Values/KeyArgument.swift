@@ -90,14 +90,25 @@ extension ArgumentReader {
     /// Why a text with expressions, which all have values, ends with one without any text; nil if it does not.
     fileprivate func emptyEnd(of scalar: Scalar) -> EmptyCause? {
         guard Template.isTemplate(scalar), case .expression(let last)? = Template.parse(scalar).template.parts.last,
-            case .value(let value) = ExpressionEvaluator(scope: scope, scalar: scalar).evaluate(last), value.hasNoText
+            case .value(let value) = ExpressionEvaluator(scope: scope, scalar: scalar).evaluate(last)
         else { return nil }
+        guard value.hasNoText else { return value.text.map(scope.shortenedTexts.contains) == true ? .accident : nil }
         guard !scope.version.has(.emptyDefault), last.paths.allSatisfy({ $0.count == 2 && $0[0] == "inputs" }) else {
             return .accident
         }
         let causes = last.paths.compactMap { scope.emptyInputs[$0[1]] }
         // If no input is empty, the expression has removed its text, or taken an empty element of a list.
         return causes.max() ?? .accident
+    }
+
+    /// The texts in a value that are shorter than their author meant, because their last expression has no text.
+    func shortenedTexts(in node: Node) -> [String] {
+        guard let scalar = node.scalar else {
+            return (node.items ?? node.entries?.map(\.value) ?? []).flatMap(shortenedTexts)
+        }
+        guard emptyEnd(of: scalar) == .accident else { return [] }
+        let text = ArgumentReader(scope: scope, pass: .bind).evaluate(scalar, at: node.range, as: .string)?.text
+        return [text].compactMap(\.self)
     }
 
     /// Warns of the syntax of another tool in a key, but not in the values of its expressions.

@@ -14,7 +14,18 @@ package struct PathList: ArgumentValue, CustomStringConvertible {
         guard node.items != nil || LoopItems.itemType(node, in: reader.scope) != nil else {
             return String.read(node, by: reader).map { PathList(paths: [$0]) }
         }
-        return [String].read(node, by: reader).map { PathList(paths: $0) }
+        guard let paths = [String].read(node, by: reader) else { return nil }
+        // `config/${{ run.context }}` must not become `config/`, which has the layers of all contexts.
+        let incomplete = node.items?.first { item in
+            item.insertions(in: reader.scope).contains { $0.result.value?.hasNoText == true }
+        }
+        guard let incomplete, reader.pass == .bind else { return PathList(paths: paths) }
+        reader.report(
+            Diagnostic(
+                .emptyValue, at: incomplete.range.firstLine,
+                "an expression in this layer has no text, so the path would lead to other files",
+                help: "set the value; if it is run.context, pass --context"))
+        return nil
     }
 
     /// The problems of the argument `name`, which has these paths.

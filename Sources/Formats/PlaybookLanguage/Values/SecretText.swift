@@ -35,7 +35,6 @@ struct SecretText {
             reader.report(finding)
             return nil
         }
-        guard let text else { return nil }
         let values = node.insertions(in: reader.scope).compactMap(\.result.value)
         guard let wrong = values.first(where: { !Self.isWord($0.text ?? "") }) else { return text }
         reader.report(.noWord(wrong, at: node.range))
@@ -77,7 +76,7 @@ extension Diagnostic {
         Diagnostic(
             .badSecretWord, at: range.firstLine, "\(value.inMessage) cannot be part of a reference to a secret",
             help: value.hasNoText
-                ? "set the value; run.context is empty without --context"
+                ? "set the value; if it is run.context, pass --context"
                 : "use letters, digits, _, - and ., with a letter or a digit first")
     }
 }
