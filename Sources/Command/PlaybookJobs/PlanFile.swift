@@ -40,9 +40,11 @@ package struct PlanFile: Sendable {
     }
 
     /// Saves a plan, and shows how to run it.
+    ///
+    /// - Parameter hasSecretCommands: whether the playbook reads a secret from a program.
     func save(
         _ plan: RunRecord, _ inputs: GivenInputs, _ copy: PlaybookCopy?, of planned: Plan,
-        through flags: ConnectionFlags, _ output: CommandOutput
+        through flags: ConnectionFlags, hasSecretCommands: Bool, _ output: CommandOutput
     )
         async throws(SessionFailure)
     {
@@ -83,7 +85,8 @@ package struct PlanFile: Sendable {
                 reviewed. The run stops before that step overwrites or deletes anything that is written after this plan
                 """)
         }
-        let flag = plan.steps.flatMap(\.effects).contains { !$0.change.command.isEmpty } ? " --allow-command" : ""
+        let runsCommands = hasSecretCommands || plan.steps.flatMap(\.effects).contains { !$0.change.command.isEmpty }
+        let flag = runsCommands ? " --allow-command" : ""
         let confirmation = plan.confirmation == .name ? ["--confirm", plan.playbook.name] : []
         let command = CommandWords.line(["etcd-playbook", "run", path] + confirmation + flags.printed.joined()) + flag
         let need =

@@ -37,6 +37,7 @@ extension PlaybookJob {
         var inputs: GivenInputs
         var playbook: PlaybookCopy?
         var plan: Plan
+        var hasSecretCommands: Bool
     }
 
     /// Opens the reports and the events, runs `body`, and writes the results everywhere.
@@ -117,7 +118,9 @@ extension PlaybookJob {
                 var flags = ConnectionFlags(request)
                 // A playbook's own cluster wins over the default context, but conflicts with the flag.
                 if flags.contextIsFixed != true { flags.context = nil }
-                try await saves.file.save(record, saves.inputs, saves.playbook, of: saves.plan, through: flags, output)
+                try await saves.file.save(
+                    record, saves.inputs, saves.playbook, of: saves.plan, through: flags,
+                    hasSecretCommands: saves.hasSecretCommands, output)
             }
             if let missing = unshown ?? missingEvents { throw missing }
             if let place = dropped.first, outcome.failure == nil { throw .replacesStepFile(place) }

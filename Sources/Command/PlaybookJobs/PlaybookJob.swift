@@ -83,10 +83,12 @@ package struct PlaybookJob: Sendable {
             }
             let isSaved = plan.blocker == nil
             let copy = file == nil ? nil : session.copy(for: plan)
-            return Outcome(
-                record: record,
-                saves: isSaved ? file.map { Saving(file: $0, inputs: session.inputs, playbook: copy, plan: plan) } : nil
-            )
+            let secrets = setting.composedSecrets.union(setting.playbook.secrets)
+            let hasCommands = secrets.contains { if case .command = $0 { true } else { false } }
+            let saving = file.map {
+                Saving(file: $0, inputs: session.inputs, playbook: copy, plan: plan, hasSecretCommands: hasCommands)
+            }
+            return Outcome(record: record, saves: isSaved ? saving : nil)
         }
     }
 

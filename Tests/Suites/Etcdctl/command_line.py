@@ -363,7 +363,9 @@ def contexts():
         cluster.tool("run", "call.yaml", "--set", "to=called/{context}", "--context", "b")
         assert (cluster.folder / "called/b").is_dir()
         cluster.env["ETCD_PLAYBOOK_CONTEXT"] = "b"
-        cluster.tool("do", "restart", "allow-downtime=true", "command=[echo, {context}, x]", "--dry-run", says="echo b x")
+        cluster.tool(
+            "do", "restart", "allow-downtime=true", "command=[echo, {context}, x]", "--dry-run", says="echo b x"
+        )
         ended = cluster.run(TOOL, "do", "auth-bootstrap", "users=[{name: root, password: a,Hunter2x}]", "--dry-run")
         assert ended.returncode == 65 and b"Hunter2x" not in ended.stdout + ended.stderr, ended
         for line in (

@@ -36,9 +36,16 @@ struct HistoryCommand: Subcommand {
     var last: Int?
 
     @Option(
-        help: ArgumentHelp("Only runs since this time, or within this duration, such as 12h.", valueName: "time"),
-        transform: pastOption)
+        help: ArgumentHelp(
+            "Only runs since this time or date, or within this duration, such as 12h.", valueName: "time"),
+        transform: { try Timestamp(reading: $0 + "T00:00:00Z") ?? pastOption($0) })
     var since: Timestamp?
+
+    @Option(
+        help: ArgumentHelp(
+            "Only runs up to this time, or to the end of this date. Dates are in UTC.", valueName: "time"),
+        transform: { try Timestamp(reading: $0 + "T23:59:59.999Z") ?? pastOption($0) })
+    var until: Timestamp?
 
     @Flag(help: "Only runs that did not succeed.")
     var failed = false
@@ -72,11 +79,11 @@ struct HistoryCommand: Subcommand {
     func validate() throws {
         if shown.id == nil, !shown.reports.isEmpty { throw ValidationError("--report needs the ID of a run, or last") }
         if shown.id != nil, prune { throw ValidationError("--prune applies to all runs; remove the run ID") }
-        if shown.id != nil || prune, since != nil || failed || changed || context != nil {
+        if shown.id != nil || prune, since != nil || until != nil || failed || changed || context != nil {
             throw ValidationError(
                 """
-                --since, --failed, --changed and --context only filter the list of runs; do not combine them with a \
-                run ID or --prune
+                --since, --until, --failed, --changed and --context only filter the list of runs; do not combine them \
+                with a run ID or --prune
                 """)
         }
         if last ?? 1 < 1 { throw ValidationError("--last must be 1 or greater") }
@@ -99,6 +106,7 @@ struct HistoryCommand: Subcommand {
             run.context.map { ContextChoice.isName($0, matching: pattern) } == true
         }
         if changed, run.changes == 0 { return false }
+        if let until, run.started > until { return false }
         return fits != false && (!failed || run.hasFailed) && since.map { run.started >= $0 } != false
     }
 

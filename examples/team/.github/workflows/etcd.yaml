@@ -23,10 +23,12 @@ jobs:
       - run: >-
           etcd-playbook plan playbooks/deploy.yaml --context staging,production
           --inputs env/common.yaml --inputs 'env/{context}.yaml' --out 'plans/{context}.plan'
+          --report 'markdown=plans/{context}.md'
       - uses: actions/upload-artifact@v7
         with: {name: plans, path: plans}
 
-  # The reviewers of the environment approve the plans. If staging fails, production is left alone.
+  # The reviewers of the environment read the plans in the summary of the job above, and approve them.
+  # If staging fails, production is left alone.
   deploy:
     needs: plan
     runs-on: [self-hosted, etcd]
