@@ -148,7 +148,7 @@ def bench_everyday(table, options, folder, keys=1_000_000):
     """`put` and `get` with the same arguments as for etcdctl: near and far, one key and many."""
     def compare(what, count, *words, form=()):
         table.add(what, "ms", *rounds(
-            count, lambda: milliseconds([options.command, *form, *words], server.env),
+            count, lambda: milliseconds([options.command, *form, *words], server.env | {"ETCD_PLAYBOOK_ETCDCTL": "none"}),
             lambda: milliseconds(["etcdctl", *words], server.env)))
 
     for where, advertise in ("", str), (", at 50 ms", distant):

@@ -1,5 +1,6 @@
 """A cluster on loopback, and the two programs that talk to it."""
 
+import http.client
 import json
 import os
 import subprocess
@@ -61,6 +62,14 @@ class Cluster:
 
     def read(self, *words):
         return json.loads(self.ctl(*words, "-w", "json"))
+
+    def raise_corrupt(self, member_id):
+        """etcdctl has no command for this."""
+        server = http.client.HTTPConnection(self.urls[0].removeprefix("http://"))
+        alarm = {"action": "ACTIVATE", "alarm": "CORRUPT", "memberID": str(member_id)}
+        server.request("POST", "/v3/maintenance/alarm", json.dumps(alarm))
+        assert server.getresponse().status == 200
+        server.close()
 
     def revision(self):
         return self.read("get", "x")["header"]["revision"]
