@@ -85,6 +85,12 @@ extension Remedy {
         meaning: "The members may hold different data.", help: "find the member that differs, and then replace it",
         command: ["do", "check-hash"])
 
+    /// For a CORRUPT alarm whose member has been removed, or for which etcd could not tell the member.
+    package static let corruptWithoutMember = Remedy(
+        meaning: "The alarm names none of the current members. etcd keeps it after the corrupt member is removed.",
+        help: "alarm-disarm compares the members' data, and clears the alarm only if it is equal",
+        command: RepairCommand.disarmAlarm.words + ["alarm=CORRUPT"])
+
     package static let currentRevision = Remedy(
         help: "use a revision that the cluster has reached", command: ["do", "status"])
 

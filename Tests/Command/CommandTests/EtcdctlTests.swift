@@ -41,6 +41,11 @@ struct EtcdctlTests {
     func commandLine(name: String) async throws { try await EtcdctlTrial.run(name) }
 
     @Test(
+        "A job does not end with a problem that it hides", .needs(.v35),
+        arguments: ["remaining_alarm", "outlived_corruption", "living_leases"])
+    func endings(name: String) async throws { try await EtcdctlTrial.run(name) }
+
+    @Test(
         "They work on real servers", .needs(.v35),
         arguments: ["keys", "empty", "watch", "members", "shortcuts", "single", "unlocked", "lease_errors"])
     func trials(name: String) async throws { try await EtcdctlTrial.run(name) }

@@ -164,13 +164,13 @@ def risks():
         cluster.tool("etcdctl", "snapshot", "save", "a.db", "--user", "", "--password", "", "--dial-timeout", "0")
         cluster.tool("etcdctl", "snapshot", "restore", "a.db", "--data-dir", "new/data/", "--wal-dir", "wal//")
         assert (cluster.folder / "new/data/member/snap/db").is_file()
-        cluster.raise_corrupt(cluster.read("member", "list")["members"][0]["ID"])
+        cluster.raise_alarm("CORRUPT", cluster.read("member", "list")["members"][0]["ID"])
         cluster.tool("etcdctl", "alarm", "disarm", code=1)
         assert b"CORRUPT" in cluster.ctl("alarm", "list")
         assert refused(cluster, "corruption", "alarm", "disarm").returncode == 0
         assert cluster.ctl("alarm", "list") == b""
         # The alarm of a member that has been removed protects nothing.
-        cluster.raise_corrupt(1)
+        cluster.raise_alarm("CORRUPT", 1)
         cluster.tool("etcdctl", "alarm", "disarm")
         assert cluster.ctl("alarm", "list") == b""
         for line in (

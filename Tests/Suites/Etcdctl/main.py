@@ -18,6 +18,7 @@ import sys
 from access import access
 from certificates import certificates, other_causes
 from command_line import contexts, inputs, one_cluster, positions, silence
+from endings import living_leases, outlived_corruption, remaining_alarm
 from launcher import ETCDCTL, eventually, free_port, kill
 from link import careless, handover, risks
 from script_form import lease_errors, scripts, single, unlocked
@@ -237,7 +238,7 @@ TRIALS = {
     for trial in (
         keys, empty, watch, members, shortcuts, single, unlocked, lease_errors, twins, scripts, access, certificates,
         runs, backups, advice, pods, other_causes, positions, one_cluster, inputs, contexts, silence, handover, risks,
-        careless,
+        careless, remaining_alarm, outlived_corruption, living_leases,
     )
 }
 for chosen in sys.argv[1:2] or TRIALS:

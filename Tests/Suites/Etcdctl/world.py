@@ -63,10 +63,10 @@ class Cluster:
     def read(self, *words):
         return json.loads(self.ctl(*words, "-w", "json"))
 
-    def raise_corrupt(self, member_id):
+    def raise_alarm(self, name, member_id):
         """etcdctl has no command for this."""
         server = http.client.HTTPConnection(self.urls[0].removeprefix("http://"))
-        alarm = {"action": "ACTIVATE", "alarm": "CORRUPT", "memberID": str(member_id)}
+        alarm = {"action": "ACTIVATE", "alarm": name, "memberID": str(member_id)}
         server.request("POST", "/v3/maintenance/alarm", json.dumps(alarm))
         assert server.getresponse().status == 200
         server.close()

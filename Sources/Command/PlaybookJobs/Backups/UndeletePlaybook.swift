@@ -43,7 +43,7 @@ struct UndeletePlaybook {
                 fields.append(("decrypt-with", .object([("file", Self.literal(absolutePath(file)))])))
             }
             if replaces { fields.append(("existing", .string("overwrite"))) }
-            if job.keepsLeases { fields.append(("leases", .bool(true))) }
+            fields.append((job.keepsLeases ? "leases" : "living-leases", .bool(true)))
             lines += ["  - action: restore-keys", "    with:"] + fields.map { "      \($0.name): \($0.value.line)" }
         }
         text = lines.joined(separator: "\n") + "\n"

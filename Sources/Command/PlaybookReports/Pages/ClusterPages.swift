@@ -33,7 +33,10 @@ extension Page {
         let down = record.members.byName.filter { !$0.isLearner && !$0.isHealthy && !$0.worksOutOfReach }
         // An alarm can outlast its member, so only this list has them all. Each entry begins with the name.
         let alarms = record.alarms.map { $0.prefix { $0 != " " } }
-        if alarms.contains("CORRUPT") { return (.corrupt, []) }
+        if alarms.contains("CORRUPT") {
+            let namesMember = record.members.contains { $0.alarms.contains("CORRUPT") }
+            return (namesMember ? .corrupt : .corruptWithoutMember, [])
+        }
         if let finding = record.statefulSetProblem {
             var remedy = finding.remedy
             remedy.meaning = finding.figures

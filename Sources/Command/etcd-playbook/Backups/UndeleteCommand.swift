@@ -27,7 +27,8 @@ struct UndeleteCommand: ClusterCommand {
             with 3 if that would be a guess. To restore a point in time instead, use --revision \
             or --at, or pass a snapshot file. etcd does not record times, so --at needs --from. With --since, the \
             command includes all deletions since then. If you specify a key, it gets the last value that it lost. \
-            Released locks and keys with an expired lease are restored only if you specify them. The last lines \
+            Released locks and keys with an expired lease are restored only if you specify them. A key gets its \
+            lease back if that lease still exists. The last lines \
             count the selected keys that are still deleted or overwritten.
 
             Exit codes: the same as for run, and 1 if a key that you specified was not restored. Listing keys exits \

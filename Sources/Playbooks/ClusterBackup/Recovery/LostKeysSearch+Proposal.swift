@@ -188,12 +188,14 @@ extension LostKeysSearch {
         // What happens to objects after their namespace was marked is part of its deletion. Very many keys need one state.
         let isOneState = incident.events.count > 5000 || KubernetesRoot.isKey(first.loss.key, ofKinds: ["namespaces"])
         let events = Dictionary(incident.events.map { ($0.loss.key, $0) }) { first, _ in first }
+        // A request that also overwrites a key without a lease is no heartbeat.
+        let mixed = Set(incident.events.map(\.loss).filter { !$0.isDeletion && $0.lease == 0 }.map(\.revision))
         var (older, rewritten): ([LostKey], [LostKey]) = ([], [])
         for index in entries.indices {
             guard let event = events[entries[index].loss.key], event.loss.isDeletion || overwrites else { continue }
-            // Nobody has asked for this key. Writing it would set a heartbeat back, or make it permanent.
+            // Nobody has asked for this key. Writing it would set a heartbeat back.
             if self.incident == nil, overwrites, entries[index].isLeased, event.loss.lease != 0,
-                !keepsLeases || stretch.history.isFrequent(event.loss)
+                !(keepsLeases || mixed.contains(event.loss.revision)) || stretch.history.isFrequent(event.loss)
             {
                 entries[index].leftOut = .heartbeat
                 entries[index].isDamaged = false

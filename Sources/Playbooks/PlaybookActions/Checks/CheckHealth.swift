@@ -91,7 +91,7 @@ struct CheckHealth: Action {
 
     private func remedy(_ view: ClusterView, _ help: String?) -> Remedy? {
         let alarms = counted(view).map(\.name)
-        if alarms.contains(.corrupt) { return .corrupt }
+        if alarms.contains(.corrupt) { return view.corruptMembers.isEmpty ? .corruptWithoutMember : .corrupt }
         if view.hasLostQuorum {
             return .noQuorum(missing: view.voters.filter { !$0.isReachable }.map(\.reference.shortName))
         }

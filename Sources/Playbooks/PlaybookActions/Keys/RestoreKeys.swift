@@ -19,7 +19,8 @@ struct RestoreKeys: Action, ReadsFiles {
         exists with another value is kept, unless existing: overwrite is set. All other keys of the cluster stay unchanged.
 
         The keys are written without a lease. With leases: true, each key gets its original lease. If that lease has \
-        ended, a new lease with the same id and time to live is granted, which expires unless a client keeps it alive.
+        ended, a new lease with the same id and time to live is granted, which expires unless a client keeps it alive. \
+        With living-leases: true, a key gets its original lease only if that lease has not ended.
 
         Kubernetes objects are copied unchanged. An object is skipped if Kubernetes would delete it again, because it \
         was being deleted or its owner is gone. A Service is skipped if another Service now uses its cluster IP or \
@@ -60,6 +61,7 @@ struct RestoreKeys: Action, ReadsFiles {
         [EarlierKeys] = []
     @Argument("What to do with a key that exists with another value.") var existing = ExistingKeys.keep
     @Argument("Attach each key to its original lease, or to a new lease with the same TTL.") var leases = false
+    @Argument("Attach each key to its original lease if that lease still exists.") var livingLeases = false
     @ArgumentGroup var place: OldBackupArguments
 
     static let constraints: [FieldConstraint] = [
@@ -100,8 +102,10 @@ struct RestoreKeys: Action, ReadsFiles {
         var writer: PairWriter
         /// The leases to grant.
         var missingLeases: [DatabaseLease] = []
-        /// How many of the keys to write had a lease.
+        /// How many of the keys to write get their lease back.
         var withLease = 0
+        /// The keys to write that had a lease, and get none.
+        var permanent: [[UInt8]] = []
         var notes: [String] = []
     }
 
@@ -109,7 +113,8 @@ struct RestoreKeys: Action, ReadsFiles {
         var old = try await earlierKeys(cluster)
         guard old.keys.count > 0 else { throw .noSuchKey(source) }
         try old.keys.remove(Set(except.map(\.bytes)))
-        var seen = try await compare(old.keys, cluster)
+        let attached = try await leasesToAttach(old.keys, cluster)
+        var seen = try await compare(old.keys, attached, cluster)
         var objects = RestoredObjects()
         if let writes = seen.pairs.writes {
             objects.add(writes.lazy.map(\.pair))
@@ -120,25 +125,45 @@ struct RestoreKeys: Action, ReadsFiles {
         if !objects.refused.isEmpty {
             guard seen.pairs.summary.count > 1 else { throw objects.refusal }
             try old.keys.remove(Set(objects.refused.map(\.key)))
-            seen = try await compare(old.keys, cluster)
+            seen = try await compare(old.keys, attached, cluster)
         }
         seen.notes = old.notes + objects.notes
-        let had = Dictionary(old.keys.leases.map { ($0.key, $0.id) }) { $1 }
-        let written = seen.pairs.writes.map { $0.compactMap { had[$0.pair.key] } } ?? Array(had.values)
+        let had = Set(old.keys.leases.map(\.key))
+        let leased = seen.pairs.writes.map { $0.map(\.pair.key).filter(had.contains) } ?? old.keys.leases.map(\.key)
+        let written = leased.compactMap { attached[$0] }
         seen.withLease = written.count
+        seen.permanent = leased.filter { attached[$0] == nil }
         if leases { seen.missingLeases = try await missing(Set(written), old.leases, cluster) }
         return seen
     }
 
-    private func compare(_ keys: ExtractedKeys, _ cluster: ClusterReader) async throws(StepFailure) -> Observation {
+    /// The lease with which each key is written. A key that gets none is left out.
+    private func leasesToAttach(
+        _ keys: ExtractedKeys, _ cluster: ClusterReader
+    ) async throws(StepFailure) -> [[UInt8]: Int64] {
+        guard leases || livingLeases else { return [:] }
+        let had = Dictionary(keys.leases.map { ($0.key, $0.id) }) { $1 }
+        if leases { return had }
+        let ids = Array(Set(had.values))
+        let found = try await concurrently(ids, atMost: 32) { id async throws(StepFailure) -> Int64? in
+            do throws(StepFailure) { return try await cluster.hasLease(id) ? id : nil } catch {
+                // A user who may not read the lease can still restore the key.
+                guard error.kind == .denied else { throw error }
+                return nil
+            }
+        }
+        let living = Set(found.compactMap(\.self))
+        return had.filter { living.contains($0.value) }
+    }
+
+    private func compare(
+        _ keys: ExtractedKeys, _ attached: [[UInt8]: Int64], _ cluster: ClusterReader
+    ) async throws(StepFailure) -> Observation {
         var writer = PairWriter(source: source, existing: existing, batch: 127) { _, take throws(StepFailure) in
             try await keys.eachPart(take)
             return PairWriter.Whole(digest: ValueDigest { keys.digest })
         }
-        if leases {
-            let had = Dictionary(keys.leases.map { ($0.key, $0.id) }) { $1 }
-            writer.lease = { had[$0] ?? 0 }
-        }
+        writer.lease = { attached[$0] ?? 0 }
         return Observation(pairs: try await writer.observe(cluster), writer: writer)
     }
 
@@ -158,16 +183,26 @@ struct RestoreKeys: Action, ReadsFiles {
     func predict(_ seen: Observation) throws(StepFailure) -> Prediction<WrittenKeys> {
         var prediction = try seen.writer.predict(seen.pairs)
         prediction.notes += seen.notes
-        guard !prediction.effects.isEmpty, seen.withLease > 0 else { return prediction }
+        guard !prediction.effects.isEmpty else { return prediction }
         let grants = seen.missingLeases.map { lease in
             Effect(Self.grant(lease), .lease(LeaseID(lease.id).text), after: "\(lease.timeToLive)s to live")
         }
         prediction.effects = grants + prediction.effects
         for lease in seen.missingLeases { prediction.edits.add(.grant(lease: lease.id, seconds: lease.timeToLive)) }
-        let count = KeyWords.count(Int64(seen.withLease))
-        prediction.notes.append(
-            leases ? "\(count) had a lease, which is restored too" : "\(count) had a lease, which is not restored")
+        if seen.withLease > 0 {
+            prediction.notes.append("\(KeyWords.count(Int64(seen.withLease))) had a lease, which is restored too")
+        }
+        if !seen.permanent.isEmpty { prediction.notes.append(note(onPermanent: seen.permanent)) }
         return prediction
+    }
+
+    private func note(onPermanent keys: [[UInt8]]) -> String {
+        let count = KeyWords.count(Int64(keys.count))
+        guard livingLeases else { return "\(count) had a lease, which is not restored" }
+        let names = keys.prefix(Self.mostNames).map { "\(KeyText($0))" }
+        let others = keys.count > names.count ? ["\(keys.count - names.count) more"] : []
+        return "\(StepNote.warning)\(count) had a lease that was not found, and will never expire: "
+            + HumanValue.list(names + others)
     }
 
     func possibleEffects(_ seen: Observation, after earlier: EarlierSteps) -> [Effect] {
@@ -264,6 +299,7 @@ struct RestoreKeys: Action, ReadsFiles {
 
     private static func grant(_ lease: DatabaseLease) -> String { "grant:\(LeaseID(lease.id).text)" }
     private static let mostLeases = 1_000
+    private static let mostNames = 50
 }
 
 /// An item of `also`.

@@ -16,7 +16,9 @@ struct AlarmDisarm: Action {
         the step is refused. A member without a quota has enough space. A member that does not respond is skipped: \
         if its database is full, it raises the alarm again after it returns.
 
-        CORRUPT is disarmed only with allow-corrupt: true, and before other alarms.
+        CORRUPT is disarmed before other alarms, and needs allow-corrupt: true. There is one exception, because etcd \
+        keeps the alarm after the corrupt member is removed: if the alarm names no current member, the step compares \
+        the members' hashes, and disarms it if they are equal. That needs at least two voters, and no learner.
         """
     static let examples = [
         ActionExample(
@@ -51,6 +53,8 @@ struct AlarmDisarm: Action {
         var keyBytes: Int64?
         /// Whether an earlier step of the plan defragments, so that only the run knows the sizes.
         var mayShrink = false
+        /// Why CORRUPT must stay unless the operator allows it; nil if the members are known to have equal data.
+        var corruption: StepFailure? = AlarmDisarm.corruptNotAllowed
 
         init(_ view: ClusterView, keyBytes: Int64? = nil) {
             self.view = view
@@ -62,9 +66,27 @@ struct AlarmDisarm: Action {
         let view = try await cluster.view(quotas: true)
         var seen = Observation(view)
         seen.mayShrink = cluster.followsDefragmentation
+        if !allowCorrupt, alarm != .noSpace, view.hasAlarm(.corrupt), view.corruptMembers.isEmpty {
+            seen.corruption = await difference(among: view, cluster)
+        }
         guard view.hasAlarm(.noSpace), !seen.mayShrink, let limit = view.excessLimit(below) else { return seen }
         seen.keyBytes = await cluster.keyBytes(upTo: limit)
         return seen
+    }
+
+    /// Why the members are not known to have equal data; nil if they are.
+    private func difference(among view: ClusterView, _ cluster: ClusterReader) async -> StepFailure? {
+        // Only voters are compared, and a single one may be the corrupt member.
+        guard view.voters.count > 1, view.voters.count == view.members.count else {
+            return Self.unproven("that needs at least two voters, and no learner")
+        }
+        do throws(StepFailure) {
+            let check = CheckHash()
+            _ = try check.predict(await check.observe(cluster))
+            return nil
+        } catch {
+            return Self.unproven(error.message, help: error.help)
+        }
     }
 
     func predict(_ observation: Observation) throws(StepFailure) -> Prediction<Outputs> {
@@ -76,8 +98,11 @@ struct AlarmDisarm: Action {
         guard !raised.isEmpty else {
             return Prediction(outputs: outputs, notes: ["no matching alarm is active"], restsOn: [])
         }
-        if raised.contains(where: { $0.name == .corrupt }), !allowCorrupt { throw Self.corruptNotAllowed }
-        let notes = raised.contains { $0.name == .noSpace } ? try expectSpace(observation) : []
+        if raised.contains(where: { $0.name == .corrupt }), !allowCorrupt, let refusal = observation.corruption {
+            throw refusal
+        }
+        var notes = raised.contains { $0.name == .noSpace } ? try expectSpace(observation) : []
+        if observation.corruption == nil { notes.append("CORRUPT names no current member, and all hashes are equal") }
         let effects = raised.map { alarm in
             let member =
                 seen.member(alarm.member)?.reference ?? MemberReference(id: MemberID.format(alarm.member), name: "")
@@ -152,7 +177,18 @@ struct AlarmDisarm: Action {
     ).explained(
         by: Remedy(
             help: Remedy.corrupt.help, command: Remedy.corrupt.command,
-            override: .init("allow-corrupt", to: "let the members serve data that may differ")))
+            override: corruptOverride))
+
+    private static let corruptOverride = Remedy.Override(
+        "allow-corrupt", to: "let the members serve data that may differ")
+
+    private static func unproven(_ reason: String, help: String? = nil) -> StepFailure {
+        let help = help ?? "make sure that every member has the right data"
+        return StepFailure(
+            .refused, "CORRUPT is raised, and the members' data is not known to be equal: \(reason)",
+            help: "\(help). Or set allow-corrupt: true to disarm anyway"
+        ).explained(by: Remedy(help: help, override: corruptOverride))
+    }
 
     private static func unknownQuota(_ member: MemberView) -> StepFailure {
         StepFailure(

@@ -126,6 +126,7 @@ package struct Runner: PlaybookWalk {
             addAllUnreached()
         }
         var record = record(seconds: start.duration(to: .now) / .seconds(1))
+        if record.verdict == .done, let warning = await warningAboutAlarms() { record.warnings.append(warning) }
         record.add(closing: await finish(record))
         return record
     }
