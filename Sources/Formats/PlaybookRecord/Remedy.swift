@@ -87,7 +87,8 @@ extension Remedy {
 
     /// For a CORRUPT alarm whose member has been removed, or for which etcd could not tell the member.
     package static let corruptWithoutMember = Remedy(
-        meaning: "The alarm names none of the current members. etcd keeps it after the corrupt member is removed.",
+        meaning: "The members may hold different data. The alarm names none of them, so it may also be left from a "
+            + "removed member.",
         help: "alarm-disarm compares the members' data, and clears the alarm only if it is equal",
         command: RepairCommand.disarmAlarm.words + ["alarm=CORRUPT"])
 

@@ -1,8 +1,12 @@
 """Jobs after which the cluster, or an application, is not as well as "Done" suggests."""
 
+import contextlib
 import json
+import os
+import pty
 import re
 import shlex
+import subprocess
 
 from launcher import ETCDCTL, eventually, kill
 from world import TOOL, Cluster
@@ -97,3 +101,55 @@ def living_leases():
         cluster.ctl("txn", given=accident.encode())
         cluster.tool("undelete", "--prefix", "/other/", "--overwrite", "--yes")
         assert (stored("/other/config"), stored("/other/leader")) == ((b"green", 0), (b"a", living))
+
+        # A new leader is no accident, also while the lease of the old one lives.
+        successor = cluster.read("lease", "grant", "600")["ID"]
+        cluster.ctl("put", "/vote/epoch", "1")
+        cluster.ctl("put", "/vote/leader", "a", f"--lease={living:x}")
+        cluster.ctl("txn", given=f"\nput /vote/epoch 2\nput /vote/leader b --lease={successor:x}\n\n\n".encode())
+        cluster.tool("undelete", "--prefix", "/vote/", "--overwrite", "--yes")
+        assert stored("/vote/leader") == (b"b", successor)
+
+        # A lease that ends while the operator reads the plan stops nothing.
+        cluster.ctl("del", "--prefix", "/vote/")
+        confirm_after(cluster, ["undelete", "/vote/epoch", "/vote/leader"], ["lease", "revoke", f"{successor:x}"])
+        assert (stored("/vote/epoch"), stored("/vote/leader")) == ((b"1", 0), (b"b", 0))
+
+        # Neither does a lease that has keys of another user.
+        before = cluster.revision()
+        cluster.ctl("del", "--prefix", "/app/")
+        for line in (
+            "user add root:Kq7vXw2mZp9s",
+            "user grant-role root root",
+            "user add app:Hd4nRt8bLc3y",
+            "role add app",
+            "role grant-permission app readwrite /app/ --prefix",
+            "role grant-permission app readwrite /etcd-playbook/ --prefix",
+            "user grant-role app app",
+            "auth enable",
+        ):
+            cluster.ctl(*line.split())
+        cluster.env["ETCDCTL_USER"] = "app:Hd4nRt8bLc3y"
+        ended = cluster.run(TOOL, "undelete", "--prefix", "/app/", "--revision", str(before), "--yes")
+        assert ended.returncode == 0 and stored("/app/config") == (b"green", 0), ended
+        # Older servers do not check the lease in a transaction.
+        is_named = b"will never expire: /app/leader" in b" ".join((ended.stdout + ended.stderr).split())
+        assert stored("/app/leader") == (b"a", 0 if is_named else living), ended
+
+
+def confirm_after(cluster, command, meanwhile):
+    """Runs a command at a terminal, and calls etcdctl before it answers the prompt."""
+    keyboard, terminal = pty.openpty()
+    streams = {"stdin": terminal, "stdout": terminal, "stderr": terminal}
+    with subprocess.Popen([TOOL, *command], env=cluster.env, cwd=cluster.folder, **streams) as process:
+        os.close(terminal)
+        shown = b""
+        while b"[y/N]" not in shown:
+            shown += os.read(keyboard, 4096)
+        cluster.ctl(*meanwhile)
+        os.write(keyboard, b"yes\n")
+        with contextlib.suppress(OSError):
+            while more := os.read(keyboard, 4096):
+                shown += more
+    os.close(keyboard)
+    assert process.returncode == 0, shown

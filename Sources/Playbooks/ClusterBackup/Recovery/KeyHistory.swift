@@ -91,6 +91,9 @@ package struct KeyHistory: Sendable {
     /// Whether a Kubernetes controller makes this object again.
     func isRecreated(_ key: [UInt8]) -> Bool { states[key]?.isRecreated == true }
 
+    /// Whether the key is still attached to the lease that the lost value had.
+    func hasSameLease(_ loss: Loss) -> Bool { states[loss.key]?.lease == loss.lease }
+
     /// Whether the key has had at least four losses of this kind.
     func isFrequent(_ loss: Loss) -> Bool {
         states[loss.key]?.events.count { $0.loss.isDeletion == loss.isDeletion } ?? 0 >= 4

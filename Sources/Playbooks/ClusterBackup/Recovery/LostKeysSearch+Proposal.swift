@@ -188,14 +188,15 @@ extension LostKeysSearch {
         // What happens to objects after their namespace was marked is part of its deletion. Very many keys need one state.
         let isOneState = incident.events.count > 5000 || KubernetesRoot.isKey(first.loss.key, ofKinds: ["namespaces"])
         let events = Dictionary(incident.events.map { ($0.loss.key, $0) }) { first, _ in first }
-        // A request that also overwrites a key without a lease is no heartbeat.
+        // A request that also overwrites a key without a lease is no heartbeat. Another lease, however, is a new owner.
         let mixed = Set(incident.events.map(\.loss).filter { !$0.isDeletion && $0.lease == 0 }.map(\.revision))
         var (older, rewritten): ([LostKey], [LostKey]) = ([], [])
         for index in entries.indices {
             guard let event = events[entries[index].loss.key], event.loss.isDeletion || overwrites else { continue }
+            let isAccident = mixed.contains(event.loss.revision) && stretch.history.hasSameLease(event.loss)
             // Nobody has asked for this key. Writing it would set a heartbeat back.
             if self.incident == nil, overwrites, entries[index].isLeased, event.loss.lease != 0,
-                !(keepsLeases || mixed.contains(event.loss.revision)) || stretch.history.isFrequent(event.loss)
+                !(keepsLeases || isAccident) || stretch.history.isFrequent(event.loss)
             {
                 entries[index].leftOut = .heartbeat
                 entries[index].isDamaged = false

@@ -190,7 +190,8 @@ struct RestoreKeys: Action, ReadsFiles {
         prediction.effects = grants + prediction.effects
         for lease in seen.missingLeases { prediction.edits.add(.grant(lease: lease.id, seconds: lease.timeToLive)) }
         if seen.withLease > 0 {
-            prediction.notes.append("\(KeyWords.count(Int64(seen.withLease))) had a lease, which is restored too")
+            let fate = leases ? "is restored too" : "still exists; the key expires with that lease"
+            prediction.notes.append("\(KeyWords.count(Int64(seen.withLease))) had a lease, which \(fate)")
         }
         if !seen.permanent.isEmpty { prediction.notes.append(note(onPermanent: seen.permanent)) }
         return prediction
@@ -199,10 +200,13 @@ struct RestoreKeys: Action, ReadsFiles {
     private func note(onPermanent keys: [[UInt8]]) -> String {
         let count = KeyWords.count(Int64(keys.count))
         guard livingLeases else { return "\(count) had a lease, which is not restored" }
-        let names = keys.prefix(Self.mostNames).map { "\(KeyText($0))" }
-        let others = keys.count > names.count ? ["\(keys.count - names.count) more"] : []
         return "\(StepNote.warning)\(count) had a lease that was not found, and will never expire: "
-            + HumanValue.list(names + others)
+            + Self.names(of: keys)
+    }
+
+    private static func names(of keys: [[UInt8]]) -> String {
+        let names = keys.prefix(mostNames).map { "\(KeyText($0))" }
+        return HumanValue.list(names + (keys.count > names.count ? ["\(keys.count - names.count) more"] : []))
     }
 
     func possibleEffects(_ seen: Observation, after earlier: EarlierSteps) -> [Effect] {
@@ -218,7 +222,25 @@ struct RestoreKeys: Action, ReadsFiles {
                 try await client.grant(LeaseID(lease.id), seconds: lease.timeToLive)
             }
         }
-        return try await seen.writer.act(seen.pairs, prediction, through: performer)
+        do throws(StepFailure) { return try await seen.writer.act(seen.pairs, prediction, through: performer) } catch {
+            guard livingLeases, !leases, seen.withLease > 0 else { throw error }
+            if error.code == .leaseNotFound { throw .changedMeanwhile("the lease of a key") }
+            guard error.kind == .denied else { throw error }
+            try await writeRestWithoutLeases(seen.writer, through: performer)
+            return prediction.outputs
+        }
+    }
+
+    /// etcd lets a user attach a key to a lease only if that user may write all other keys of the lease.
+    private func writeRestWithoutLeases(_ leasing: PairWriter, through performer: Performer) async throws(StepFailure) {
+        var writer = leasing
+        writer.lease = { _ in 0 }
+        let rest = try await writer.observe(performer.reader)
+        _ = try await writer.act(rest, writer.predict(rest), through: performer)
+        let permanent = rest.writes.map { Self.names(of: $0.map(\.pair.key).filter { leasing.lease($0) != 0 }) }
+        performer.note(
+            "\(StepNote.warning)this user may not use a lease that has keys outside its permissions, so these keys "
+                + "have no lease after all, and will never expire: \(permanent ?? "all that were still missing")")
     }
 
     /// Compares the written keys with their digests, so that the source need not be read again.

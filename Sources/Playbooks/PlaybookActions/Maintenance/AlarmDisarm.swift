@@ -76,16 +76,20 @@ struct AlarmDisarm: Action {
 
     /// Why the members are not known to have equal data; nil if they are.
     private func difference(among view: ClusterView, _ cluster: ClusterReader) async -> StepFailure? {
-        // Only voters are compared, and a single one may be the corrupt member.
-        guard view.voters.count > 1, view.voters.count == view.members.count else {
-            return Self.unproven("that needs at least two voters, and no learner")
+        guard view.voters.count == view.members.count else {
+            return Self.unproven("the hash of a learner is not compared", help: "remove the learner first")
+        }
+        guard view.voters.count > 1 else {
+            return Self.unproven(
+                "the only member may be the corrupt one", help: "check its data, for example against a backup")
         }
         do throws(StepFailure) {
             let check = CheckHash()
             _ = try check.predict(await check.observe(cluster))
             return nil
         } catch {
-            return Self.unproven(error.message, help: error.help)
+            let remedy = FailureRecord(error).remedy
+            return Self.unproven(error.message, help: remedy?.help ?? error.help, next: remedy?.command)
         }
     }
 
@@ -182,12 +186,12 @@ struct AlarmDisarm: Action {
     private static let corruptOverride = Remedy.Override(
         "allow-corrupt", to: "let the members serve data that may differ")
 
-    private static func unproven(_ reason: String, help: String? = nil) -> StepFailure {
+    private static func unproven(_ reason: String, help: String?, next: [String]? = nil) -> StepFailure {
         let help = help ?? "make sure that every member has the right data"
         return StepFailure(
             .refused, "CORRUPT is raised, and the members' data is not known to be equal: \(reason)",
             help: "\(help). Or set allow-corrupt: true to disarm anyway"
-        ).explained(by: Remedy(help: help, override: corruptOverride))
+        ).explained(by: Remedy(help: help, command: next, override: corruptOverride))
     }
 
     private static func unknownQuota(_ member: MemberView) -> StepFailure {
