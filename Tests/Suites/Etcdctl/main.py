@@ -224,6 +224,7 @@ def shortcuts():
         )
         cluster.tool("run", "saved")
         assert len(list(cluster.folder.glob("new/*.db"))) == 1
+        cluster.tool("history", "--until", "2020-01-01", says="None of the runs here matches")
         cluster.ctl("put", "a", "1")
         cluster.tool("run", "health-check", "--set", "voters=1", "--max-duration", "1ms", code=4)
         resumed = cluster.run(TOOL, "resume")

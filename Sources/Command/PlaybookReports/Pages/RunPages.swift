@@ -2,10 +2,12 @@ package import PlaybookRecord
 
 extension Page {
     /// A list of runs, one per line.
-    package init(_ runs: [JournalSummary]) {
+    ///
+    /// - Parameter hasOthers: whether filters have left out a run.
+    package init(_ runs: [JournalSummary], hasOthers: Bool = false) {
         self.init("Runs")
         guard !runs.isEmpty else {
-            prose("There are no journals of runs here.")
+            prose(hasOthers ? "None of the runs here matches the filters." : "There are no journals of runs here.")
             return
         }
         var table = TextTable(titles: [

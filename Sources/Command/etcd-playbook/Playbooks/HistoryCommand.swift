@@ -121,14 +121,16 @@ struct HistoryCommand: Subcommand {
                 output.console.say("Deleted \(deleted.count) of \(deleted.count + (try folder.list().count)) journals.")
             }
             var runs: [JournalSummary] = []
+            var hasOthers = false
             for run in try folder.list() where runs.count < last ?? (since == nil ? 20 : .max) {
                 do throws(SessionFailure) {
-                    if let summary = try JournalSummary(run, in: folder), isChosen(summary) { runs.append(summary) }
+                    guard let summary = try JournalSummary(run, in: folder) else { continue }
+                    if isChosen(summary) { runs.append(summary) } else { hasOthers = true }
                 } catch {
                     output.console.say("warning: \(error.failure.message)")
                 }
             }
-            try output.show(runs) { Page($0) }
+            try output.show(runs) { Page($0, hasOthers: hasOthers) }
         } catch {
             throw CommandExit(output.fail(error))
         }
