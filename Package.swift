@@ -103,12 +103,13 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [String]>> = [
         "YAMLSyntax": ["CLibYAML"],
         "HTTP2Wire": ["HTTPCommon", "CLibNGHTTP2", "CLibSSL", "CEpoll"],
         "CurlHTTP": ["HTTPCommon", "CLibCurl"],
-        "HTTPCommon": [], "SystemTools": ["CSpawn"],
+        "HTTPCommon": [], "SystemTools": ["CSpawn", "CFileAttributes"],
         "Digests": ["CLibCrypto", "CChecksum"],
         "NameService": ["CLibResolv"],
         "CLibCurl": ["CLoader"], "CLibNGHTTP2": ["CLoader"], "CLibSSL": ["CLoader"], "CLibCrypto": ["CLoader"],
+        "CLibZ": ["CLoader"], "CLibZstd": ["CLoader"],
         "ProtobufFields": [], "ShellQuoting": [], "CLibYAML": [], "CLoader": [],
-        "CLibZ": [], "CLibZstd": [], "CLibResolv": [], "CEpoll": [], "CProgramImage": [], "CChecksum": [], "CSpawn": [],
+        "CLibResolv": [], "CFileAttributes": [], "CEpoll": [], "CProgramImage": [], "CChecksum": [], "CSpawn": [],
     ],
 ]
 
@@ -225,7 +226,7 @@ for (layer, targets) in layers {
             case "etcd-playbook": .executableTarget(name: name, dependencies: imports.map(dependency), path: path)
             case "CLibYAML":
                 .systemLibrary(name: name, path: path, pkgConfig: "yaml-0.1", providers: [.apt(["libyaml-dev"])])
-            case "CLibResolv", "CEpoll": .systemLibrary(name: name, path: path)
+            case "CLibResolv", "CEpoll", "CFileAttributes": .systemLibrary(name: name, path: path)
             default: .target(name: name, dependencies: imports.map(dependency), path: path)
             }
         package.targets.append(target)

@@ -2,6 +2,8 @@ name: release
 on:
   push:
     tags: ["[0-9]+.[0-9]+.[0-9]+"]
+  # A rehearsal: it builds and tries the packages, and publishes nothing.
+  workflow_dispatch:
 
 permissions:
   contents: read
@@ -23,6 +25,7 @@ jobs:
         with:
           persist-credentials: false
       - run: scripts/package/version.sh "$GITHUB_REF_NAME"
+        if: github.event_name == 'push'
       - run: docker build --target packages --output .build/packages .
       - run: scripts/package/try-release.sh .build/packages
       - uses: actions/upload-artifact@v7
@@ -33,6 +36,7 @@ jobs:
           if-no-files-found: error
 
   publish:
+    if: github.event_name == 'push'
     needs: [tests, packages]
     runs-on: ubuntu-24.04
     timeout-minutes: 20

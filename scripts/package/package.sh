@@ -58,7 +58,7 @@ build_debian() {
         printf 'Files: *\nCopyright: the authors of etcd-playbook\nLicense: Apache-2.0\n'
         printf ' On Debian systems, the licence is in /usr/share/common-licenses/Apache-2.0.\n'
     } >"$root/usr/share/doc/etcd-playbook/copyright"
-    # libcurl, libnghttp2 and libssl are loaded when they are needed, so no tool finds them in the command.
+    # Most of these libraries are loaded when they are needed, so no tool finds them in the command.
     cat >"$root/DEBIAN/control" <<END
 Package: etcd-playbook
 Version: $version
@@ -67,8 +67,8 @@ Maintainer: etcd-playbook <etcd-playbook@localhost>
 Section: admin
 Priority: optional
 Installed-Size: $(du -sk --exclude=DEBIAN "$root" | cut -f1)
-Depends: libc6 (>= $(getconf GNU_LIBC_VERSION | cut -d' ' -f2)), libyaml-0-2, libcurl4, libnghttp2-14, libssl3
-Recommends: ca-certificates, zlib1g, libzstd1
+Depends: libc6 (>= $(getconf GNU_LIBC_VERSION | cut -d' ' -f2)), libyaml-0-2, libcurl4, libnghttp2-14, libssl3, libzstd1, zlib1g
+Recommends: ca-certificates
 Suggests: etcd-server, rclone, age
 Description: run etcd maintenance from YAML playbooks
  etcd-playbook checks a playbook, shows what it would change on the live
@@ -102,7 +102,7 @@ build_archive() {
     sed -i 's|=/usr/bin/etcd-playbook|=/usr/local/bin/etcd-playbook|' "$work/$name"/packaging/systemd/*.service
     list_versions >"$work/$name/VERSIONS-OF-LIBRARIES"
     # Their licences ask for it.
-    for library in libyaml-dev libssl-dev libnghttp2-dev; do
+    for library in libyaml-dev libssl-dev libnghttp2-dev libzstd-dev zlib1g-dev; do
         printf '==== %s ====\n\n' "$library" && cat ".tools/portable/debian/usr/share/doc/$library/copyright"
     done >"$work/$name/LICENSES-OF-LIBRARIES"
     { printf '==== libcurl ====\n\n' && cat .tools/portable/lib/libcurl.copyright; } >>"$work/$name/LICENSES-OF-LIBRARIES"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs the demo's playbook with the binaries of the archive and of the Debian package, exactly as they are published.
-# It needs no Swift, and installs neither of them.
+# Then restores backups inside the image, which needs root or sudo. It needs no Swift, and installs none of them.
 #
 #   scripts/package/try-release.sh DIRECTORY    with the files of `make image`
 set -euo pipefail
@@ -25,3 +25,4 @@ for command in "$work/etcd-playbook" "$work/debian/usr/bin/etcd-playbook"; do
     "$command" snapshot verify "$work/demo/before.db"
 done
 echo "Both binaries of $version have run the playbook."
+scripts/package/try-image.sh "$packages/etcd-playbook-$version-image.tar"

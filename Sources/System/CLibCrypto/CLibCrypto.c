@@ -25,7 +25,7 @@
     DO(EVP_CIPHER_CTX_new) DO(EVP_CIPHER_CTX_free) DO(EVP_CIPHER_CTX_ctrl)                         \
     DO(EVP_chacha20_poly1305) DO(EVP_CipherInit_ex) DO(EVP_CipherUpdate) DO(EVP_CipherFinal_ex) \
     DO(OSSL_LIB_CTX_new) DO(EVP_MD_fetch) DO(EVP_Q_mac) DO(CRYPTO_memcmp) DO(CRYPTO_free)          \
-    DO(X509_get0_notBefore)                                                                        \
+    DO(X509_get0_notBefore) DO(X509_get_extended_key_usage)                                        \
     DO(d2i_X509) DO(X509_free) DO(X509_get0_notAfter) DO(ASN1_TIME_to_tm) DO(ERR_clear_error)      \
     DO(X509_get_subject_name) DO(X509_get_issuer_name) DO(X509_NAME_get0_der) DO(X509_get_ext_d2i) \
     DO(ASN1_STRING_get0_data) DO(ASN1_STRING_length) DO(ASN1_STRING_to_UTF8)                       \
@@ -170,6 +170,13 @@ int crypto_shim_certificate_dates(void *certificate, int64_t *start, int64_t *en
     if (library.ASN1_TIME_to_tm(library.X509_get0_notAfter(certificate), &time) != 1) return 0;
     *end = timegm(&time);
     return 1;
+}
+
+int crypto_shim_certificate_suits_clients(void *certificate) {
+    // Without the extension, all bits are set. For a certificate with an invalid extension, none is.
+    uint32_t usage = library.X509_get_extended_key_usage(certificate);
+    library.ERR_clear_error();
+    return usage == 0 || (usage & (XKU_SSL_CLIENT | XKU_ANYEKU)) != 0;
 }
 
 static size_t copy(const void *bytes, size_t count, unsigned char *room, size_t size) {

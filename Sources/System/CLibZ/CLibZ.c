@@ -1,6 +1,6 @@
 #include "CLibZ.h"
 
-#include <dlfcn.h>
+#include <CLoader.h>
 #include <pthread.h>
 #include <stdlib.h>
 
@@ -30,11 +30,11 @@ static int (*inflate_end)(struct z_stream *);
 static pthread_once_t once = PTHREAD_ONCE_INIT;
 
 static void load(void) {
-    void *library = dlopen("libz.so.1", RTLD_NOW | RTLD_LOCAL);
+    void *library = loader_shim_open("libz.so.1");
     if (!library) return;
-    *(void **)&inflate = dlsym(library, "inflate");
-    *(void **)&inflate_end = dlsym(library, "inflateEnd");
-    if (inflate && inflate_end) *(void **)&inflate_init = dlsym(library, "inflateInit2_");
+    *(void **)&inflate = loader_shim_find(library, "inflate");
+    *(void **)&inflate_end = loader_shim_find(library, "inflateEnd");
+    if (inflate && inflate_end) *(void **)&inflate_init = loader_shim_find(library, "inflateInit2_");
 }
 
 void *z_shim_new(int is_gzip) {

@@ -1,6 +1,6 @@
 #include "CLibZstd.h"
 
-#include <dlfcn.h>
+#include <CLoader.h>
 #include <pthread.h>
 
 // libzstd's own structures, which are part of the interface that programs are linked with.
@@ -27,18 +27,18 @@ static size_t (*compress)(void *, struct output_buffer *, struct input_buffer *,
 static pthread_once_t once = PTHREAD_ONCE_INIT;
 
 static void load(void) {
-    void *library = dlopen("libzstd.so.1", RTLD_NOW | RTLD_LOCAL);
+    void *library = loader_shim_open("libzstd.so.1");
     if (!library) return;
-    *(void **)&destroy = dlsym(library, "ZSTD_freeDStream");
-    *(void **)&decompress = dlsym(library, "ZSTD_decompressStream");
-    *(void **)&is_error = dlsym(library, "ZSTD_isError");
+    *(void **)&destroy = loader_shim_find(library, "ZSTD_freeDStream");
+    *(void **)&decompress = loader_shim_find(library, "ZSTD_decompressStream");
+    *(void **)&is_error = loader_shim_find(library, "ZSTD_isError");
     if (!destroy || !decompress || !is_error) return;
-    *(void **)&create = dlsym(library, "ZSTD_createDStream");
-    *(void **)&destroy_compression = dlsym(library, "ZSTD_freeCCtx");
-    *(void **)&set_parameter = dlsym(library, "ZSTD_CCtx_setParameter");
-    *(void **)&compress = dlsym(library, "ZSTD_compressStream2");
+    *(void **)&create = loader_shim_find(library, "ZSTD_createDStream");
+    *(void **)&destroy_compression = loader_shim_find(library, "ZSTD_freeCCtx");
+    *(void **)&set_parameter = loader_shim_find(library, "ZSTD_CCtx_setParameter");
+    *(void **)&compress = loader_shim_find(library, "ZSTD_compressStream2");
     if (destroy_compression && set_parameter && compress)
-        *(void **)&create_compression = dlsym(library, "ZSTD_createCCtx");
+        *(void **)&create_compression = loader_shim_find(library, "ZSTD_createCCtx");
 }
 
 void *zstd_shim_new(void) {

@@ -11,6 +11,8 @@ package struct X509Fields: Sendable, Equatable {
     /// The identifiers of their keys; empty if the certificate does not have them.
     package let keyID: [UInt8]
     package let issuerKeyID: [UInt8]
+    /// False if its extended key usage excludes clientAuth.
+    package let suitsClients: Bool
 
     /// Nil if the bytes are no certificate in DER.
     package init?(_ der: [UInt8]) {
@@ -25,6 +27,7 @@ package struct X509Fields: Sendable, Equatable {
                 count = unsafe crypto_shim_certificate_field(certificate, part, buffer.baseAddress, buffer.count)
             }
         }
+        suitsClients = unsafe crypto_shim_certificate_suits_clients(certificate) == 1
         starts = start
         expires = end
         (subject, issuer) = (field(CRYPTO_SHIM_SUBJECT), field(CRYPTO_SHIM_ISSUER))

@@ -27,7 +27,8 @@ make_sysroot() {
 
 fetch_libraries() {
     local package
-    scripts/setup/download-packages.sh bookworm "$work/libraries" libyaml-dev libssl-dev libnghttp2-dev
+    scripts/setup/download-packages.sh bookworm "$work/libraries" libyaml-dev libssl-dev libnghttp2-dev \
+        libzstd-dev zlib1g-dev
     rm -rf "$target/debian"
     for package in "$work"/libraries/*.deb; do
         dpkg-deb -x "$package" "$target/debian"

@@ -13,19 +13,21 @@ trap 'rm -rf "$work"' EXIT
 # Only static libraries are here, so the linker finds no others.
 toolchain=$(scripts/setup/toolchain.sh)
 for library in "$("$toolchain/clang" -print-file-name=libstdc++.a)" "$tools/lib/libcurl.a" \
-    "$tools/debian/usr/lib/$(uname -m)-linux-gnu"/lib{yaml,ssl,crypto,nghttp2}.a; do
+    "$tools/debian/usr/lib/$(uname -m)-linux-gnu"/lib{yaml,ssl,crypto,nghttp2,zstd,z}.a; do
     path=$(realpath -e "$library")
     ln -s "$path" "$work/${library##*/}"
 done
 
 grep -ohE 'DO\([A-Za-z0-9_]+\)' Sources/System/CLib{SSL,Crypto,NGHTTP2,Curl}/*.c |
     sed -nE 's/^DO\((.+_.+)\)$/FUNCTION(\1)/p' | sort -u >"$work/functions.inc"
+sed -nE 's/.*loader_shim_find\(library, "(.+)"\).*/FUNCTION(\1)/p' Sources/System/CLib{Z,Zstd}/*.c >>"$work/functions.inc"
 "$toolchain/clang" -O2 -fPIC -I"$work" -c scripts/package/portable/start.c -o "$work/start.o"
 
 objects=()
 for object in "$work/start.o" "${@:2}"; do objects+=(-Xlinker "$object"); done
 swiftc -o "$1" -module-name etcd_playbook -static-stdlib -emit-executable -use-ld=lld \
-    -L "$work" -lyaml -lcurl -lssl -lcrypto -lnghttp2 @.build/release/etcd-playbook.product/Objects.LinkFileList \
+    -L "$work" -lyaml -lcurl -lssl -lcrypto -lnghttp2 -lzstd -lz \
+    @.build/release/etcd-playbook.product/Objects.LinkFileList \
     -Xclang-linker -static-libgcc -Xclang-linker --sysroot="$(realpath "$tools/sysroot")" \
     -Xlinker --defsym -Xlinker main=etcd_playbook_main -Xlinker --gc-sections -Xlinker --no-export-dynamic \
     -Xlinker --strip-all "${objects[@]}"

@@ -57,6 +57,9 @@ void crypto_shim_certificate_free(void *certificate);
 /// Writes when its validity starts and ends, in seconds since 1970. Returns 1, or 0 if a date is invalid.
 int crypto_shim_certificate_dates(void *certificate, int64_t *start, int64_t *end);
 
+/// Returns 0 if the extended key usage of a certificate excludes clientAuth.
+int crypto_shim_certificate_suits_clients(void *certificate);
+
 typedef enum {
     /// Names, as DER.
     CRYPTO_SHIM_SUBJECT,
