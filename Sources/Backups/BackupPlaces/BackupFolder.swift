@@ -183,6 +183,7 @@ extension Places {
             name: String(backup.name.split(separator: "/").last ?? ""), modified: (facts?.modified ?? now).milliseconds,
             now: now.milliseconds)
         identity.marks = notes?.marks ?? []
+        identity.permanentKeys = notes?.permanentKeys
         return identity
     }
 

@@ -11,8 +11,11 @@ package struct BackupNotes: Sendable, Equatable {
     package var revision: Int64
     /// See `BackupIdentity.marks`.
     package var marks: Set<UInt64>
+    /// How many keys without a lease the cluster had just before the snapshot; nil if they were not counted.
+    package var permanentKeys: Int64?
 
-    package init(members: Set<UInt64>, revision: Int64, marks: Set<UInt64> = []) {
+    package init(members: Set<UInt64>, revision: Int64, marks: Set<UInt64> = [], permanentKeys: Int64? = nil) {
+        self.permanentKeys = permanentKeys
         self.marks = marks
         self.members = members
         self.revision = revision
@@ -25,14 +28,16 @@ package struct BackupNotes: Sendable, Equatable {
         else { return nil }
         self.init(
             members: Set(members.compactMap(\.self)), revision: revision,
-            marks: Set(fields["etcd-marks"]?.split(separator: ",").compactMap { UInt64($0, radix: 16) } ?? []))
+            marks: Set(fields["etcd-marks"]?.split(separator: ",").compactMap { UInt64($0, radix: 16) } ?? []),
+            permanentKeys: fields["etcd-permanent-keys"].flatMap { Int64($0) }.flatMap { $0 < 0 ? nil : $0 })
     }
 
     var fields: [String: String] {
         let lists = ["etcd-members": members, "etcd-marks": marks].filter { !$0.value.isEmpty }
-        return lists.mapValues { $0.sorted().map { String($0, radix: 16) }.joined(separator: ",") }.merging([
-            "etcd-revision": "\(revision)"
-        ]) { $1 }
+        var fields = lists.mapValues { $0.sorted().map { String($0, radix: 16) }.joined(separator: ",") }
+        fields["etcd-revision"] = "\(revision)"
+        fields["etcd-permanent-keys"] = permanentKeys.map { "\($0)" }
+        return fields
     }
 
     /// The same as words in a header.
@@ -50,7 +55,12 @@ package struct BackupNotes: Sendable, Equatable {
 /// of all bytes before them, so that a corrupt file has no notes, and does not take the place of a good backup.
 extension BackupNotes {
     private static let magic: [UInt8] = [0x5E, 0x2A, 0x4D, 0x18]
-    private static func heading(_ sum: CRC32C) -> String { "etcd-playbook-notes=1 crc32c=\(sum.value) " }
+    /// Version 2 has added the number of permanent keys.
+    private static let version = 2
+
+    private static func heading(_ sum: CRC32C, version: Int = version) -> String {
+        "etcd-playbook-notes=\(version) crc32c=\(sum.value) "
+    }
 
     func frame(after sum: CRC32C) -> [UInt8] {
         let text = Array((Self.heading(sum) + words.joined(separator: " ") + "\n").utf8)
@@ -69,7 +79,7 @@ extension BackupNotes {
             guard let piece = try? file.read(from: place, count: min(1 << 16, length - place)) else { return nil }
             sum.update(piece)
         }
-        guard text.hasPrefix(Self.heading(sum)) else { return nil }
+        guard (1...Self.version).contains(where: { text.hasPrefix(Self.heading(sum, version: $0)) }) else { return nil }
         self.init(words: text.split(separator: " ").map(String.init))
     }
 }

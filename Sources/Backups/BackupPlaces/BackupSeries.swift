@@ -87,26 +87,34 @@ package struct BackupSeries: Sendable {
         var others = [
             (
                 all.count { $0.name > ownName },
-                "with a later timestamp in the file name than the new backup; check the clock"
+                "with a later timestamp in the file name than the new backup; unless another run has overtaken this one, check the clock"
             )
         ]
-        guard alike.count >= retention.newest else { return ([], Self.notes(others)) }
-        let found = try await places.notedIdentities(of: alike.map { address(of: $0.name) })
+        let mayDelete = alike.count >= retention.newest
+        guard mayDelete || new.permanentKeys != nil else { return ([], Self.notes(others)) }
+        let compared = alike.map(\.name).sorted().suffix(mayDelete ? .max : 1)
+        let found = try await places.notedIdentities(of: compared.map(address))
         let fitting = found.filter {
             $0.marks.isEmpty || new.marks.isEmpty || !$0.marks.isDisjoint(with: new.marks) || $0.members.count > 1
         }
         let own =
             BackupIdentity.series(fitting).first { $0.contains { !$0.members.isDisjoint(with: new.members) } } ?? []
+        let inOrder = Array(Self.newestFirst(own).reversed())
+        var counts = KeyCounts(places)
+        let withNew = inOrder + [identity(new)]
+        let warnings = await counts.massDeletions(in: withNew, touching: ["\(newest)"]).map(Self.warning)
+        guard mayDelete else { return ([], Self.notes(others) + warnings) }
         let asked = Set(own.map(\.path)).subtracting(kept(own, retention))
         // A member that was wiped has its old id. What it has lost is kept as if no backup had been taken since.
         let ahead = own.filter { $0.revision > new.revision }.sorted { $0.path > $1.path }
         let notAhead = asked.subtracting(retention.kept(ahead.map { Self.time(in: $0.path) }).map { ahead[$0].path })
         // One backup with a lower revision stays too: once the revision has caught up, nothing else shows the loss.
-        let inOrder = own.sorted { $0.path < $1.path }
         let losses = inOrder.enumerated().compactMap { index, last in
             inOrder[(index + 1)...].prefix { $0.revision < last.revision }.last.map { (last, $0) }
         }
-        let surplus = notAhead.subtracting(losses.flatMap { [$0.path, $1.path] })
+        let unneeded = notAhead.subtracting(losses.flatMap { [$0.path, $1.path] })
+        let deletions = await counts.massDeletions(in: withNew, touching: unneeded).prefix(MassDeletion.mostKept)
+        let surplus = unneeded.subtracting(deletions.flatMap { [$0.before, $0.after] })
         let spared = losses.filter { notAhead.contains($0.path) || notAhead.contains($1.path) }.map { last, next in
             "retention keeps \(last.path) and \(next.path), because the revision fell from \(last.revision) to "
                 + "\(next.revision) between them, as after a loss of data or a restore; if you do not need the first file, "
@@ -136,7 +144,29 @@ package struct BackupSeries: Sendable {
                 Surplus(
                     address: address, bytes: file.bytes, isLocked: isLocked, isSpare: !needed.contains("\(address)")))
         }
-        return (result, Self.notes(others) + spared)
+        let earlier = deletions.filter { $0.after != "\(newest)" }.map(Self.note)
+        return (result, Self.notes(others) + spared + earlier + warnings)
+    }
+
+    private func identity(_ new: BackupNotes) -> BackupIdentity {
+        var identity = BackupIdentity(
+            path: "\(newest)", members: new.members, revision: new.revision, name: ownName, modified: 0, now: 0)
+        identity.permanentKeys = new.permanentKeys
+        return identity
+    }
+
+    private static func newestFirst(_ backups: [BackupIdentity]) -> [BackupIdentity] {
+        BackupIdentity.untanglingOverlaps(backups.sorted { $0.path > $1.path })
+    }
+
+    private static func warning(about deletion: MassDeletion) -> String {
+        "\(StepNote.warning)most keys were deleted since the last backup: \(deletion.words). Retention keeps both "
+            + "files. If that was a mistake, restore the keys from the first file with undelete --from"
+    }
+
+    private static func note(about deletion: MassDeletion) -> String {
+        "retention keeps two files because of a mass deletion: \(deletion.words). If you do not need the first file, "
+            + "delete it yourself"
     }
 
     private static func notes(_ others: [(count: Int, reason: String)]) -> [String] {
@@ -152,7 +182,7 @@ package struct BackupSeries: Sendable {
     /// Backups are ordered by the times in their names, and by their revisions. A clock that was behind once, or a restore,
     /// makes these differ; both orders then keep their newest ones.
     private func kept(_ backups: [BackupIdentity], _ retention: Retention, countingNew: Bool = true) -> Set<String> {
-        let byName = backups.sorted { $0.path > $1.path }
+        let byName = Self.newestFirst(backups)
         let byRevision = backups.sorted { ($0.revision, $0.path) > ($1.revision, $1.path) }
         // The new backup is the newest of all, and of its day, week, month and year.
         let new = countingNew ? [ownName] : []

@@ -29,6 +29,9 @@ package struct Certificate: Sendable, Equatable {
             || fields.issuerKeyID == authority.fields.keyID
     }
 
+    /// False if its extended key usage excludes clientAuth.
+    var suitsClients: Bool { fields.suitsClients }
+
     /// What is wrong with its dates, as the rest of a sentence; nil if it is valid at this time.
     func dateProblem(at now: Timestamp = .now()) -> String? {
         let starts = Timestamp(milliseconds: fields.starts * 1000)

@@ -84,16 +84,11 @@ extension ClusterObserver {
 
     private func peerCertificateProblem(of member: MemberView) async -> String? {
         guard let endpoint = member.peerURLs.first.flatMap({ try? EtcdEndpoint($0) }),
-            let greeting = await client.unverifiedGreeting(of: endpoint, within: min(patience, .seconds(1)))
+            let port = await peerPort(of: member, at: endpoint, within: .seconds(1)), !port.authorities.isEmpty
         else { return nil }
-        let chain = Certificate.all(pem: greeting.certificate ?? "")
-        // Members without a CA, as with --peer-auto-tls, accept any certificate.
-        guard let own = chain.first, !greeting.clientAuthorities.isEmpty else { return nil }
-        if let problem = own.dateProblem() { return problem }
-        let isTrusted = greeting.clientAuthorities.contains { name in
-            own.hasSubject(name) || chain.contains { $0.hasIssuer(name) }
-        }
-        return isTrusted ? nil : "is from the CA \(own.issuerName), which is not in its --peer-trusted-ca-file"
+        if let problem = port.certificate.dateProblem() { return problem }
+        guard !port.trusts(port) else { return nil }
+        return "is from the CA \(port.certificate.issuerName), which is not in its --peer-trusted-ca-file"
     }
 }
 

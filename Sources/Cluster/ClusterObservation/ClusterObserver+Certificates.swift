@@ -17,6 +17,11 @@ extension ClusterObserver {
             view.members[index].certificateExpires = chain.found?.first?.expires
             view.members[index].issuers = Certificate.issuers(in: chain.found ?? [], upTo: view.authorities)
             view.members[index].certificateGap = chain.gap
+            guard chain.found?.first?.suitsClients == false, let endpoint = view.members[index].endpoint else {
+                continue
+            }
+            let accepted = await client.clientAuthorities(of: endpoint, within: patience)
+            view.members[index].rejectsOwnGateway = accepted?.isEmpty == false
         }
     }
 
@@ -44,6 +49,11 @@ package struct OwnedCertificate: Sendable {
     /// The CAs between it and one that the client trusts.
     package var issuers: [Certificate] = []
 
+    /// The certificate that a member shows its peers.
+    package static func peer(_ port: PeerCertificates.Port) -> OwnedCertificate {
+        OwnedCertificate(owner: "\(port.member.reference)", certificate: port.certificate)
+    }
+
     /// Whether this authority has issued it, by itself or through intermediate CAs.
     package func isIssued(by authority: Certificate) -> Bool {
         ([certificate] + issuers).contains { $0.isIssued(by: authority) }
@@ -69,6 +79,17 @@ extension ClusterView {
     /// The CAs in the chains of the members and of the client that the client's own file of CAs does not have.
     package var intermediates: [Certificate] {
         (members.flatMap(\.issuers) + clientIssuers).reduce(into: []) { if !$0.contains($1) { $0.append($1) } }
+    }
+
+    /// The warning that etcd rejects its own JSON gateway, which presents the server certificate as a client.
+    package var gatewayWarnings: [String] {
+        let names = members.filter(\.rejectsOwnGateway).map(\.shortName).sorted()
+        guard !names.isEmpty else { return [] }
+        return [
+            "the server certificate of \(HumanValue.list(names)) lacks the key usage clientAuth, so etcd's JSON gateway "
+                + "fails unless --client-cert-file is set. If clients such as Patroni or APISIX use the gateway, issue "
+                + "the certificate with serverAuth and clientAuth"
+        ]
     }
 
     /// The members whose certificates could not be read, in words.

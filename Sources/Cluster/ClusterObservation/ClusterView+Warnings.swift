@@ -32,7 +32,7 @@ extension ClusterView {
             warnings.append(
                 "the intermediate CA \(issuer.name) \(when): renew it in the certificate files before connections fail")
         }
-        return warnings + gaps
+        return warnings + gatewayWarnings + gaps
     }
 
     /// What could not be read of members that respond, and so was not checked.

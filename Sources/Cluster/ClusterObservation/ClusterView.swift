@@ -145,6 +145,15 @@ package struct ClusterView: Sendable, Equatable {
     }
     package var corruptMembers: [MemberView] { members.filter { hasAlarm(.corrupt, $0.id) } }
 
+    /// The cluster as raft sees it under a CORRUPT alarm that names no member: each one is suspect, but still votes.
+    package var ignoringUnnamedCorruption: ClusterView {
+        var view = self
+        for index in members.indices {
+            view.members[index].status?.errors.removeAll(where: AlarmView.unnamedCorruption.isTold)
+        }
+        return view
+    }
+
     package func hasAlarm(_ name: AlarmView.Name, _ member: UInt64? = nil) -> Bool {
         alarms.contains { $0.name == name && (member == nil || $0.member == member) }
     }
@@ -185,7 +194,12 @@ package struct AlarmView: Sendable, Hashable {
     }
 
     /// Whether an error that a member reports is only an alarm, such as `memberID:1234 alarm:CORRUPT`.
-    package static func isOne(_ error: String) -> Bool { error.hasPrefix("memberID:") && error.contains("alarm:") }
+    package static func isOne(_ error: String) -> Bool {
+        error.hasPrefix("alarm:") || error.hasPrefix("memberID:") && error.contains("alarm:")
+    }
+
+    /// The alarm of a check that cannot tell which member is corrupt. The periodic check of etcd 3.5 never can.
+    package static let unnamedCorruption = AlarmView(.corrupt, member: 0)
 
     /// The alarm that such an error stands for; nil for other errors.
     init?(reported error: String) {

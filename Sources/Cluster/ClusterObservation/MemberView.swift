@@ -63,6 +63,10 @@ package struct MemberView: Sendable, Equatable {
     package var certificate: Certificate?
     /// The CAs between that certificate and one that the client trusts.
     package var issuers: [Certificate] = []
+    /// Whether its hash differs from that of a majority under a CORRUPT alarm; false if that was not compared.
+    package var isDivergent = false
+    /// Whether it requires client certificates, and its own is not valid as one.
+    var rejectsOwnGateway = false
     /// Why its certificate, or its metrics, could not be read; nil if they could, or were not requested.
     package var certificateGap: String?
     package var metricsGap: String?
@@ -104,8 +108,10 @@ package struct MemberView: Sendable, Equatable {
     }
     /// The member serves requests, and no CORRUPT alarm names it. Each member also reports the alarms of the others.
     package var isHealthy: Bool {
-        isServing && status?.errors.contains { AlarmView(.corrupt, member: id).isTold(by: $0) } != true
+        isServing && status?.errors.contains { AlarmView(.corrupt, member: id).isTold(by: $0) } != true && !mayBeCorrupt
     }
+    /// Whether it reports a CORRUPT alarm that names no member.
+    package var mayBeCorrupt: Bool { status?.errors.contains(where: AlarmView.unnamedCorruption.isTold) == true }
     /// The member is healthy, or it does not respond to this host while other members keep hearing from it.
     package var takesPart: Bool { isHealthy || !isReachable && peerReport == .heard }
 
@@ -222,6 +228,7 @@ extension MemberView {
         guard answersReads != false else { return "it does not serve linearizable reads" }
         let isCorrupt = status.errors.contains { AlarmView(.corrupt, member: id).isTold(by: $0) }
         let own = status.errors.filter { !AlarmView.isOne($0) }
+        if own.isEmpty, !isCorrupt, mayBeCorrupt { return "a CORRUPT alarm is active, and names no member" }
         return (own + (isCorrupt ? ["it has an active CORRUPT alarm"] : [])).joined(separator: "; ")
     }
 }

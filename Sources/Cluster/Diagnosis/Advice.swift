@@ -4,7 +4,9 @@ import PlaybookRecord
 enum Advice {
     /// The usual repair. `{name}` stands for the members at fault.
     static let now: [Cause: String] = [
-        .memberDown: "log in to its host, and look for the cause there",
+        .memberDown:
+            "log in to its host, and run diagnose there. If it finds no systemd unit or manifest, pass the member's "
+            + "settings with --etcd-config, or its log with --log",
         .maintenance: "let it finish, and do not restart the member; then diagnose again",
         .largeReads: "pass the member's log to --log to see which keys are read. Stop the client that reads those keys",
         .manyWatchers: "find the client with the most connections on its host, with ss -tnp, and stop or restart it",
@@ -59,7 +61,7 @@ enum Advice {
 
     /// The commands to which these repairs lead.
     static let commands: [Cause: [String]] = [
-        .memberDown: ["diagnose"], .leasePerWrite: ["do", "lease-list"], .heavyWrites: ["usage"],
+        .leasePerWrite: ["do", "lease-list"], .heavyWrites: ["usage"],
         .diskStalls: ["diagnose"], .quota: ["run", "space-recovery"], .corrupt: ["do", "check-hash"],
         .notFound: ["diagnose", "--for", "5m"], .wrongList: ["health"], .clientCertificate: ["health"],
         .diskOrPause: ["diagnose", "--for", "1m"],

@@ -149,7 +149,9 @@ package struct PlaybookJob: Sendable {
     private func run(
         _ session: Session, _ confirmations: Confirmations, _ start: inout Pending<Start>
     ) async throws(SessionFailure) -> Outcome {
-        var plan = await progress.during { await Planner.plan(session.setting, waitingForLock: lockTimeout) }
+        var limited = session.setting
+        limited.end = end
+        var plan = await progress.during { [limited] in await Planner.plan(limited, waitingForLock: lockTimeout) }
         if let clash = clash(plan, session) { return clash }
         if let stale = staleness(of: plan) {
             return Outcome(record: Runner.refuse(plan, session.setting, because: stale))

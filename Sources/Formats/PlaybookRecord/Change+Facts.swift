@@ -93,7 +93,8 @@ extension Change {
             }
         case .alarm(let name, let member):
             ChangeFacts(
-                .write, "disarming an alarm", "alarm \(name) at \(member)", "disarming \(name) at \(member)",
+                .write, "disarming an alarm", "alarm \(Self.alarm(name, at: member))",
+                "disarming \(Self.alarm(name, at: member))",
                 guards: name == "CORRUPT" ? [.leaderAndQuorum] : Self.usual, touches: [.alarms]
             ).with {
                 $0.rights = .maintenance
@@ -203,6 +204,11 @@ extension Change {
     }
 
     private static let usual: [Guard] = [.leaderAndQuorum, .noCorruption(except: nil)]
+
+    /// etcd uses the id 0 if it cannot tell which member is corrupt.
+    private static func alarm(_ name: String, at member: MemberReference) -> String {
+        member.id == "0" ? name : "\(name) at \(member)"
+    }
 
     private static func occupied(_ member: MemberReference, _ estimate: Double?, _ reclaim: Int64?) -> String {
         "\(member) unavailable"

@@ -18,6 +18,8 @@ package struct HealthRecord: Sendable, Codable {
     package var alarms: [String]
     /// Notes for the reader.
     package var warnings: [String]
+    /// What this command never checks, although the cluster depends on it; nil if there is nothing.
+    package var unchecked: [String]?
     /// The state of the StatefulSet as a whole, and what is wrong with it; nil for other clusters.
     package var statefulSet: String?
     package var statefulSetProblem: Finding?

@@ -49,6 +49,16 @@ package struct MemberRecord: Sendable, Hashable {
     }
 
     package var isLearner: Bool { role == .learner }
+
+    /// Its name, also if it has none yet.
+    package var shownName: String { name.isEmpty ? "(not started)" : name }
+}
+
+extension [MemberRecord] {
+    /// In the order of their names; those that have not started are last.
+    package var byName: [MemberRecord] {
+        sorted { ($0.name.isEmpty ? 1 : 0, $0.name, $0.id) < ($1.name.isEmpty ? 1 : 0, $1.name, $1.id) }
+    }
 }
 
 extension MemberRecord: Codable {

@@ -97,6 +97,6 @@ extension Remedy {
 
     /// For a learner, by its name or another selector.
     package static func promote(_ member: String, help: String) -> Remedy {
-        Remedy(help: help, command: RepairCommand.promoteMember.words + ["member=\(member)"])
+        Remedy(help: help, command: RepairCommand.promoteMember.words + ["member=\(member)", "timeout=10m"])
     }
 }

@@ -28,6 +28,8 @@ package struct RunRecord: Sendable, Codable {
     package var warnings: [String]
     /// Why the run did not succeed; nil if it did.
     package var error: FailureRecord?
+    /// What `health` would report after a run that has worked on members or their storage; nil if it would say "OK".
+    package var remaining: FailureRecord?
     package var diagnostics: [Diagnostic]
     /// The temporary copy of the cluster that it ran on; nil for the cluster itself.
     package var rehearsal: RehearsalRecord?
@@ -240,6 +242,11 @@ package struct FailureRecord: Sendable, Hashable, Codable, Error {
 }
 
 extension RunRecord {
+    /// The same as ``remaining``, as it stands among the warnings, which journals and all reports have.
+    package var remainingWarning: String? {
+        remaining.map { [$0.message, $0.help].compactMap(\.self).joined(separator: "; ") }
+    }
+
     /// The same record if a signal stopped the run. A step that has failed as well keeps its error.
     package func ended(by signal: Int32?) -> RunRecord {
         guard let signal, verdict != .done else { return self }

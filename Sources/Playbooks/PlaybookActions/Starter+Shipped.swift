@@ -1077,9 +1077,9 @@ extension Starter {
                     with:
                       member: ${{ inputs.failed }}
                       even-if-unproven: ${{ inputs.confirmed_down }}
+                      disarm-corrupt: true
                       # Allows running the same command again. If a dead voter still has the peer URL, the name is probably misspelled.
-                      even-if-missing: >-
-                        ${{ inputs.removed or cluster.healthy or default(member(inputs.peer_url).learner, false)
+                      even-if-missing: ${{ inputs.removed or cluster.healthy or default(member(inputs.peer_url).learner, false)
                         or default(member(inputs.peer_url).healthy, false) }}
 
                   - id: others

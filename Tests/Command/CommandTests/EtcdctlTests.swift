@@ -30,6 +30,11 @@ struct EtcdctlTests {
         try await EtcdctlTrial.run("careless \(EtcdctlTrial.seed) \(seeds) \(seeds > 1 ? 5 : 3)")
     }
 
+    @Test("Pasting the next commands ends with a cluster that takes writes, or with a task for a person", .needs(.v35))
+    func randomPasting() async throws {
+        try await EtcdctlTrial.run("pasting \(EtcdctlTrial.seed) \(Repetitions.first(3, of: 0..<27).count)")
+    }
+
     @Test("A connection flag reaches the same cluster in each position, once or twice", .needs(.v35))
     func randomPositions() async throws {
         try await EtcdctlTrial.run("positions \(EtcdctlTrial.seed) \(Repetitions.first(100, of: 0..<1_000).count)")
@@ -42,7 +47,10 @@ struct EtcdctlTests {
 
     @Test(
         "A job does not end with a problem that it hides", .needs(.v35),
-        arguments: ["remaining_alarm", "outlived_corruption", "living_leases"])
+        arguments: [
+            "remaining_alarm", "outlived_corruption", "living_leases", "retention", "forgotten_peers", "late_cluster",
+            "writing_webhook",
+        ])
     func endings(name: String) async throws { try await EtcdctlTrial.run(name) }
 
     @Test(

@@ -162,3 +162,39 @@ def certificates(first=0, seeds=15):
             for number in sorted(broken, key=lambda number, broken=broken: broken[number] == "client"):
                 assert cluster.restart(number), f"the repair of m{number} is refused"
             judge(cluster, {})
+
+
+def forgotten_peers():
+    """Peer certificates expire while the old connections last, and a server certificate loses the usage clientAuth."""
+    cluster = SecuredCluster()
+    cluster.log = cluster.folder / "log"
+    with cluster:
+        eventually("all members serve", lambda: len(cluster.writable()) == 3)
+        rejections = cluster.log.read_text().count("rejected connection on peer")
+        cluster.tool("health", says="not checked: the peer certificates")
+        assert cluster.log.read_text().count("rejected connection on peer") == rejections
+        assert b"warning" not in cluster.tool("do", "check-certificates", says="peer certificates")
+
+        rolling = "do", "restart", "--yes", "--", "touch", "restarted-{name}"
+        for kind, says in ("untrusted", "no other member trusts"), ("expired", "expired on 2021"):
+            cluster.install(1, "peer", kind)
+            cluster.tool("do", "check-certificates", code=1, says=says)
+            cluster.tool(*rolling, code=3, says="could not rejoin")
+        assert not list(cluster.folder.glob("restarted-*"))
+        steps = "[{action: check-certificates}, {action: snapshot, with: {to: a.db}}, {action: defragment}]"
+        (cluster.folder / "nightly.yaml").write_text(f"version: 2\nname: nightly\nsteps: {steps}\n")
+        cluster.tool("run", "nightly.yaml", says="warning: the peer certificate of m1")
+        assert cluster.restart(1), "the restart that renews the certificate is refused"
+
+        for number in range(3):
+            cluster.install(number, "peer", "expired")
+        assert not cluster.restart(1), "a new certificate of its own does not let a member trust the others"
+        cluster.tool("do", "restart", "renews-certificate=true", "--dry-run", says="could not rejoin")
+        for number in range(3):
+            cluster.renew(number)
+
+        (cluster.folder / "ca.conf").write_text(CONFIGURATION.replace(", clientAuth", ""))
+        cluster.openssl("ca -batch -notext -config ca.conf -cert ca.pem -keyfile ca.key -in request -out s.pem -days 99")
+        cluster.install(2, "client", "s")
+        for line in "health", "do check-certificates":
+            cluster.tool(*line.split(), says="the server certificate of m2 lacks the key usage clientAuth")

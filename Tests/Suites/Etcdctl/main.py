@@ -1,7 +1,7 @@
 """Trials on real servers that etcdctl judges: of the commands that take its arguments, and of verdicts.
 
 scripts/test/suite.sh etcdctl [TRIAL]
-scripts/test/suite.sh etcdctl twins|scripts|access|certificates|careless FIRST-SEED SEEDS
+scripts/test/suite.sh etcdctl twins|scripts|access|certificates|careless|pasting FIRST-SEED SEEDS
 scripts/test/suite.sh etcdctl positions SEED [LINES]
 """
 
@@ -16,14 +16,17 @@ import subprocess
 import sys
 
 from access import access
-from certificates import certificates, other_causes
+from certificates import certificates, forgotten_peers, other_causes
 from command_line import contexts, inputs, one_cluster, positions, silence
 from endings import living_leases, outlived_corruption, remaining_alarm
 from launcher import ETCDCTL, eventually, free_port, kill
 from link import careless, handover, risks
+from pasting import pasting
+from retention import retention
 from script_form import lease_errors, scripts, single, unlocked
 from twins import twins
 from verdicts import advice, backups, pods, runs
+from waiting import late_cluster, writing_webhook
 from world import TOOL, Cluster
 
 
@@ -239,7 +242,8 @@ TRIALS = {
     for trial in (
         keys, empty, watch, members, shortcuts, single, unlocked, lease_errors, twins, scripts, access, certificates,
         runs, backups, advice, pods, other_causes, positions, one_cluster, inputs, contexts, silence, handover, risks,
-        careless, remaining_alarm, outlived_corruption, living_leases,
+        careless, remaining_alarm, outlived_corruption, living_leases, pasting, retention, forgotten_peers,
+        late_cluster, writing_webhook,
     )
 }
 for chosen in sys.argv[1:2] or TRIALS:

@@ -3,6 +3,7 @@
 import http.client
 import json
 import os
+import ssl
 import subprocess
 import tempfile
 from pathlib import Path
@@ -15,6 +16,8 @@ ETCDCTL_35 = os.environ.get("ETCD_PLAYBOOK_TEST_ETCDCTL_35", ETCDCTL)
 
 
 class Cluster:
+    log = os.devnull
+
     def __init__(self, members=1, scheme="http", prefix="m", election=1000):
         self.election = election
         self.temporary = tempfile.TemporaryDirectory()
@@ -37,10 +40,11 @@ class Cluster:
             kill(process)
         self.temporary.cleanup()
 
-    def start(self, number):
+    def start(self, number, state="new"):
         name = list(self.peers)[number]
-        flags = member_flags(name, self.folder / name, self.urls[number], self.peers[name], self.peers)
-        self.members[number] = launch(flags | {"bcrypt-cost": 4, "election-timeout": self.election} | self.flags(name))
+        flags = member_flags(name, self.folder / name, self.urls[number], self.peers[name], self.peers, state)
+        flags |= {"bcrypt-cost": 4, "election-timeout": self.election} | self.flags(name)
+        self.members[number] = launch(flags, log=self.log)
 
     def flags(self, _name):
         return {}
@@ -65,7 +69,13 @@ class Cluster:
 
     def raise_alarm(self, name, member_id):
         """etcdctl has no command for this."""
-        server = http.client.HTTPConnection(self.urls[0].removeprefix("http://"))
+        scheme, address = self.urls[0].split("://")
+        server = http.client.HTTPConnection(address)
+        if scheme == "https":
+            context = ssl.create_default_context(cafile=self.env["ETCDCTL_CACERT"])
+            context.verify_flags = ssl.VERIFY_DEFAULT
+            context.load_cert_chain(self.env["ETCDCTL_CERT"], self.env["ETCDCTL_KEY"])
+            server = http.client.HTTPSConnection(address, context=context)
         alarm = {"action": "ACTIVATE", "alarm": name, "memberID": str(member_id)}
         server.request("POST", "/v3/maintenance/alarm", json.dumps(alarm))
         assert server.getresponse().status == 200
@@ -84,7 +94,7 @@ class Cluster:
         """Starts a command that does not end. Returns it, and the file with its output."""
         path = self.folder / f"output-{len(self.followers)}"
         with path.open("wb") as output, path.with_suffix(".errors").open("wb") as errors:
-            self.followers.append(subprocess.Popen(words, env=self.env, stdout=output, stderr=errors))
+            self.followers.append(subprocess.Popen(words, env=self.env, cwd=self.folder, stdout=output, stderr=errors))
         return self.followers[-1], path
 
     def stored(self):

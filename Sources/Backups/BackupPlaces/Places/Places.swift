@@ -115,7 +115,11 @@ package final class Places: Sendable {
         }
         do throws(Failure) {
             let value = try await fill(writer)
-            return (value, try await Failure.wrapping { () async throws(BackupProblem) in try await writer.commit() })
+            let bytes = try await Failure.wrapping { () async throws(BackupProblem) in try await writer.commit() }
+            if let count = notes?.permanentKeys, let path = path(of: address) {
+                await KeyCounts.remember(count, at: path)
+            }
+            return (value, bytes)
         } catch {
             if await writer.failure?.isFull == true { full.store(true, ordering: .relaxed) }
             await writer.discard()

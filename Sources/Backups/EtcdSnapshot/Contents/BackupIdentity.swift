@@ -16,6 +16,10 @@ package struct BackupIdentity: Sendable, Hashable {
     package var named: Int64?
     /// When the backup was taken, as far as its name and the date of the file tell, in milliseconds since 1970.
     package var taken: Int64
+    /// The date of the file, in milliseconds since 1970.
+    private let modified: Int64
+    /// How many of its keys have no lease; nil if that was not recorded.
+    package var permanentKeys: Int64?
 
     /// Reads a few pages of the file.
     package init(path: String) throws(SnapshotError) {
@@ -50,6 +54,7 @@ package struct BackupIdentity: Sendable, Hashable {
         self.path = path
         self.members = members
         self.revision = revision
+        self.modified = modified
         // Without a time zone, a name can be some hours ahead.
         let time = TimeInName(name).flatMap { $0.milliseconds <= now + ($0.isUTC ? Self.minute : Self.day) ? $0 : nil }
         named = time?.milliseconds
@@ -71,14 +76,41 @@ package struct BackupIdentity: Sendable, Hashable {
 
     private static func newestFirst(_ backups: [BackupIdentity]) -> [BackupIdentity] {
         let haveTimes = backups.allSatisfy { $0.named != nil }
-        return backups.sorted { left, right in
+        let sorted = backups.sorted { left, right in
             let (leftTime, rightTime) = (left.named ?? 0, right.named ?? 0)
             if haveTimes, leftTime != rightTime { return leftTime > rightTime }
             if left.revision != right.revision { return left.revision > right.revision }
             return leftTime != rightTime ? leftTime > rightTime : left.path > right.path
         }
+        return untanglingOverlaps(sorted)
     }
 
+    /// Corrects the order of backups whose runs have overlapped. A name has the time at which the run began, and the
+    /// run that began first can take its snapshot last.
+    ///
+    /// - Parameter backups: the backups of one cluster, the newest name first.
+    package static func untanglingOverlaps(_ backups: [BackupIdentity]) -> [BackupIdentity] {
+        var backups = backups
+        for var index in backups.indices.dropFirst() {
+            while index > 0, backups[index].wasOvertaken(by: backups[index - 1]) {
+                backups.swapAt(index, index - 1)
+                index -= 1
+            }
+        }
+        return backups
+    }
+
+    /// Whether this backup has newer data than one with a later name, only because its run took longer.
+    private func wasOvertaken(by later: BackupIdentity) -> Bool {
+        guard let start = named, let laterStart = later.named, revision > later.revision else { return false }
+        let wasRunning = modified > laterStart
+        // A copy has a late date too, and must not hide a loss of data.
+        let mayBeCopy = modified > start + Self.longestRun
+        let hasStartedOver = later.revision < revision / 2
+        return wasRunning && !mayBeCopy && !hasStartedOver
+    }
+
+    private static let longestRun = 60 * minute
     private static let minute: Int64 = 60_000
     private static let day: Int64 = 86_400_000
 }
@@ -119,6 +151,15 @@ struct ClusterGroups {
 }
 
 extension EtcdDatabase {
+    /// How many keys exist and have no lease. The whole history is read.
+    package func permanentKeys() throws(SnapshotError) -> Int64 {
+        var keys = LiveKeys()
+        try storedItems { item in
+            if !item.key.isEmpty { keys.apply(item, item.lease == 0 ? 1 : 0) }
+        }
+        return keys.numbers.reduce(0) { $0 + Int64($1) }
+    }
+
     /// The revision of the newest change. Only a few pages are read.
     package func newestRevision() throws(SnapshotError) -> Int64 {
         var revision = try compactRevision()

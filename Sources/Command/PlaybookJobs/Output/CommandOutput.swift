@@ -122,7 +122,7 @@ package struct CommandOutput: Sendable {
             console.show(
                 TextReport.remarks(on: (try? redactor.redact(record)) ?? record, style: messageStyle, after: plan))
         }
-        if showsOnlyBadNews, record.error == nil, !record.hasWarningsOfSteps { return }
+        if showsOnlyBadNews, record.error == nil, record.remaining == nil, !record.hasWarningsOfSteps { return }
         // If standard output is redirected, the reason for the failure is also shown on standard error.
         if let error = record.error, format != .text || !(environment.outputIsTerminal || console.hasOneDestination) {
             show(error, of: record)

@@ -72,5 +72,7 @@ package struct Invocation: Sendable, Hashable {
     /// The words that are followed by a value, a password or a command, or that stand for standard input.
     private static let opaque: Set = ["--", "-", "--set", "--password", "put", "passwd", "add"]
     /// The arguments whose values every plan shows.
-    private static let selectors: Set = ["key", "prefix", "all-keys", "member", "revision", "keep-revisions"]
+    private static let selectors: Set = [
+        "key", "prefix", "all-keys", "member", "revision", "keep-revisions", "only-if", "disarm-corrupt",
+    ]
 }

@@ -24,45 +24,8 @@ extension Page {
         failure(record.error)
         result = Self.result(record)
         if record.error != nil, let result { verboseOnly = [result.sentence] }
-        guard record.cluster != nil, let (advice, repeated) = Self.advice(record) else { return }
+        guard record.cluster != nil, let (advice, repeated) = record.advice else { return }
         (remedy, verboseOnly) = (advice, Set(warnings.filter { repeated.contains(where: $0.hasPrefix) }))
-    }
-
-    /// The most urgent thing to do, and the beginnings of the warnings that would say it again.
-    private static func advice(_ record: HealthRecord) -> (Remedy, repeated: [String])? {
-        let down = record.members.byName.filter { !$0.isLearner && !$0.isHealthy && !$0.worksOutOfReach }
-        // An alarm can outlast its member, so only this list has them all. Each entry begins with the name.
-        let alarms = record.alarms.map { $0.prefix { $0 != " " } }
-        if alarms.contains("CORRUPT") {
-            let namesMember = record.members.contains { $0.alarms.contains("CORRUPT") }
-            return (namesMember ? .corrupt : .corruptWithoutMember, [])
-        }
-        if let finding = record.statefulSetProblem {
-            var remedy = finding.remedy
-            remedy.meaning = finding.figures
-            return (remedy, record.warnings)
-        }
-        if record.quorumLost == true {
-            let missing = down.filter { $0.isReachable == false }.map(\.shownName)
-            return (.noQuorum(missing: missing), ["the cluster has no quorum"])
-        }
-        // No member serves this host, which does not show that the others are down.
-        if !record.healthy, !record.members.contains(where: \.isHealthy) { return (Remedy(command: ["diagnose"]), []) }
-        if let new = record.members.first(where: { $0.name.isEmpty && !$0.isHealthy }), !record.healthy,
-            down.allSatisfy(\.name.isEmpty)
-        {
-            return (.neverStarted(new.id), [])
-        }
-        if !record.healthy, !down.isEmpty { return (.repair(down.map(\.shownName)), []) }
-        if alarms.contains("NOSPACE") {
-            return (.noSpace, ["the cluster rejects writes", "the database of "])
-        }
-        guard let learner = record.members.byName.first(where: \.isLearner) else {
-            return record.healthy ? nil : (Remedy(command: ["diagnose"]), [])
-        }
-        let name = learner.name.isEmpty ? "id:\(learner.id)" : learner.name
-        let start = learner.isHealthy || record.healthy ? "" : "start it and "
-        return (.promote(name, help: "\(name) is a learner: it has no vote until you \(start)promote it"), [])
     }
 
     /// How many more voters may fail; nil if the healthy ones are no majority.
@@ -70,6 +33,9 @@ extension Page {
         let voters = record.members.filter { !$0.isLearner }
         let working = record.healthy ? voters.count : voters.count { $0.isHealthy || $0.worksOutOfReach }
         let spare = working - (voters.count / 2 + 1)
+        // Members that may be corrupt still vote.
+        let allRespond = voters.allSatisfy { $0.isReachable == true } && record.quorumLost != true
+        if spare < 0, allRespond, !record.alarms.isEmpty { return nil }
         guard spare >= 0 else { return record.healthy ? nil : "a quorum needs \(voters.count / 2 + 1)" }
         let votes = voters.count < record.members.count ? "only \(voters.count) can vote, so " : ""
         // A broken peer connection, or a voter without a vote, lowers the margin.
@@ -135,7 +101,7 @@ extension Page {
                 "the CA \(authority.name) is valid until \("\(authority.expires)".prefix(10)) (issued: "
                     + "\(issued))")
         }
-        return facts
+        return facts + (record.unchecked ?? []).map { "not checked: " + $0 }
     }
 
     /// The version of all members; nil if they differ or if one is unknown.
@@ -183,17 +149,9 @@ extension [MemberRecord] {
             return (VisibleText.line(label) + " ", label.contains(" and ") ? plural : text)
         }
     }
-
-    /// In the order of their names; those that have not started are last.
-    var byName: [MemberRecord] {
-        sorted { ($0.name.isEmpty ? 1 : 0, $0.name, $0.id) < ($1.name.isEmpty ? 1 : 0, $1.name, $1.id) }
-    }
 }
 
 extension MemberRecord {
-    /// Its name, also if it has none yet.
-    var shownName: String { name.isEmpty ? "(not started)" : name }
-
     /// Its role. A voter that is out of order may be anything, so only a working voter is called a follower.
     var shownRole: String { role == .voter && (isHealthy || worksOutOfReach) ? "follower" : role.rawValue }
 }

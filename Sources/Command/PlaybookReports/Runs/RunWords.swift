@@ -11,7 +11,7 @@ extension RunRecord {
     var summary: String { kind == .plan ? PlanSummary.of(self) : RunSummary.of(self) }
 
     /// The colour of the result. A plan is green only if all its steps are known, and none of them fails.
-    var tone: ReportStyle.Tone { verdict == .done && hasOpenSteps ? .doubtfulHead : verdict.tone }
+    var tone: ReportStyle.Tone { verdict == .done && (hasOpenSteps || remaining != nil) ? .doubtfulHead : verdict.tone }
 
     /// Whether it is a plan with a step whose effects are unknown, or that is denied or fails.
     var hasOpenSteps: Bool { kind == .plan && steps.contains { $0.status == .undetermined || $0.hasFailed } }

@@ -61,6 +61,7 @@ struct BackupCandidates {
                     to other clusters, or cannot be read; give each cluster its own directory
                     """)
             }
+            if let loss = await earlierLoss(before: first, in: earlier) { gaps.append(loss) }
             let hasOthers = earlier.allSatisfy(\.members.isEmpty) && !found.rivals.isEmpty
             return OpenedBackup.Choice(
                 path: first.path, time: Timestamp(milliseconds: first.taken),
@@ -68,6 +69,30 @@ struct BackupCandidates {
                 earlier: earlier.filter { !$0.members.isEmpty }.map(\.path),
                 earlierTimes: hasOthers ? [] : earlier.map(\.taken))
         }
+    }
+
+    /// Names the newest earlier backup with data that the chosen one lacks. A purge or a restore can be intended, so
+    /// this changes no choice.
+    private func earlierLoss(before chosen: BackupIdentity, in earlier: [BackupIdentity]) async -> String? {
+        let known = earlier.filter { !$0.members.isEmpty }
+        // A fall just before the chosen backup is a doubt already.
+        guard let previous = known.first, previous.revision <= chosen.revision else { return nil }
+        let advice = "The newer backup is used; to use the earlier one, specify its path"
+        // Whoever restores a cluster must not wait until a whole directory has been read.
+        var counts = KeyCounts(source.reader.places, reading: 4 << 30)
+        let keys = await counts.count(in: chosen)
+        for backup in known {
+            if let keys, let before = await counts.count(in: backup),
+                let deletion = MassDeletion(from: (backup.path, before), to: (chosen.path, keys))
+            {
+                return "the cluster has lost most of its keys: \(deletion.words). \(advice)"
+            }
+            if backup.revision > chosen.revision {
+                return "the cluster was restored, or has lost data: \(backup.path) has revision \(backup.revision), "
+                    + "and \(chosen.path) has \(chosen.revision). \(advice)"
+            }
+        }
+        return nil
     }
 
     /// The file of a choice.
@@ -102,6 +127,7 @@ struct BackupCandidates {
         let address = BackupAddress(backup.path)
         if let notes = await source.reader.places.notesInHeader(of: address) {
             (own[index].members, own[index].revision, own[index].marks) = (notes.members, notes.revision, notes.marks)
+            own[index].permanentKeys = notes.permanentKeys
             return
         }
         do throws(BackupProblem) {

@@ -7,8 +7,14 @@ import PlaybookRecord
 package enum SnapshotSources {
     /// The members that can send a snapshot, the best first: the follower with the smallest lag, and the leader last, to
     /// spare it. Members with a CORRUPT alarm or without a leader are used only if there is no other.
-    package static func ranked(_ view: ClusterView) throws(StepFailure) -> [MemberView] {
-        let ranked = view.voters.filter(\.isReachable).sorted { rank($0, view) < rank($1, view) }
+    ///
+    /// - Parameter divergent: the members whose data is known to differ from that of the majority.
+    package static func ranked(_ view: ClusterView, avoiding divergent: Set<UInt64> = []) throws(StepFailure)
+        -> [MemberView]
+    {
+        let ranked = view.voters.filter { $0.isReachable && !divergent.contains($0.id) }.sorted {
+            rank($0, view) < rank($1, view)
+        }
         guard let best = ranked.first.map({ rank($0, view) }) else {
             throw StepFailure(.unreachable, "no voter is available to send a snapshot")
         }

@@ -12,7 +12,11 @@ struct CheckCertificates: Action, ReadsFiles {
     static let discussion = """
         The step reads the members' server certificates, the client's own certificate, their \
         intermediate CAs, and the CAs in the client's trusted-ca-file. It warns about each member whose certificate it \
-        cannot read. Peer certificates are not checked.
+        cannot read, and about a key usage that breaks etcd's JSON gateway.
+
+        It also reads the certificate at each member's peer URL, if this host can reach it. etcd logs that as a rejected \
+        connection. A peer certificate that expires, or that no other member trusts, fails a playbook that only checks. \
+        In a playbook that changes the cluster or writes a file, it is a warning, so that it stops no backup.
 
         With issued-by:, it also fails unless that CA issued the certificates of all members and of the client. \
         This shows the progress of a CA replacement. In that case, the expiry of the CAs themselves is not checked.
@@ -44,6 +48,7 @@ struct CheckCertificates: Action, ReadsFiles {
 
     struct Outputs: OutputSet {
         @Output("All certificates, sorted by expiry date.") var certificates: [CertificateSummary]?
+        @Output("The peer certificates; missing if none was read.") var peerCertificates: [CertificateSummary]?
     }
 
     var reads: [Subject] { [.members] }
@@ -55,12 +60,17 @@ struct CheckCertificates: Action, ReadsFiles {
         /// The authorities that members must accept, and those that they do.
         var required: [Certificate] = []
         var accepted: [AcceptedAuthorities] = []
+        var peers = PeerCertificates()
+        /// Whether a failure stops no other work.
+        var onlyChecks = true
         var now = Timestamp.now()
     }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
         try cluster.expectLive(for: "certificates")
         var seen = Observation(view: try await cluster.detailedView())
+        seen.peers = await cluster.peerCertificates(in: seen.view)
+        seen.onlyChecks = cluster.onlyChecks
         if let issuedBy { seen.authority = try Self.certificates(in: issuedBy).first }
         guard let accepted else { return seen }
         seen.required = try Self.certificates(in: accepted)
@@ -88,6 +98,7 @@ struct CheckCertificates: Action, ReadsFiles {
     func predict(_ seen: Observation) throws(StepFailure) -> Prediction<Outputs> {
         let all = seen.view.certificates.sorted { $0.certificate.expires < $1.certificate.expires }
         guard !all.isEmpty else {
+            _ = try checkPeers(seen, until: seen.now.milliseconds)
             throw StepFailure(
                 .failed, "no member presents a certificate", help: "use https:// endpoints if the cluster has TLS")
         }
@@ -123,10 +134,33 @@ struct CheckCertificates: Action, ReadsFiles {
                     help: "start that member, or remove it, and check again")
             }
         }
-        let notes = try seen.view.certificateGaps.map { "\(StepNote.warning)\($0)" } + checkAccepted(seen)
+        let warnings = seen.view.certificateGaps + seen.view.gatewayWarnings
+        let notes = try warnings.map { "\(StepNote.warning)\($0)" } + checkAccepted(seen) + checkPeers(seen, until: end)
         var outputs = Outputs()
         outputs.certificates = all.map(CertificateSummary.init)
+        let peers = seen.peers.ports.map(OwnedCertificate.peer).sorted { ($0.day, $0.owner) < ($1.day, $1.owner) }
+        if !peers.isEmpty { outputs.peerCertificates = peers.map(CertificateSummary.init) }
         return Prediction(outputs: outputs, notes: notes)
+    }
+
+    /// - Parameter end: until when the certificates must be valid, in milliseconds since 1970.
+    /// - Returns: the notes about them.
+    private func checkPeers(_ seen: Observation, until end: Int64) throws(StepFailure) -> [String] {
+        let unread = HumanValue.list(seen.peers.unread.map(\.shortName).sorted())
+        let notes =
+            seen.peers.unread.isEmpty
+            ? [] : ["the peer certificate of \(unread) is unknown: this host gets none at the peer URL"]
+        let problems = seen.peers.ports.compactMap { port -> String? in
+            if let problem = seen.peers.problem(of: port.member) { return problem }
+            guard port.certificate.expires.milliseconds < end else { return nil }
+            return "the peer certificate of \(port.member.reference) expires on \(OwnedCertificate.peer(port).day)"
+        }
+        guard !problems.isEmpty else { return notes }
+        let message =
+            HumanValue.merged(problems).joined(separator: "; ")
+            + ". Without valid peer certificates, a member that restarts cannot rejoin"
+        guard seen.onlyChecks else { return notes + ["\(StepNote.warning)\(message); \(PeerCertificates.renewal)"] }
+        throw StepFailure(.failed, message, help: PeerCertificates.renewal)
     }
 
     /// - Returns: what could not be checked.

@@ -51,7 +51,9 @@ struct CheckHash: Action, HasMomentaryOutputs {
         guard Self.agree(seen) else {
             throw StepFailure(
                 .failed, "members hold different data: \(list)",
-                help: "stop writing to the cluster, take a snapshot of each member, and replace the member that differs"
+                help:
+                    "stop writing to the cluster, and save a snapshot of each member with from=NAME. Then stop etcd on "
+                    + "the member that differs, and replace that member"
             )
         }
         var outputs = Outputs()
@@ -60,10 +62,28 @@ struct CheckHash: Action, HasMomentaryOutputs {
         return Prediction(outputs: outputs)
     }
 
+    /// Equal hashes must not look like the end of an outage.
+    func verify(
+        _ prediction: Prediction<Outputs>, _ outputs: Outputs, _ cluster: ClusterReader
+    ) async throws(StepFailure) -> [String] {
+        guard let view = cluster.lastView, view.hasAlarm(.corrupt) else { return [] }
+        let names = HumanValue.list(view.corruptMembers.map(\.shortName))
+        let advice =
+            view.corruptMembers.isEmpty
+            ? "To clear the alarm, use \(RepairCommand.disarmAlarm)"
+            : "Read in the leader's log why it has accused \(names). Then either replace \(names), or run "
+                + "alarm-disarm with allow-corrupt"
+        return [
+            "\(StepNote.warning)the voters have equal keys, but the CORRUPT alarm is still active, so the cluster "
+                + "rejects writes. \(advice)"
+        ]
+    }
+
     private func hashes(_ cluster: ClusterReader) async throws(StepFailure) -> [MemberHash] {
         let view = try await cluster.view()
         try view.expectInReach(view.voters, or: .failed)
         if let revision { return try await hashes(of: view, revision, cluster) }
+        if let divergence = await Divergence(in: view, cluster) { throw divergence.failure }
         // Members cache the hash of a compacted revision as it was before the compaction, until they restart. The
         // latest revision, requested as 0, is always calculated again.
         if !cluster.isRecorded, let reached = view.voters.compactMap(\.status?.revision).max(), reached > 1,
@@ -78,12 +98,13 @@ struct CheckHash: Action, HasMomentaryOutputs {
         // Other clients are writing, so compare the members at a revision that one of them has already reached.
         do { return try await hashes(of: view, last, cluster) } catch {
             if error.code == .futureRevision {
-                throw StepFailure(
+                let failure = StepFailure(
                     .failed, "not all members reach revision \(last): \(newest.map(\.inWords).joined(separator: "; "))",
                     help:
                         "check the lag. If no member lags, the members hold different data: "
-                        + "take a snapshot of each one"
-                ).then("health")
+                        + "save a snapshot of each one with from=NAME")
+                // Under the alarm, health leads here.
+                throw view.hasAlarm(.corrupt) ? failure : failure.then("health")
             }
             guard error.code == .compacted else { throw error }
             return newest
@@ -154,7 +175,7 @@ struct MemberHash: OutputRecord {
         compactRevision = response.compactRevision
     }
 
-    fileprivate var inWords: String {
+    var inWords: String {
         "\(name ?? "") (\(id ?? "")) has \(hash ?? "") at \(revision ?? 0), compacted to \(compactRevision ?? 0)"
     }
 }

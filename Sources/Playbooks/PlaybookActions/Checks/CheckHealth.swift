@@ -79,7 +79,7 @@ struct CheckHealth: Action {
             complaints.append("there are \(view.voters.count) voters, not \(voters)")
         }
         complaints += counted(view).map {
-            "\($0.name) alarm is active on \(view.member($0.member).map { "\($0.reference)" } ?? "a removed member")"
+            "\($0.name) alarm is active on \(view.member($0.member).map { "\($0.reference)" } ?? ($0.member == 0 ? "an unnamed member" : "a removed member"))"
         }
         for member in view.members { complaints += slowness(of: member, view) }
         return complaints

@@ -6,7 +6,10 @@ struct WaitFor: Action {
     static let name = "wait-for"
     static let otherNames = ["wait", "wait-until", "sleep"]
     static let summary = "Wait until a condition is true, at most for the step's timeout."
-    static let discussion = "The state of the cluster is read again before each evaluation."
+    static let discussion = """
+        The state of the cluster is read again before each evaluation. As the first step of a run, it also waits for a \
+        cluster that does not listen yet.
+        """
     static let examples = [
         ActionExample(
             "Wait until every member is back.",
@@ -16,7 +19,7 @@ struct WaitFor: Action {
               timeout: 5m
             """)
     ]
-    static let traits: Set<ActionTrait> = [.letsOthersAct, .waitsForOthers]
+    static let traits: Set<ActionTrait> = [.awaitsCluster, .letsOthersAct, .waitsForOthers]
     static let changesCluster = false
 
     @Argument("The condition.") var until: BareExpression

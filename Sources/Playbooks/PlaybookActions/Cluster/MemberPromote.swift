@@ -28,7 +28,7 @@ struct MemberPromote: Action {
             """)
     ]
 
-    static let traits: Set<ActionTrait> = [.mayAddVoter, .countsVotes]
+    static let traits: Set<ActionTrait> = [.maintains, .mayAddVoter, .countsVotes]
 
     @Argument("Which member.") var member: MemberSelector
     @Argument("Whether to wait until the learner has caught up.") var wait = true

@@ -22,6 +22,9 @@ struct MemberRemove: Action {
         members whether new messages arrive from it. If so, the member counts as healthy. An open connection is not \
         enough, because a frozen member keeps it. If none of them can tell, for example because their /metrics \
         cannot be read, the step is refused unless even-if-unproven: true is set.
+
+        Under a CORRUPT alarm, the member that the alarm names can be removed, and so can a member whose hash differs \
+        from the hash of a majority. etcd keeps the alarm afterwards; see disarm-corrupt.
         """
     static let examples = [
         ActionExample(
@@ -31,7 +34,7 @@ struct MemberRemove: Action {
               with: {member: "name:m3"}
             """)
     ]
-    static let traits: Set<ActionTrait> = [.countsVotes, .canDestroy]
+    static let traits: Set<ActionTrait> = [.maintains, .countsVotes, .canDestroy]
 
     @Argument("Which member.") var member: MemberSelector
     @Argument("Remove the member only if this is true.") var onlyIf: Condition = .unreachable
@@ -41,6 +44,8 @@ struct MemberRemove: Action {
 
     @Argument("Succeed if the cluster has no such member, because an earlier run removed it.")
     var evenIfMissing = false
+    @Argument("Then disarm a CORRUPT alarm that names no other member, if the remaining members have equal hashes.")
+    var disarmCorrupt = false
 
     enum Condition: String, PlaybookEnum {
         case unreachable
@@ -55,10 +60,31 @@ struct MemberRemove: Action {
     var reads: [Subject] { [.members] }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> ClusterView {
-        try await cluster.namedView()
+        var view = try await cluster.namedView()
+        guard view.corruptMembers.isEmpty else { return view }
+        // The hashes show what etcd has not said.
+        let divergent = await Divergence(in: view, cluster)?.members.map(\.id) ?? []
+        for index in view.members.indices {
+            view.members[index].isDivergent = divergent.contains(view.members[index].id)
+        }
+        return view
     }
 
     func predict(_ seen: ClusterView) throws(StepFailure) -> Prediction<Outputs> {
+        var prediction = try removal(seen)
+        prediction.effects += outlivedAlarms(in: seen).map(\.effect)
+        return prediction
+    }
+
+    /// The CORRUPT alarms to disarm after the removal.
+    private func outlivedAlarms(in seen: ClusterView) -> [(member: UInt64, effect: Effect)] {
+        var after = seen
+        if case .one(let target) = seen.find(member) { after.members.removeAll { $0.id == target.id } }
+        guard disarmCorrupt, after.corruptMembers.isEmpty else { return [] }
+        return after.alarms.filter { $0.name == .corrupt }.map { ($0.member, AlarmDisarm.effect(on: $0, after)) }
+    }
+
+    private func removal(_ seen: ClusterView) throws(StepFailure) -> Prediction<Outputs> {
         var outputs = Outputs()
         if evenIfMissing, case .none = seen.find(member) {
             outputs.changed = false
@@ -83,7 +109,7 @@ struct MemberRemove: Action {
         }
         let effect = Effect(
             "remove", .memberRemove(target.reference), before: description(of: target),
-            overrides: overrides,
+            overrides: overrides.union(target.isDivergent ? [.removalOfHealthy] : []),
             contents: .init(
                 terms: ["learner=\(target.isLearner)", "healthy=\(target.isHealthy)"],
                 facts: ["\(target.isLearner)", "\(target.isHealthy)"]))
@@ -93,10 +119,33 @@ struct MemberRemove: Action {
     func act(
         _ seen: ClusterView, _ prediction: Prediction<Outputs>, through performer: Performer
     ) async throws(StepFailure) -> Outputs {
-        guard let effect = prediction.effects.first else { return prediction.outputs }
-        let target = try seen.require(member)
-        _ = try await performer.changeMembers(effect) { client in try await client.memberRemove(target.id) }
+        if let effect = prediction.effects.first, case .memberRemove = effect.change {
+            let target = try seen.require(member)
+            _ = try await performer.changeMembers(effect) { client in try await client.memberRemove(target.id) }
+        }
+        try await disarm(outlivedAlarms(in: seen), performer)
         return prediction.outputs
+    }
+
+    private func disarm(_ alarms: [(member: UInt64, effect: Effect)], _ performer: Performer) async throws(StepFailure)
+    {
+        guard !alarms.isEmpty else { return }
+        let cluster = performer.reader
+        var view = try await cluster.view()
+        // The corrupt member may have been the leader.
+        let end = ContinuousClock.now + .seconds(30)
+        while !view.isLed, ContinuousClock.now < end {
+            try await cluster.sleep(.milliseconds(200))
+            view = try await cluster.view()
+        }
+        if let doubt = await AlarmDisarm.difference(among: view, cluster) {
+            return cluster.warn("the alarm is not disarmed: \(doubt.message)")
+        }
+        for alarm in alarms {
+            _ = try await performer.perform(alarm.effect) { client in
+                try await client.disarm(.corrupt, member: alarm.member)
+            }
+        }
     }
 
     func verify(
@@ -109,11 +158,16 @@ struct MemberRemove: Action {
     /// Member ids are never reused, so an id that is not in the list has been removed, even if a new member has the
     /// same name.
     func settle(_ earlier: [EarlierIntent], _ cluster: ClusterReader) async throws(StepFailure) -> Settlement {
-        guard let last = earlier.last, last.isOpen || last.isMade,
+        guard let last = earlier.last(where: { $0.outcomes["remove"] != nil }), last.isOpen || last.isMade,
             case .memberRemove(let target)? = last.intent.effects.first?.change
         else { return .lookAgain }
         let isListed = try await cluster.members().contains { MemberID.format($0.id) == target.id }
-        return isListed ? .lookAgain : .made([:])
+        guard !isListed else { return .lookAgain }
+        // Only a step that accepts a missing member can run again. Otherwise the run ends with the remaining alarm.
+        if disarmCorrupt, evenIfMissing, try await cluster.view().hasAlarm(.corrupt) {
+            return .partly(made: ["remove"])
+        }
+        return .made([:])
     }
 
     /// How the member list differs from the expected result.

@@ -13,7 +13,8 @@ struct Restart: Action {
     static let summary = "Restart members one at a time, the leader last, with a command of your own."
     static let discussion = """
         Learners come first, then followers. The leader transfers leadership before it is restarted. The guards are \
-        checked before each member, and the cluster must be healthy again before the next one.
+        checked before each member, and the cluster must be healthy again before the next one. The step is refused if \
+        a peer certificate shows that a working member could not rejoin.
 
         The command runs on this host, without a shell. In a playbook, it needs --allow-command. {name}, {host} and {id} are \
         replaced; {host} is the host of the member's first peer URL. Without a command, the step shows message for \
@@ -51,7 +52,7 @@ struct Restart: Action {
             """),
     ]
 
-    static let traits: Set<ActionTrait> = [.countsVotes, .unconditional, .waitsForOthers]
+    static let traits: Set<ActionTrait> = [.maintains, .countsVotes, .unconditional, .waitsForOthers]
     static let isIdempotent = false
     static func mayWaitForever(_ arguments: Node) -> Bool { false }
 
@@ -70,6 +71,8 @@ struct Restart: Action {
     @Argument("The conditions for continuing with the next member.") var settle: ReadinessCheck.Settle?
     @Argument("Accept that the cluster has no quorum in the meantime, as is always the case with one or two members.")
     var allowDowntime = false
+    @Argument("Restart a member although a peer certificate fails, because the restart installs a new one.")
+    var renewsCertificate = false
 
     struct Outputs: OutputSet {
         @Output("The names of the members that were restarted, in their order.") var members: [String]?
@@ -126,6 +129,7 @@ struct Restart: Action {
                 "\(down.name) is unhealthy; to restart only that member first, set members to \(down.name)")
         }
         for member in seen.targets { seen.notes += try await expectDataToSurvive(member, view, cluster) }
+        seen.notes += try await expectToRejoin(seen.targets, view, cluster)
         seen.commands = try commands(for: seen.targets, cluster)
         if let leader = view.leader {
             seen.mayMoveLeader = await cluster.mayMake(.leader(to: leader.reference), in: view)
@@ -234,6 +238,33 @@ struct Restart: Action {
             return !now.isWorking ? 3 : now.isLearner ? 0 : now.id == view.leader?.id ? 2 : 1
         }
         return (-2...3).flatMap { place in members.filter { rank($0) == place } }
+    }
+
+    /// Refuses to take away a member whose old connections are all that keeps it in the cluster.
+    ///
+    /// - Returns: the warnings about restarts that may be the repair.
+    private func expectToRejoin(
+        _ targets: [MemberView], _ view: ClusterView, _ cluster: ClusterReader
+    ) async throws(StepFailure) -> [String] {
+        let working = targets.filter(\.isWorking)
+        guard !working.isEmpty else { return [] }
+        let peers = await cluster.peerCertificates(in: view)
+        var warnings: [String] = []
+        for member in working {
+            let obstacle = peers.obstacle(for: member, in: view)
+            let causes = [peers.problem(of: member), obstacle].compactMap(\.self)
+            guard !causes.isEmpty else { continue }
+            let message =
+                "\(member.reference) could not rejoin after a restart: \(HumanValue.merged(causes).joined(separator: "; "))"
+            // Whoever singles out the member with the bad certificate may be about to renew it.
+            let mayBeRepair = obstacle == nil && targets.count == 1
+            guard renewsCertificate || mayBeRepair else {
+                throw StepFailure(.refused, message, help: PeerCertificates.renewal, restsOn: [.members])
+                    .offering(.init("renews-certificate", to: "go on because the restart installs a new certificate"))
+            }
+            warnings.append("\(StepNote.warning)unless the certificate is renewed, \(message)")
+        }
+        return warnings
     }
 
     /// Refuses if nothing would show that the member was restarted.

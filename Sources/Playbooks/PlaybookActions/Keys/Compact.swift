@@ -52,7 +52,7 @@ struct Compact: Action, AcceptsStandIns {
     @Argument("Compact even if a Kubernetes API server compacts the cluster itself.") var evenIfKubernetes =
         false
 
-    static let traits: Set<ActionTrait> = [.canDestroy]
+    static let traits: Set<ActionTrait> = [.maintains, .canDestroy]
     static let standIns = ["revision": "\(StandIn.revision)"]
     static let constraints: [FieldConstraint] = [
         .exactlyOne(["revision", "keep-revisions"]), .excludes("below", ["revision"]),

@@ -8,6 +8,7 @@ import PlaybookRecord
 struct AlarmDisarm: Action {
     static let name = "alarm-disarm"
     static let otherNames = ["disarm"]
+    static let traits: Set<ActionTrait> = [.maintains]
     static let summary = "Disarm alarms whose cause is fixed, so that the cluster accepts writes again."
     static let discussion = """
         If no alarm matches, nothing changes. NOSPACE is disarmed only if every member's database is below the \
@@ -67,7 +68,7 @@ struct AlarmDisarm: Action {
         var seen = Observation(view)
         seen.mayShrink = cluster.followsDefragmentation
         if !allowCorrupt, alarm != .noSpace, view.hasAlarm(.corrupt), view.corruptMembers.isEmpty {
-            seen.corruption = await difference(among: view, cluster)
+            seen.corruption = await Self.difference(among: view, cluster)
         }
         guard view.hasAlarm(.noSpace), !seen.mayShrink, let limit = view.excessLimit(below) else { return seen }
         seen.keyBytes = await cluster.keyBytes(upTo: limit)
@@ -75,9 +76,13 @@ struct AlarmDisarm: Action {
     }
 
     /// Why the members are not known to have equal data; nil if they are.
-    private func difference(among view: ClusterView, _ cluster: ClusterReader) async -> StepFailure? {
+    static func difference(among view: ClusterView, _ cluster: ClusterReader) async -> StepFailure? {
         guard view.voters.count == view.members.count else {
-            return Self.unproven("the hash of a learner is not compared", help: "remove the learner first")
+            return Self.unproven(
+                "the hash of a learner is not compared", help: "remove the learner first",
+                next: RepairCommand.removeMember.words + [
+                    "member=id:\(view.learners[0].hexID)", "only-if=learner", "disarm-corrupt=true",
+                ])
         }
         guard view.voters.count > 1 else {
             return Self.unproven(
@@ -107,14 +112,16 @@ struct AlarmDisarm: Action {
         }
         var notes = raised.contains { $0.name == .noSpace } ? try expectSpace(observation) : []
         if observation.corruption == nil { notes.append("CORRUPT names no current member, and all hashes are equal") }
-        let effects = raised.map { alarm in
-            let member =
-                seen.member(alarm.member)?.reference ?? MemberReference(id: MemberID.format(alarm.member), name: "")
-            return Effect(
-                "\(alarm.name):\(member.id)", .alarm(name: "\(alarm.name)", member: member), before: "raised")
-        }
+        let effects = raised.map { Self.effect(on: $0, seen) }
         let needsSpace = raised.contains { $0.name == .noSpace }
         return Prediction(effects: effects, outputs: outputs, notes: notes, restsOn: needsSpace ? [.storage] : [])
+    }
+
+    /// The effect that disarms one alarm.
+    static func effect(on alarm: AlarmView, _ view: ClusterView) -> Effect {
+        let member =
+            view.member(alarm.member)?.reference ?? MemberReference(id: MemberID.format(alarm.member), name: "")
+        return Effect("\(alarm.name):\(member.id)", .alarm(name: "\(alarm.name)", member: member), before: "raised")
     }
 
     func act(

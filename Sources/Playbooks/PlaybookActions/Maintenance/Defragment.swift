@@ -45,7 +45,7 @@ struct Defragment: Action {
             """),
     ]
 
-    static let traits: Set<ActionTrait> = [.countsVotes]
+    static let traits: Set<ActionTrait> = [.maintains, .countsVotes]
 
     @Argument("The members: all, or a list.") var members: AllOrList<MemberSelector> = .all
     @Argument(

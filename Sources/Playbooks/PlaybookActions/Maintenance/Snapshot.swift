@@ -23,7 +23,9 @@ struct Snapshot: Action {
         snapshots. It considers only files whose name differs in run.stamp alone and that hold a snapshot of this \
         cluster. It also keeps a snapshot with an early timestamp but a high revision, which means that the clock was \
         wrong, and the last snapshot from before the cluster lost its data. It recognises such a loss by a later \
-        snapshot with a lower revision, and keeps both until you delete the first. The step reports these extra snapshots. \
+        snapshot with a lower revision, and keeps both until you delete the first. If more than half of the keys \
+        without a lease disappear between two snapshots (at least ten, or all), it keeps those two as well, for the \
+        last three such mass deletions. The step reports these extra snapshots. \
         If the destination is full, it deletes the snapshots that it would not keep even without the new snapshot.
 
         keep-daily: 7 also keeps the last snapshot of each of 7 days, in UTC. keep-weekly, keep-monthly and \
@@ -114,7 +116,7 @@ struct Snapshot: Action {
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
         let view = try await cluster.view()
-        let sources = if let from { [try view.require(from)] } else { try SnapshotSources.ranked(view) }
+        let sources = try await sources(in: view, cluster)
         let source = sources[0]
         if from != nil { try await cluster.expectOwnAddress(of: source, in: view) }
         if source.isLearner, let version = source.version, !ServerVersion.learnersSendSnapshots(version) {
@@ -130,15 +132,23 @@ struct Snapshot: Action {
         do throws(BackupProblem) {
             let saved = await savedBefore(cluster, places)
             if saved == nil { try await places.check(address, replacing: replaces(cluster)) }
-            let old = await outdated(view, places)
+            let keys = await permanentKeys(in: view, cluster)
+            let old = await outdated(view, keys, places)
             return Observation(
                 sources: sources, outdated: old.files, remaining: old.notes,
                 // The size of a compressed file is not known.
                 room: format.compress ? nil : await places.room(for: address), saved: saved,
-                notes: view.notes(revision: source.status?.revision ?? 0), places: places)
+                notes: view.notes(revision: source.status?.revision ?? 0, keys: keys), places: places)
         } catch {
             throw error.isTemporary ? StepFailure(error) : await ifNameIsTaken(StepFailure(error), places, cluster)
         }
+    }
+
+    /// The members to ask, the best first. A CORRUPT alarm does not always name the member whose data differs.
+    private func sources(in view: ClusterView, _ cluster: ClusterReader) async throws(StepFailure) -> [MemberView] {
+        if let from { return [try view.require(from)] }
+        let divergent = await Divergence(in: view, cluster)?.members ?? []
+        return try SnapshotSources.ranked(view, avoiding: Set(divergent.map(\.id)))
     }
 
     /// Explains a failure by a file that was there first, if there is one.
@@ -150,14 +160,20 @@ struct Snapshot: Action {
             by: Remedy(help: "choose another name", override: .init("overwrite", to: "replace that file")))
     }
 
+    /// Only the backups of a series are compared with each other.
+    private func permanentKeys(in view: ClusterView, _ cluster: ClusterReader) async -> Int64? {
+        BackupSeries(address) == nil ? nil : await cluster.permanentKeys(in: view)
+    }
+
     /// Nothing about old backups prevents the new one.
-    private func outdated(_ view: ClusterView, _ places: Places) async -> (
+    private func outdated(_ view: ClusterView, _ keys: Int64?, _ places: Places) async -> (
         files: [BackupSeries.Surplus], notes: [String]
     ) {
         guard let retention = kept.retention, let series = BackupSeries(address) else { return ([], []) }
         let revision = view.members.compactMap { $0.status?.revision }.max() ?? 0
         do throws(BackupProblem) {
-            return try await series.surplus(keeping: retention, beside: view.notes(revision: revision), places)
+            return try await series.surplus(
+                keeping: retention, beside: view.notes(revision: revision, keys: keys), places)
         } catch {
             return ([], ["no old snapshot is deleted: \(error.message)"])
         }
@@ -281,7 +297,8 @@ struct Snapshot: Action {
         let places = try await format.places(for: address, cluster)
         guard let saved = await savedBefore(cluster, places) else { return .lookAgain }
         let view = try await cluster.view()
-        guard await outdated(view, places).files.allSatisfy(\.isLocked) else { return .lookAgain }
+        let keys = await permanentKeys(in: view, cluster)
+        guard await outdated(view, keys, places).files.allSatisfy(\.isLocked) else { return .lookAgain }
         var outputs: [String: Value] = ["bytes": .size(ByteSize(saved.bytes))]
         if let digest = saved.digest { outputs["sha256"] = .string(digest) }
         let seen = earlier.first { $0.outcomes[Self.effectID] != nil }?.intent.seen
@@ -333,11 +350,11 @@ struct Snapshot: Action {
 
 extension ClusterView {
     /// What a snapshot of this cluster says about itself.
-    fileprivate func notes(revision: Int64) -> BackupNotes {
+    fileprivate func notes(revision: Int64, keys: Int64?) -> BackupNotes {
         let marks = members.compactMap {
             BackupIdentity.mark(name: $0.name, peerURLs: $0.peerURLs, clientURLs: $0.clientURLs)
         }
-        return BackupNotes(members: Set(members.map(\.id)), revision: revision, marks: Set(marks))
+        return BackupNotes(members: Set(members.map(\.id)), revision: revision, marks: Set(marks), permanentKeys: keys)
     }
 }
 

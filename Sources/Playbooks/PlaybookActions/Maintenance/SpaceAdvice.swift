@@ -39,8 +39,8 @@ struct SpaceAdvice {
             defragment
             """
             : """
-            the current keys use that space: delete keys that are not needed, then compact and defragment. \
-            Alternatively, start the members with a larger --quota-backend-bytes
+            the current keys use that space: delete keys that are not needed, then compact and defragment in a new \
+            run, because resume does not repeat these steps. Alternatively, start the members with a larger --quota-backend-bytes
             """
         return (text, isHistory)
     }

@@ -34,7 +34,19 @@ package struct ClusterReader: KeyReader {
         let view = try await observer.observe(
             quotas: quotas, peers: peers, votes: votes)
         try context.expectSameCluster(view)
+        if context.clusterID != nil, context.need == .members { context.log.lastView = view }
         return view
+    }
+
+    /// The latest observation of the run, without a call; nil if members or their storage have been changed since.
+    package var lastView: ClusterView? { context.log.lastView }
+
+    /// Whether the playbook neither changes the cluster nor writes a file, so that a failed check stops no work.
+    package var onlyChecks: Bool { context.run.onlyChecks }
+
+    /// Reads the certificates at the peer URLs. etcd logs each of these handshakes as a rejected connection.
+    package func peerCertificates(in view: ClusterView) async -> PeerCertificates {
+        isRecorded ? PeerCertificates() : await observer.peerCertificates(in: view)
     }
 
     /// The cluster as guards see it before a change of its voters or its leader: also with the links between the members,

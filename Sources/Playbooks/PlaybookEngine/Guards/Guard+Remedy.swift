@@ -44,9 +44,15 @@ extension Guard {
             remedy.cause =
                 "the CORRUPT alarm is raised on " + HumanValue.list(view.corruptMembers.map { "\($0.reference)" })
             return remedy
+        case _ where !down.isEmpty && down.allSatisfy { $0.isServing && $0.mayBeCorrupt }: return .corrupt
         case .votersHealthy where !down.contains(where: view.isOutOfReach):
             let stops = view.voters.count - down.count <= view.quorum
             return repair(down, "\(work) another member now \(stops ? "would stop the cluster" : "risks an outage").")
+        case .othersHaveQuorum(let member) where view.voters.count < 3 && view.hasAlarm(.noSpace):
+            return Remedy(
+                cause: "the cluster has only \(HumanValue.count(view.voters.count, "voting member"))",
+                meaning: "The cluster already rejects writes. \(work) \(member) also stops reads until that is done.",
+                help: "if clients can do without reads for that time, repeat the command with the override")
         case .othersHaveQuorum(let member) where view.voters.count < 3:
             return Remedy(
                 cause: "the cluster has only \(HumanValue.count(view.voters.count, "voting member"))",
@@ -72,7 +78,7 @@ extension Guard {
         case .canLead(let member) where down.contains { $0.hexID == member.id }:
             return repair(down.filter { $0.hexID == member.id }, "Only a healthy member can become the leader.")
         case .safeToDefragment where lift != nil: return Remedy(help: "upgrade etcd first")
-        case .notSecondVoter: return Remedy()
+        case .notSecondVoter, .onlyLearner: return Remedy()
         default: return Remedy(command: [down.isEmpty && view.missingLinks.isEmpty ? "health" : "diagnose"])
         }
     }

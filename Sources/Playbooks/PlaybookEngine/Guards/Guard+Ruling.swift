@@ -28,7 +28,7 @@ extension Guard {
             (.warns, "\(member) is out of the cluster because of its certificate, so its restart costs no vote")
         case .othersHaveQuorum(let member): Self.othersHaveQuorum(member, overrides, view.counted(for: effect))
         case .safeToDefragment(let member): Self.safeToDefragment(member, overrides, view)
-        case .removable(let member): Self.removable(member, overrides, view)
+        case .removable(let member): Self.removable(member, overrides, view.ignoringUnnamedCorruption)
         case .onlyLearner: Self.onlyLearner(view)
         case .notSecondVoter: Self.notSecondVoter(view)
         case .canLead(let member): Self.canLead(member, overrides, view, version)

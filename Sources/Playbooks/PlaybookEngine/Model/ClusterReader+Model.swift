@@ -3,7 +3,7 @@ package import PlaybookRecord
 /// What an action can ask about the earlier steps of its plan. In a run, they have happened.
 extension ClusterReader {
     /// Reads the cluster as it is before the run.
-    var base: ClusterReader {
+    package var base: ClusterReader {
         var context = context
         context.model = nil
         return ClusterReader(context)

@@ -19,6 +19,8 @@ package struct Plan: Sendable {
     package var review: SavedPlan.Review?
     /// How much of the time for waiting for the run lock is used up.
     var waitedForLock = Duration.zero
+    /// How much of its timeout a step has used up before the cluster responded, by its number.
+    var waitedForCluster: [Int: Duration] = [:]
 
     /// Why the run must not start: the plan could not be made, or the run would fail and has no backups to write
     /// before.

@@ -94,7 +94,9 @@ package struct PlanSimulation: Sendable {
         guard let index = view.members.firstIndex(where: { $0.hexID == member.id }) else { return nil }
         let target = view.members.remove(at: index)
         guard !target.isLearner else { return nil }
-        if let successor = view.healthyVoters.first?.reference, view.leader == nil { _ = lead(successor) }
+        if let successor = view.ignoringUnnamedCorruption.healthyVoters.first?.reference, view.leader == nil {
+            _ = lead(successor)
+        }
         guard !view.voters.isEmpty else { return "\(member) is the last voter" }
         let started = view.voters.count(where: \.isStarted)
         guard started >= view.quorum else { return Self.notEnoughStarted(started, view.quorum) }
@@ -154,7 +156,8 @@ package struct PlanSimulation: Sendable {
     }
 
     private static func moment(_ view: ClusterView, _ what: String) -> QuorumMargin {
-        QuorumMargin(voters: view.voters.count, available: view.availableVoters(required: view.quorum), what: what)
+        let available = view.ignoringUnnamedCorruption.availableVoters(required: view.quorum)
+        return QuorumMargin(voters: view.voters.count, available: available, what: what)
     }
 
     private static let secondVoter =

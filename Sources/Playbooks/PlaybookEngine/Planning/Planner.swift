@@ -71,17 +71,23 @@ package struct Planner: PlaybookWalk {
     /// Makes the plan. Never throws: the plan says why it could not be made, or why it must not run.
     package static func plan(_ setting: RunSetting) async -> Plan {
         var planner = Planner(setting)
-        var plan = await planner.plan()
+        var plan = await allowingForWebhook(planner.plan(), setting)
         plan.sourceFiles = setting.log.valueFiles.union(plan.steps.flatMap { $0.action?.sourceFiles ?? [] })
         return plan
     }
 
-    private mutating func plan() async -> Plan {
+    mutating func plan() async -> Plan {
         var plan = Plan(steps: [])
-        do throws(StepFailure) {
-            plan.view = try await seeCluster()
+        if setting.client != nil { setting.log.report(.planning("reading the cluster's state")) }
+        var contact = FirstContact(setting, scope)
+        while true {
+            plan = Plan(steps: [])
+            do throws(StepFailure) { plan.view = try await seeCluster() } catch { plan.failure = error }
             unled = plan.view.flatMap(Self.missingLeader)
-        } catch { plan.failure = error }
+            let obstacle = plan.failure ?? (setting.playbook.steps.contains(where: changesCluster) ? unled : nil)
+            guard let obstacle, await contact?.pause(after: obstacle) == true else { break }
+        }
+        if let contact { plan.waitedForCluster[contact.step] = contact.spent }
         view = plan.view
         if plan.failure == nil {
             setting.approval?.state?.begin(at: view?.revision ?? 0)
@@ -140,7 +146,6 @@ package struct Planner: PlaybookWalk {
             simulation = PlanSimulation(view)
             return view
         }
-        setting.log.report(.planning("reading the cluster's state"))
         guard !setting.replacesCluster else {
             // Other changes would be made without the run lock, and in any cluster that responds.
             guard setting.playbook.allSteps.count(where: { $0.group == nil && changesCluster($0) }) == 1 else {
@@ -160,6 +165,7 @@ package struct Planner: PlaybookWalk {
         var view = try await observer.observe(
             quotas: setting.playbook.mentionsQuota, peers: setting.need == .members, votes: votes)
         setting.log.see(leaderIn: view)
+        if setting.need == .members { setting.log.lastView = view }
         if votes { try await observer.addLinks(to: &view, remembering: setting.log) }
         if let earlierRun { view.expectAnswers(of: earlierRun.occupied) }
         if setting.rejectsOldServers { try view.expectNoOldServer() }

@@ -10,6 +10,8 @@ struct StepAttempts: Sendable {
     var blockTime: BlockTime?
     /// The retry of a group around the step that follows an unknown outcome; nil if there is none.
     var blockRetry: StepRetry?
+    /// How much of the step's timeout was used up before the cluster responded at all.
+    var spent = Duration.zero
 
     /// - Parameter plan: the plan of the step, if it is still valid. Later attempts plan again.
     func run(from plan: (any PlannedAction)?) async -> StepResult {
@@ -70,7 +72,7 @@ struct StepAttempts: Sendable {
         from plan: (any PlannedAction)?, _ own: PlaybookDuration?, _ context: StepContext
     ) async -> StepResult {
         let left = blockTime?.left
-        let limits = [own?.duration, left].compactMap { $0 }
+        let limits = [own.map { max($0.duration - spent, min($0.duration, .seconds(5))) }, left].compactMap { $0 }
         var timed = context
         timed.cut = StepFlag()
         timed.deadline = limits.min().map { .now + $0 }

@@ -127,6 +127,7 @@ extension HealthRecord {
                 took over 16ms; to check whether the disk is still slow, run etcd-playbook diagnose
                 """)
         }
+        if view.hasPeerCertificates { unchecked = ["the peer certificates; the action check-certificates reads them"] }
         clientCertificateExpires = view.clientCertificateExpires
         authorities = view.authorities.isEmpty ? nil : view.authorityRecords
     }

@@ -21,6 +21,7 @@ package final class RunLog: Sendable {
         var valueFiles: Set<String> = []
         var restingSince: ContinuousClock.Instant?
         var sharedView: (view: ClusterView, time: ContinuousClock.Instant)?
+        var lastView: ClusterView?
         var leaseSeenByPlan: Int64?
         var leadership = LeaderStability()
     }
@@ -165,6 +166,12 @@ package final class RunLog: Sendable {
         set { state.withLock { $0.sharedView = newValue } }
     }
 
+    /// The latest observation of the run's cluster; nil if members or their storage have been changed since.
+    var lastView: ClusterView? {
+        get { state.withLock { $0.lastView } }
+        set { state.withLock { $0.lastView = newValue } }
+    }
+
     /// The lease that the plan has found last, so that it does not ask again for each key of that lease.
     var leaseSeenByPlan: Int64? {
         get { state.withLock { $0.leaseSeenByPlan } }
@@ -234,6 +241,7 @@ package final class RunLog: Sendable {
         state.withLock { state in
             state.steps[step, default: StepLog()].outcomes[effect.id] = outcome
             if outcome != .done || !effect.change.isOfAccess { state.sharedView = nil }
+            if effect.change.isMaintenance { state.lastView = nil }
             if outcome == .done { state.steps[step]?.applied.insert(effect.id) }
             if let time = state.steps[step]?.times[effect.id], time.seconds == nil {
                 state.steps[step]?.times[effect.id]?.seconds = seconds

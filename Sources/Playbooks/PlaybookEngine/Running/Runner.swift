@@ -126,7 +126,8 @@ package struct Runner: PlaybookWalk {
             addAllUnreached()
         }
         var record = record(seconds: start.duration(to: .now) / .seconds(1))
-        if record.verdict == .done, let warning = await warningAboutAlarms() { record.warnings.append(warning) }
+        if hasBegun { record.remaining = await ClosingCheck(after: record, from: plan.view, setting)?.problem() }
+        if let warning = record.remainingWarning { record.warnings.append(warning) }
         record.add(closing: await finish(record))
         return record
     }
@@ -295,7 +296,7 @@ package struct Runner: PlaybookWalk {
         let access = await access(for: step, context)
         let attempts = StepAttempts(
             step: step, catalog: setting.catalog, context: context, blockTime: place.time,
-            blockRetry: place.retryOfUnknown)
+            blockRetry: place.retryOfUnknown, spent: self.plan.waitedForCluster[step.number] ?? .zero)
         let run: @Sendable () async -> StepResult = { await attempts.run(from: plan).judged(by: access) }
         guard let keeper, let client = setting.client else { return await run() }
         return await keeper.whileRenewing(client) { () async -> StepResult in

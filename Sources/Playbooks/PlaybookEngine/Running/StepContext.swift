@@ -135,9 +135,11 @@ package final class RunServices: Sendable {
     /// Whether the run is a command that changes a single key.
     let changesOneKey: Bool
     let isResumed: Bool
+    let onlyChecks: Bool
 
     init(_ setting: RunSetting) {
         changesOneKey = setting.onlyKey != nil
+        onlyChecks = setting.onlyChecks
         isResumed = setting.history != nil
         (secrets, operatorPrompt, clusters) = (setting.secrets, setting.operatorPrompt, setting.clusters)
         (control, rewriteNotes, lockKey) = (setting.control, setting.rewriteNotes, setting.playbook.lock.key)

@@ -41,6 +41,10 @@ package enum ActionTrait: Sendable {
     /// It calls or awaits others, but rarely for keys. Later steps keep their predictions, and only what would fail or
     /// be skipped is in doubt.
     case letsOthersAct
+    /// It waits for a state of the cluster, so a run that begins with it also waits for the first member to listen.
+    case awaitsCluster
+    /// Operators use it to repair a cluster, so its run ends with the cluster's health even if it finds nothing to do.
+    case maintains
 }
 
 /// An action that reads files or backups.

@@ -81,6 +81,8 @@ package struct RunSetting: Sendable {
 
     /// Whether a step replaces the cluster with a new one.
     let replacesCluster: Bool
+    /// Whether no step can change the cluster or write a file.
+    let onlyChecks: Bool
     /// What must be observed for each step, by its number.
     let needs: [Int: ClusterNeed]
 
@@ -112,6 +114,9 @@ package struct RunSetting: Sendable {
         self.log = log
         let steps = playbook.allSteps
         replacesCluster = steps.contains { catalog.action(named: $0.action)?.has(.replacesCluster) == true }
+        onlyChecks = steps.compactMap { catalog.action(named: $0.action) }.allSatisfy {
+            !$0.changesCluster && (!$0.has(.notRehearsed) || $0.sendsMessage)
+        }
         needs = Dictionary(steps.map { ($0.number, Self.need(of: $0, catalog)) }, uniquingKeysWith: max)
     }
 }

@@ -14,7 +14,7 @@ extension TextReport {
         addWarnings()
         // The record has the cluster before the step, which may have been the repair.
         let mayRepair = record.steps.contains { $0.changed && !["put", "delete", "txn"].contains($0.action) }
-        if plan == nil, !mayRepair, let cluster = record.cluster {
+        if plan == nil, !mayRepair, record.remaining == nil, let cluster = record.cluster {
             for problem in cluster.members.filter({ !$0.worksOutOfReach }).problems {
                 page.prose(problem.label + problem.text, head: "warning: ", tone: .doubtfulHead)
             }
@@ -72,15 +72,23 @@ extension TextReport {
             addSteps()
             let reads = ["status", "auth-list", "lease-list", "lease-time-to-live", "watch"]
             if !reads.contains(record.steps[0].action) {
-                page.result("Done: \(Deeds(record).words.joined(separator: "; ")).", .good)
+                page.result("Done: \(Deeds(record).words.joined(separator: "; ")).", record.tone)
             }
-            addPromotion()
         }
+        addNextStep()
         return true
     }
 
+    /// Ends with what is still wrong with the cluster, or else with what is left to do.
+    mutating func addNextStep() {
+        guard let remaining = record.remaining else { return addPromotion() }
+        page.prose(remaining.message, head: "warning: ", tone: .doubtfulHead)
+        // A failure has its own advice, and health would often lead back to the command that has failed.
+        if record.verdict == .done { page.add(remaining.remedy ?? Remedy(help: remaining.help)) }
+    }
+
     /// Names the command for a learner that the run has added, and has not promoted.
-    mutating func addPromotion() {
+    private mutating func addPromotion() {
         let last = record.steps.last {
             // A chart's script may have promoted the member already.
             $0.changed && ["member-add", "member-remove"].contains($0.action)
@@ -155,7 +163,7 @@ extension TextReport {
 
     /// The warnings about the whole run. The known bugs of a version are one line, and need none beside a failure.
     var warnings: [String] {
-        let all = record.warnings.filter { plan?.warnings.contains($0) != true }
+        let all = record.warnings.filter { plan?.warnings.contains($0) != true && $0 != record.remainingWarning }
         guard style.isBrief else { return all }
         let bugs = all.filter { $0.hasPrefix("etcd 3.") && $0.contains("; fixed in ") }
         let isOver = record.error != nil && record.error?.next != .confirm && !record.hasChanges

@@ -84,7 +84,10 @@ package struct TextReport {
                 page.prose(quorum.briefSentence)
             }
         }
-        if style.isBrief, let failure { return page.add(failure, changes: changes) }
+        if style.isBrief, let failure {
+            page.add(failure, changes: changes)
+            return addNextStep()
+        }
         if let failure { page.add(failure) }
         // A plan that has joined its members in one line has stated their downtime already.
         let downtime = PlanSummary.downtime(record, record.steps.flatMap(\.effects)).flatMap {
@@ -92,7 +95,7 @@ package struct TextReport {
         }
         page.result(
             downtime.map { record.summary.replacing("; " + $0, with: "") } ?? record.summary, record.tone)
-        addPromotion()
+        addNextStep()
     }
 }
 

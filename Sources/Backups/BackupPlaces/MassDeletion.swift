@@ -1,0 +1,105 @@
+package import EtcdSnapshot
+import PlaybookRecord
+import SystemTools
+
+/// Two backups of a cluster between which most keys have disappeared. Leased keys do not count, because they come and go.
+package struct MassDeletion: Sendable {
+    /// Retention keeps two files for each of so many mass deletions. A purge can be routine, and must not fill the disk.
+    static let mostKept = 3
+
+    /// The paths of the backups.
+    let before: String
+    let after: String
+    /// Both backups with their numbers of keys.
+    package let words: String
+
+    /// Nil unless more than half of the keys are gone: at least ten, or all of them.
+    package init?(from before: (path: String, keys: Int64), to after: (path: String, keys: Int64)) {
+        let lost = before.keys - after.keys
+        guard lost > after.keys, lost >= 10 || after.keys == 0 else { return nil }
+        self.before = before.path
+        self.after = after.path
+        words =
+            "\(before.path) has \(HumanValue.count(Int(before.keys), "key")) without a lease, and \(after.path) has \(after.keys)"
+    }
+}
+
+/// Finds out how many keys without a lease backups have, and reads a database only if nothing has recorded that.
+package struct KeyCounts {
+    private let places: Places
+    private var known: [String: Int64?] = [:]
+    private var bytesLeft: Int64
+
+    /// - Parameter mostBytes: no further database is read after files of this total size.
+    package init(_ places: Places, reading mostBytes: Int64 = .max) {
+        self.places = places
+        bytesLeft = mostBytes
+    }
+
+    /// Nil if it is unknown, as for an encrypted or remote backup of another program.
+    package mutating func count(in backup: BackupIdentity) async -> Int64? {
+        if let count = backup.permanentKeys { return count }
+        if let count = known[backup.path] { return count }
+        guard let path = places.path(of: BackupAddress(backup.path)) else { return nil }
+        var count = await FileThread.shared.run { Self.remembered(at: path) ?? BackupNotes(endOf: path)?.permanentKeys }
+        if count == nil, bytesLeft > 0 {
+            bytesLeft -= FileFacts(path)?.bytes ?? 0
+            count = await BlockingThread.run { try? EtcdDatabase(path: path).permanentKeys() }
+        }
+        known[backup.path] = .some(count)
+        return count
+    }
+
+    /// The mass deletions that at least one of these files shows, the newest first.
+    ///
+    /// - Parameter backups: the backups of one cluster, the oldest first.
+    mutating func massDeletions(in backups: [BackupIdentity], touching paths: Set<String>) async -> [MassDeletion] {
+        var deletions: [MassDeletion] = []
+        for (index, backup) in backups.enumerated().dropLast().reversed() {
+            guard paths.contains(backup.path) || paths.contains(backups[index + 1].path),
+                let keys = await count(in: backup), let next = await firstCounted(of: backups[(index + 1)...])
+            else { continue }
+            // A fallen revision has its own rule, without a limit.
+            guard next.backup.revision >= backup.revision else { continue }
+            if let deletion = MassDeletion(from: (backup.path, keys), to: (next.backup.path, next.keys)) {
+                deletions.append(deletion)
+            }
+        }
+        return deletions
+    }
+
+    private mutating func firstCounted(of backups: ArraySlice<BackupIdentity>) async -> (
+        backup: BackupIdentity, keys: Int64
+    )? {
+        for backup in backups {
+            if let keys = await count(in: backup) { return (backup, keys) }
+        }
+        return nil
+    }
+
+    // MARK: Plain snapshots, which have no room for notes
+
+    private static let attribute = ExtendedAttribute("user.etcd-playbook.permanent-keys")
+
+    /// Saves later runs the work of reading this file.
+    static func remember(_ count: Int64, at path: String) async {
+        await FileThread.shared.run {
+            if let heading = heading(of: path) { attribute.write(heading + "\(count)", to: path) }
+        }
+    }
+
+    private static func remembered(at path: String) -> Int64? {
+        guard let text = attribute.read(from: path), let heading = heading(of: path), text.hasPrefix(heading) else {
+            return nil
+        }
+        return UInt32(text.dropFirst(heading.count)).map(Int64.init)
+    }
+
+    /// An attribute stays when its file is overwritten, so it names the file's last bytes, which are a checksum.
+    private static func heading(of path: String) -> String? {
+        guard let size = FileFacts(path)?.bytes, size >= 8,
+            let end = try? OpenFile(path).read(from: Int(size) - 8, count: 8)
+        else { return nil }
+        return "version=1 end=\(end.reduce(UInt64(0)) { $0 << 8 | UInt64($1) }) count="
+    }
+}

@@ -1,0 +1,99 @@
+import EtcdClient
+import PlaybookRecord
+import SystemTools
+
+/// The certificates that the members show each other. Open connections outlive them, so only a restart reveals a bad one.
+package struct PeerCertificates: Sendable {
+    /// What a TLS handshake at one peer URL has shown.
+    package struct Port: Sendable {
+        package let member: MemberView
+        package let certificate: Certificate
+        fileprivate let chain: [Certificate]
+        /// The encoded names of the CAs that the member accepts; empty if it asks for no certificate.
+        let authorities: [[UInt8]]
+
+        /// False only if the other's CA is certainly not among those that this member accepts.
+        func trusts(_ other: Port) -> Bool {
+            authorities.isEmpty
+                || authorities.contains { name in
+                    other.certificate.hasSubject(name) || other.chain.contains { $0.hasIssuer(name) }
+                }
+        }
+
+        /// Members with `--peer-auto-tls` sign their own certificates, and verify none.
+        fileprivate var isVerified: Bool { !authorities.isEmpty || !certificate.isIssued(by: certificate) }
+    }
+
+    /// One port of each member whose certificate others verify. A member has one certificate for all its peer URLs.
+    package fileprivate(set) var ports: [Port] = []
+    /// The members with TLS whose peer URLs this host cannot reach.
+    package fileprivate(set) var unread: [MemberView] = []
+
+    package init() {}
+
+    /// Why the others would reject a new connection with this member; nil if they would not, or if that is unknown.
+    package func problem(of member: MemberView) -> String? {
+        guard let port = ports.first(where: { $0.member.id == member.id }) else { return nil }
+        let subject = "the peer certificate of \(member.reference)"
+        if let problem = port.certificate.dateProblem() { return "\(subject) \(problem)" }
+        // Its own list of CAs does not count, because a restart reads that file again.
+        let others = ports.filter { $0.member.id != member.id }
+        guard unread.isEmpty, !others.isEmpty, !others.contains(where: { $0.trusts(port) }) else { return nil }
+        return "\(subject) is from the CA \(port.certificate.issuerName), which no other member trusts"
+    }
+
+    /// Why a member could not reach the leader after a restart, even with new files of its own; nil if it may.
+    package func obstacle(for member: MemberView, in view: ClusterView) -> String? {
+        // Any other voter can succeed a leader.
+        let leaders = view.voters.filter { $0.id != member.id && [member.id, $0.id].contains(view.leader?.id) }
+        let problems = leaders.filter(\.isWorking).compactMap { leader in
+            ports.first { $0.member.id == leader.id }?.certificate.dateProblem().map {
+                "the peer certificate of \(leader.reference) \($0)"
+            }
+        }
+        return leaders.isEmpty || problems.count < leaders.count ? nil : problems.joined(separator: "; ")
+    }
+
+    /// What to do about a peer certificate that fails.
+    package static let renewal =
+        "renew the files of --peer-cert-file and --peer-key-file on that member's host. etcd reads them without a restart"
+}
+
+extension ClusterView {
+    /// Whether members connect to each other with TLS.
+    package var hasPeerCertificates: Bool { members.count > 1 && members.contains { !$0.securePeerURLs.isEmpty } }
+}
+
+extension MemberView {
+    fileprivate var securePeerURLs: [EtcdEndpoint] { peerURLs.compactMap { try? EtcdEndpoint($0) }.filter(\.usesTLS) }
+}
+
+extension ClusterObserver {
+    /// Reads the certificate of each member at its peer URLs. etcd logs each handshake as a rejected connection.
+    package func peerCertificates(in view: ClusterView) async -> PeerCertificates {
+        var found = PeerCertificates()
+        guard view.hasPeerCertificates else { return found }
+        let members = view.members.filter { $0.isStarted && !$0.isPlanned && !$0.securePeerURLs.isEmpty }
+        let ports = await concurrently(members) { member -> PeerCertificates.Port? in
+            // Through a forward, the same address can belong to another cluster on this side.
+            guard client.forwards == nil else { return nil }
+            for url in member.securePeerURLs where !(url.isOnThisHost && view.isIndirect) {
+                if let port = await peerPort(of: member, at: url, within: .seconds(2)) { return port }
+            }
+            return nil
+        }
+        found.ports = ports.compactMap(\.self).filter(\.isVerified)
+        found.unread = zip(members, ports).filter { $1 == nil }.map(\.0)
+        return found
+    }
+
+    /// Nil if no certificate was received.
+    func peerPort(of member: MemberView, at url: EtcdEndpoint, within limit: Duration) async -> PeerCertificates.Port? {
+        guard let greeting = await client.unverifiedGreeting(of: url, within: min(patience, limit)) else { return nil }
+        let chain = Certificate.all(pem: greeting.certificate ?? "")
+        return chain.first.map {
+            PeerCertificates.Port(
+                member: member, certificate: $0, chain: chain, authorities: greeting.clientAuthorities)
+        }
+    }
+}

@@ -1,0 +1,63 @@
+import ClusterObservation
+import EtcdClient
+import PlaybookEngine
+import PlaybookLanguage
+import PlaybookRecord
+import SystemTools
+
+/// The voters whose data differs from the data of a majority, under a CORRUPT alarm.
+///
+/// The alarm stops all writes, so a member that has caught up must have the same revision and hash as the others.
+struct Divergence {
+    let members: [MemberView]
+    private let hashes: [MemberHash]
+    private let view: ClusterView
+
+    /// Nil without that alarm, if no majority agrees, or if no voter that could be hashed differs.
+    init?(in view: ClusterView, _ cluster: ClusterReader) async {
+        guard view.hasAlarm(.corrupt), !cluster.isRecorded else { return nil }
+        let hashes = await concurrently(view.servingVoters.filter { !$0.isPlanned }) { member -> MemberHash? in
+            guard let response = try? await cluster.hash(of: member, revision: 0) else { return nil }
+            return MemberHash(member, response.header.revision, response)
+        }.compactMap(\.self)
+        guard let agreed = hashes.first(where: { hashes.count(where: $0.isOfSameData) >= view.quorum }) else {
+            return nil
+        }
+        let ids = hashes.filter { !agreed.isOfSameData(as: $0) }.map(\.id)
+        guard !ids.isEmpty else { return nil }
+        members = view.voters.filter { ids.contains($0.hexID) }
+        self.hashes = hashes
+        self.view = view
+    }
+
+    /// The failure of a check, with the command that replaces the member if no guard would refuse that.
+    var failure: StepFailure {
+        let names = HumanValue.list(members.map(\.shortName))
+        var remedy = Remedy(meaning: "A majority agrees, and the data of \(names) differs.")
+        let member = members[0]
+        let backup = "To keep its data for an analysis, first save a snapshot with from=\(member.shortName)"
+        if members.count > 1 || view.corruptMembers.contains(where: { $0.id != member.id }) {
+            remedy.help =
+                "stop etcd on \(names), disarm the alarm with allow-corrupt, and then replace \(names) with the "
+                + "playbook replace-member"
+        } else if member.isHealthy || !view.learners.isEmpty || view.servingVoters.count < view.voters.count {
+            // The playbook would take it for a replacement, or could not add a learner.
+            remedy.help = "remove \(names), and add it again later with an empty data directory. \(backup)"
+            remedy.command = RepairCommand.removeMember.words + ["member=id:\(member.hexID)", "disarm-corrupt=true"]
+        } else {
+            remedy.help = "replace \(names); the run tells you when to start it with an empty data directory. \(backup)"
+            let inputs = [
+                "failed=id:\(member.hexID)", "name=\(member.name)", "peer_url=\(member.peerURLs.first ?? "")",
+            ]
+            remedy.command = ["run", "replace-member"] + inputs.flatMap { ["--set", $0] }
+        }
+        return StepFailure(.failed, "members hold different data: \(hashes.map(\.inWords).joined(separator: "; "))")
+            .advising(remedy)
+    }
+}
+
+extension MemberHash {
+    fileprivate func isOfSameData(as other: MemberHash) -> Bool {
+        hash == other.hash && revision == other.revision && compactRevision == other.compactRevision
+    }
+}

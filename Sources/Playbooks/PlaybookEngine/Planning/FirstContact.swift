@@ -1,0 +1,65 @@
+import ClusterObservation
+import PlaybookLanguage
+import PlaybookRecord
+
+/// The patience of a run that begins by waiting for its cluster, with `wait-for` or with a check that has `retry`.
+///
+/// A plan needs the cluster, so that wait has to start before the plan.
+struct FirstContact {
+    /// The number of the step that waits.
+    let step: Int
+    private let retry: StepRetry?
+    private let timeout: Duration?
+    private let setting: RunSetting
+    private let start = ContinuousClock.now
+    private var attempts: Int64 = 0
+
+    /// Nil if the run does not begin with such a step. Messages before it do not count.
+    init?(_ setting: RunSetting, _ scope: RunScope) {
+        guard !setting.isOnlyPlanned, setting.history == nil,
+            let (step, retry, timeout) = Self.waitingStep(among: setting.playbook.steps, setting, scope)
+        else { return nil }
+        self.step = step
+        self.retry = retry
+        self.timeout = timeout
+        self.setting = setting
+    }
+
+    /// How much of the step's timeout is used up. Each attempt of a retry has its own.
+    var spent: Duration { retry == nil && attempts > 0 ? start.duration(to: .now) : .zero }
+
+    /// Pauses after an observation that has found no cluster to plan on. Returns whether to observe again.
+    mutating func pause(after failure: StepFailure) async -> Bool {
+        guard [.unreachable, .timedOut].contains(failure.kind), setting.end?.overdue == nil else { return false }
+        attempts += 1
+        let hasPatience = retry.map { attempts < $0.attempts.value } ?? timeout.map { spent < $0 } ?? true
+        guard hasPatience else { return false }
+        if attempts == 1 { setting.log.report(.remark(step: step, "Waiting for the cluster: \(failure.message)")) }
+        // The next observation reports a signal.
+        try? await Task.sleep(for: retry?.pause(after: attempts).duration ?? .milliseconds(500), clock: .continuous)
+        return true
+    }
+
+    /// - Parameter outer: the retry and the timeout of the groups around these steps.
+    private static func waitingStep(
+        among steps: [PlaybookStep], _ setting: RunSetting, _ scope: RunScope,
+        within outer: (retry: StepRetry?, timeout: Duration?) = (nil, nil)
+    ) -> (Int, StepRetry?, Duration?)? {
+        for step in steps where setting.leftOut[step.number] == nil {
+            let names = scope.names(of: step)
+            if step.when?.evaluate(in: names) == .value(.bool(false)) { continue }
+            let ownTimeout = (try? step.timeout?.length(in: names))?.duration
+            guard step.timeout == nil || ownTimeout != nil else { return nil }
+            let timeout = [ownTimeout, outer.timeout].compactMap(\.self).min()
+            let retry = [step.retry, outer.retry].compactMap(\.self).first { $0.classes.contains(.unreachable) }
+            if let group = step.group {
+                return waitingStep(among: group.steps, setting, scope, within: (retry, timeout))
+            }
+            guard let action = setting.catalog.action(named: step.action) else { return nil }
+            if action.has(.awaitsCluster) { return (step.number, nil, timeout) }
+            if action.has(.check), retry != nil { return (step.number, retry, nil) }
+            guard action.sendsMessage else { return nil }
+        }
+        return nil
+    }
+}

@@ -1,0 +1,76 @@
+import ClusterObservation
+import EtcdClient
+import PlaybookLanguage
+import PlaybookRecord
+
+/// Finds what `health` would report after maintenance, because each step tells the truth only about itself.
+struct ClosingCheck {
+    private let observer: ClusterObserver
+    private let start: ClusterView
+    /// Nil if the run has changed members or storage since its last observation.
+    private let last: ClusterView?
+
+    /// Nil unless the run has worked on members or their storage, or has succeeded because it found no such work.
+    init?(after record: RunRecord, from start: ClusterView?, _ setting: RunSetting) {
+        guard let client = setting.client, let start, !Task.isCancelled else { return nil }
+        let hasChanged = record.steps.lazy.flatMap(\.effects).contains {
+            $0.outcome == .done && $0.change.isMaintenance
+        }
+        let hadNoWork = record.steps.contains { step in
+            guard step.status == .succeeded, let action = setting.catalog.action(named: step.action) else {
+                return false
+            }
+            return action.has(.maintains)
+        }
+        guard hasChanged || hadNoWork && record.verdict == .done else { return nil }
+        observer = ClusterObserver(client)
+        self.start = start
+        last = setting.log.lastView
+    }
+
+    /// Nil if the cluster is healthy.
+    func problem() async -> FailureRecord? {
+        do throws(StepFailure) {
+            var view = if let last { last } else { try await observer.observe() }
+            // Only its peers can tell whether a silent member works.
+            if judged(view).members.contains(where: { $0.isStarted && !$0.isReachable && $0.peerReport == nil }) {
+                view = try await observer.observe(peers: true)
+            }
+            // The removal of a leader is followed by an election.
+            let end = ContinuousClock.now + .seconds(15)
+            while isElecting(view), ContinuousClock.now < end {
+                try? await Task.sleep(for: .milliseconds(200))
+                view = try await observer.observe(peers: true)
+            }
+            return HealthRecord(judged(view)).problem
+        } catch {
+            guard error.kind != .cancelled else { return nil }
+            let message = "the health of the cluster after the run is unknown: \(error.message)"
+            return FailureRecord(StepFailure(.unknown, message, help: "check the cluster").then("health"))
+        }
+    }
+
+    private func isElecting(_ view: ClusterView) -> Bool {
+        guard let leader = start.leader, view.member(leader.id) == nil else { return false }
+        return !view.isLed || view.voters.contains { $0.isReachable && !$0.isServing }
+    }
+
+    /// Leaves out a learner that the run has added for the operator to start: the report already says so.
+    private func judged(_ view: ClusterView) -> ClusterView {
+        var view = view
+        view.members.removeAll { $0.isLearner && !$0.isStarted && start.member($0.id) == nil }
+        return view
+    }
+}
+
+extension Change {
+    /// Whether it changes members or their storage, so that earlier observations say nothing about their health.
+    var isMaintenance: Bool {
+        switch self {
+        case .key, .keys, .keysWritten, .v2Data, .lease, .auth, .file: false
+        case .revision, .alarm, .leader, .defragment, .restart, .memberStart, .rebuild, .memberAdd, .memberPromote,
+            .memberRemove, .memberUpdate, .downgrade:
+            true
+        }
+    }
+}

@@ -1,0 +1,69 @@
+"""Runs that depend on what others do: on a cluster that starts, or on the receiver of a webhook."""
+
+import http.server
+import threading
+
+from launcher import eventually, kill
+from world import TOOL, Cluster
+
+PUT = "{action: put, with: {key: /deployed, value: v2}}"
+
+
+def write(cluster, name, *steps):
+    (cluster.folder / name).write_text(f"version: 2\nname: job\nsteps: [{', '.join(steps)}]\n")
+
+
+def late_cluster():
+    """A run that begins by waiting also waits for the first member, within its own limit."""
+    with Cluster() as cluster:
+        kill(cluster.members[0])
+        wait = "do", "wait-for", "until=cluster.healthy"
+        write(cluster, "brief.yaml", "{action: check-health, retry: {attempts: 2, backoff: 10ms}}", PUT)
+        write(cluster, "patient.yaml", "{action: check-health, retry: {attempts: 20, backoff: 200ms}}", PUT)
+        cluster.tool(*wait, "timeout=1s", code=69)
+        cluster.tool(*wait, "--max-duration", "1s", code=69)
+        cluster.tool("run", "brief.yaml", code=69)
+        cluster.tool("plan", "patient.yaml", code=69)
+
+        lines = (*wait, "timeout=1h"), (*wait, "timeout=1h"), ("run", "patient.yaml")
+        runs = [cluster.follow(TOOL, *line, "--progress", "plain") for line in lines]
+        for _, output in runs:
+            errors = output.with_suffix(".errors")
+            eventually("the run waits", lambda errors=errors: "Waiting for the cluster" in errors.read_text())
+        runs[0][0].terminate()
+        assert runs[0][0].wait(200) == 143
+        cluster.start(0)
+        for process, output in runs[1:]:
+            assert process.wait(200) == 0, output.read_text() + output.with_suffix(".errors").read_text()
+        assert b"v2" in cluster.ctl("get", "/deployed")
+
+
+def writing_webhook():
+    """A check may depend on the receiver of a message, unless the run would change the cluster before it knows."""
+    with Cluster() as cluster:
+
+        class Receiver(http.server.BaseHTTPRequestHandler):
+            def do_POST(self):
+                self.rfile.read(int(self.headers["content-length"]))
+                if self.path == "/app":
+                    cluster.ctl("put", "/ready", "yes")
+                self.send_response(204)
+                self.end_headers()
+
+        with http.server.HTTPServer(("127.0.0.1", 0), Receiver) as server:
+            threading.Thread(target=server.serve_forever, daemon=True).start()
+            message = f'{{action: notify, with: {{url: "http://127.0.0.1:{server.server_port}/app"}}}}'
+            read = "{id: ready, action: get, with: {key: /ready}}"
+            check = "{action: assert, with: {that: [steps.ready.outputs.count == 1]}}"
+            write(cluster, "early.yaml", message, PUT, read, check)
+            cluster.tool("run", "early.yaml", code=1, says="with a watch step")
+            write(cluster, "chat.yaml", message.replace("/app", "/chat"), read, check, PUT)
+            cluster.tool("run", "chat.yaml", code=1)
+            assert not cluster.ctl("get", "/", "--prefix")
+
+            write(cluster, "job.yaml", message, read, check, PUT)
+            cluster.tool("plan", "job.yaml", "--out", "job.plan")
+            for file in "job.plan", "job.yaml":
+                cluster.tool("run", file)
+                assert cluster.ctl("del", "/", "--prefix") == b"2\n"
+            server.shutdown()
