@@ -35,14 +35,14 @@ extension HealthRecord {
     }
 
     /// What is wrong, for the last lines of a run; nil if the cluster is healthy.
-    package var problem: FailureRecord? {
+    package func problem(advising better: Remedy?) -> FailureRecord? {
         guard !healthy else { return nil }
         var causes = Set(alarmNames).sorted().map { "the \($0) alarm is still active" }
         let unhealthy = members.byName.filter { !$0.isHealthy && !$0.worksOutOfReach }
         causes += HumanValue.merged(unhealthy.map { "\($0.shownName) (\($0.id)): \($0.problem ?? "not healthy")" })
         if causes.isEmpty { causes = ["there is no leader"] }
         let state = alarms.isEmpty && quorumLost != true ? "is not healthy" : "rejects writes"
-        let remedy = advice?.remedy
+        let remedy = better ?? advice?.remedy
         var problem = FailureRecord(
             kind: "unhealthy", message: "the cluster \(state): \(causes.joined(separator: "; "))",
             help: remedy?.sentence)

@@ -57,6 +57,13 @@ extension Remedy {
             command: ["diagnose"])
     }
 
+    /// The same if they block the repair of an alarm. From this host, `diagnose` would lead back to that repair.
+    package static func repairOnHost(_ names: [String]) -> Remedy {
+        Remedy(
+            help: "bring \(HumanValue.list(names)) back first: log in to its host, and run diagnose there. Then repeat "
+                + "this command")
+    }
+
     /// For a member that was added, and has never joined.
     package static func neverStarted(_ id: String, at urls: [String] = []) -> Remedy {
         Remedy(

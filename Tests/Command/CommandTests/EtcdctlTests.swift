@@ -32,7 +32,7 @@ struct EtcdctlTests {
 
     @Test("Pasting the next commands ends with a cluster that takes writes, or with a task for a person", .needs(.v35))
     func randomPasting() async throws {
-        try await EtcdctlTrial.run("pasting \(EtcdctlTrial.seed) \(Repetitions.first(3, of: 0..<27).count)")
+        try await EtcdctlTrial.run("pasting \(EtcdctlTrial.seed) \(Repetitions.first(3, of: 0..<45).count)")
     }
 
     @Test("A connection flag reaches the same cluster in each position, once or twice", .needs(.v35))

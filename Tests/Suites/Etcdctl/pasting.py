@@ -11,8 +11,9 @@ from endings import overwrite_on_disk
 from launcher import ETCDCTL, eventually, free_port, kill
 from world import TOOL, Cluster
 
-# Each seed has one of these. From the second round on, it has a second fault by chance.
+# Each seed has one of these. From the second round on, it also has one of the others, in turn.
 FAULTS = ["corrupt-unnamed", "nospace", "certificate", "corrupt", "learner", "stale", "down", "unstarted", "accused"]
+OTHERS = ["nospace", "learner", "unstarted", "down"]
 # What only a person can repair, with the words that must ask for it.
 TASKS = {
     "down": "log in to its host",
@@ -117,12 +118,12 @@ def follow_advice(cluster, faults, words, victim):
         assert WRONG not in backup.read_bytes(), "a safety snapshot has come from the corrupt member"
 
 
-def pasting(first=0, seeds=27):
+def pasting(first=0, seeds=45):
     for seed in range(first, first + seeds):
         chance = random.Random(seed)
         faults = {FAULTS[seed % len(FAULTS)]}
         if seed >= len(FAULTS):
-            faults.add(chance.choice(["nospace", "learner", "unstarted", "down"]))
+            faults.add(OTHERS[(seed // len(FAULTS) - 1) % len(OTHERS)])
         if "certificate" in faults:
             faults.discard("down")
         print(f"seed {seed}: {sorted(faults)}", flush=True)

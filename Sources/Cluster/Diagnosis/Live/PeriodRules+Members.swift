@@ -25,11 +25,16 @@ extension PeriodRules {
             case .disconnected: " No other member is connected to it."
             case .heard, nil: ""
             }
+        var unstarted = Remedy.neverStarted(view.hexID, at: view.peerURLs)
+        // Its removal would only lead back here, to the voter that is missing.
+        if view.isLearner, period.view.voters.contains(where: { $0.isStarted && !$0.isWorking }) {
+            unstarted.command = nil
+        }
         return Finding(
             .memberDown, [member.name],
             "\(member.name) \(view.isStarted ? "does not respond" : "has never been started")",
             figures: (view.isReachable ? "It has stopped responding." : "\(view.healthProblem).") + others,
-            next: view.isStarted ? nil : .neverStarted(view.hexID, at: view.peerURLs))
+            next: view.isStarted ? nil : unstarted)
     }
 
     func maintenance(_ member: MemberFigures) -> Finding? {

@@ -84,6 +84,11 @@ struct CheckHash: Action, HasMomentaryOutputs {
         try view.expectInReach(view.voters, or: .failed)
         if let revision { return try await hashes(of: view, revision, cluster) }
         if let divergence = await Divergence(in: view, cluster) { throw divergence.failure }
+        if view.hasAlarm(.corrupt), let down = view.voters.first(where: { !$0.isReachable && !$0.isPlanned }) {
+            let isAccused = view.hasAlarm(.corrupt, down.id)
+            throw Self.unread(down).explained(
+                by: isAccused ? .replace(down, in: view) : .repairOnHost([down.shortName]))
+        }
         // Members cache the hash of a compacted revision as it was before the compaction, until they restart. The
         // latest revision, requested as 0, is always calculated again.
         if !cluster.isRecorded, let reached = view.voters.compactMap(\.status?.revision).max(), reached > 1,
@@ -124,12 +129,16 @@ struct CheckHash: Action, HasMomentaryOutputs {
     ) async throws(StepFailure) -> MemberHash {
         guard member.endpoint != nil else {
             let elsewhere = Remedy(help: "run the check from a host that reaches every member", command: ["health"])
-            throw StepFailure(.failed, "cannot read the hash of \(member.reference): \(member.healthProblem)")
+            throw Self.unread(member)
                 .explained(by: member.isWorking ? elsewhere : .repair([member.reference.shortName]))
         }
         let response = try await response(of: member, revision, cluster)
         let hashed = response.hashRevision > 0 ? response.hashRevision : revision
         return MemberHash(member, hashed == 0 ? response.header.revision : hashed, response)
+    }
+
+    private static func unread(_ member: MemberView) -> StepFailure {
+        StepFailure(.failed, "cannot read the hash of \(member.reference): \(member.healthProblem)")
     }
 
     // A follower may not have reached the revision of another member yet.

@@ -33,26 +33,35 @@ struct Divergence {
     /// The failure of a check, with the command that replaces the member if no guard would refuse that.
     var failure: StepFailure {
         let names = HumanValue.list(members.map(\.shortName))
-        var remedy = Remedy(meaning: "A majority agrees, and the data of \(names) differs.")
         let member = members[0]
-        let backup = "To keep its data for an analysis, first save a snapshot with from=\(member.shortName)"
+        var remedy = Remedy.replace(member, in: view)
+        remedy.help?.append(". To keep its data for an analysis, first save a snapshot with from=\(member.shortName)")
         if members.count > 1 || view.corruptMembers.contains(where: { $0.id != member.id }) {
-            remedy.help =
-                "stop etcd on \(names), disarm the alarm with allow-corrupt, and then replace \(names) with the "
-                + "playbook replace-member"
-        } else if member.isHealthy || !view.learners.isEmpty || view.servingVoters.count < view.voters.count {
-            // The playbook would take it for a replacement, or could not add a learner.
-            remedy.help = "remove \(names), and add it again later with an empty data directory. \(backup)"
-            remedy.command = RepairCommand.removeMember.words + ["member=id:\(member.hexID)", "disarm-corrupt=true"]
-        } else {
-            remedy.help = "replace \(names); the run tells you when to start it with an empty data directory. \(backup)"
-            let inputs = [
-                "failed=id:\(member.hexID)", "name=\(member.name)", "peer_url=\(member.peerURLs.first ?? "")",
-            ]
-            remedy.command = ["run", "replace-member"] + inputs.flatMap { ["--set", $0] }
+            remedy = Remedy(
+                help: "stop etcd on \(names), disarm the alarm with allow-corrupt, and then replace \(names) with the "
+                    + "playbook replace-member")
         }
+        remedy.meaning = "A majority agrees, and the data of \(names) differs."
         return StepFailure(.failed, "members hold different data: \(hashes.map(\.inWords).joined(separator: "; "))")
             .advising(remedy)
+    }
+}
+
+extension Remedy {
+    /// The way to get rid of a corrupt member, and of its alarm.
+    static func replace(_ member: MemberView, in view: ClusterView) -> Remedy {
+        let down = view.voters.filter { !$0.isServing && $0.id != member.id }
+        guard down.isEmpty else { return .repairOnHost(down.map(\.shortName)) }
+        // The playbook would take a healthy member for the replacement, and cannot add a second learner.
+        guard !member.isHealthy, view.learners.isEmpty else {
+            return Remedy(
+                help: "remove \(member.shortName), and add it again later with an empty data directory",
+                command: RepairCommand.removeMember.words + ["member=id:\(member.hexID)", "disarm-corrupt=true"])
+        }
+        let inputs = ["failed=id:\(member.hexID)", "name=\(member.name)", "peer_url=\(member.peerURLs.first ?? "")"]
+        return Remedy(
+            help: "replace \(member.shortName); the run tells you when to start it with an empty data directory",
+            command: ["run", "replace-member"] + inputs.flatMap { ["--set", $0] })
     }
 }
 

@@ -139,6 +139,7 @@ struct MemberRemove: Action {
             view = try await cluster.view()
         }
         if let doubt = await AlarmDisarm.difference(among: view, cluster) {
+            performer.advise(FailureRecord(doubt).remedy)
             return cluster.warn("the alarm is not disarmed: \(doubt.message)")
         }
         for alarm in alarms {

@@ -77,13 +77,6 @@ struct AlarmDisarm: Action {
 
     /// Why the members are not known to have equal data; nil if they are.
     static func difference(among view: ClusterView, _ cluster: ClusterReader) async -> StepFailure? {
-        guard view.voters.count == view.members.count else {
-            return Self.unproven(
-                "the hash of a learner is not compared", help: "remove the learner first",
-                next: RepairCommand.removeMember.words + [
-                    "member=id:\(view.learners[0].hexID)", "only-if=learner", "disarm-corrupt=true",
-                ])
-        }
         guard view.voters.count > 1 else {
             return Self.unproven(
                 "the only member may be the corrupt one", help: "check its data, for example against a backup")
@@ -91,11 +84,15 @@ struct AlarmDisarm: Action {
         do throws(StepFailure) {
             let check = CheckHash()
             _ = try check.predict(await check.observe(cluster))
-            return nil
         } catch {
             let remedy = FailureRecord(error).remedy
             return Self.unproven(error.message, help: remedy?.help ?? error.help, next: remedy?.command)
         }
+        guard let learner = view.learners.first else { return nil }
+        let removal = ["member=id:\(learner.hexID)", "only-if=learner", "disarm-corrupt=true"]
+        return Self.unproven(
+            "the hash of a learner is not compared", help: "remove the learner first",
+            next: RepairCommand.removeMember.words + removal)
     }
 
     func predict(_ observation: Observation) throws(StepFailure) -> Prediction<Outputs> {

@@ -23,7 +23,8 @@ extension Guard {
     private func advice(_ lift: RiskOverride?, _ effect: Effect, _ view: ClusterView) -> Remedy {
         let down = view.voters.filter { !$0.isWorking }
         func repair(_ members: [MemberView], _ meaning: String) -> Remedy {
-            var remedy = Remedy.repair(members.map(\.reference.shortName).sorted())
+            let names = members.map(\.reference.shortName).sorted()
+            var remedy = view.alarms.isEmpty ? Remedy.repair(names) : .repairOnHost(names)
             if let new = members.first, !members.contains(where: \.isStarted), !new.isPlanned {
                 remedy = .neverStarted(new.hexID, at: new.peerURLs)
             }
@@ -60,6 +61,8 @@ extension Guard {
                 help: "wait for a time when clients can tolerate a short outage"
                     + (effect.change.isRestart ? "" : ". The usage command estimates how much space you would gain"),
                 command: [effect.change.isRestart ? "health" : "usage"])
+        case .othersHaveQuorum(let member) where !view.alarms.isEmpty && !down.isEmpty:
+            return repair(down, "\(work) \(member) now would stop the cluster.")
         case .othersHaveQuorum(let member):
             return Remedy(meaning: "\(work) \(member) now would stop the cluster.", command: ["diagnose"])
         case .removable(let member) where lift == .removalOfUnproven:

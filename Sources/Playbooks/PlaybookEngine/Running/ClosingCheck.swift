@@ -9,6 +9,7 @@ struct ClosingCheck {
     private let start: ClusterView
     /// Nil if the run has changed members or storage since its last observation.
     private let last: ClusterView?
+    private let advice: Remedy?
 
     /// Nil unless the run has worked on members or their storage, or has succeeded because it found no such work.
     init?(after record: RunRecord, from start: ClusterView?, _ setting: RunSetting) {
@@ -26,6 +27,7 @@ struct ClosingCheck {
         observer = ClusterObserver(client)
         self.start = start
         last = setting.log.lastView
+        advice = setting.log.closingAdvice
     }
 
     /// Nil if the cluster is healthy.
@@ -42,7 +44,7 @@ struct ClosingCheck {
                 try? await Task.sleep(for: .milliseconds(200))
                 view = try await observer.observe(peers: true)
             }
-            return HealthRecord(judged(view)).problem
+            return HealthRecord(judged(view)).problem(advising: advice)
         } catch {
             guard error.kind != .cancelled else { return nil }
             let message = "the health of the cluster after the run is unknown: \(error.message)"

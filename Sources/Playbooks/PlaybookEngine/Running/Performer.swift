@@ -111,6 +111,12 @@ package struct Performer: Sendable {
     /// Adds a note to the report.
     package func note(_ text: String) { context.log.addNote(text, step: context.step) }
 
+    /// Replaces the advice of `health` at the end of the run, because the step has already tried that. It lasts until
+    /// the run changes members or their storage again.
+    package func advise(_ remedy: Remedy?) {
+        context.log.closingAdvice = remedy.map { Remedy(help: $0.help, command: $0.command) }
+    }
+
     /// Shows something at once, while the step goes on.
     package func remark(_ text: String) { context.log.report(.remark(step: context.step, text)) }
 

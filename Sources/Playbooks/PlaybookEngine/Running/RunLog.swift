@@ -22,6 +22,7 @@ package final class RunLog: Sendable {
         var restingSince: ContinuousClock.Instant?
         var sharedView: (view: ClusterView, time: ContinuousClock.Instant)?
         var lastView: ClusterView?
+        var closingAdvice: Remedy?
         var leaseSeenByPlan: Int64?
         var leadership = LeaderStability()
     }
@@ -172,6 +173,12 @@ package final class RunLog: Sendable {
         set { state.withLock { $0.lastView = newValue } }
     }
 
+    /// What a step knows better than `health` about the next command; nil if nothing.
+    var closingAdvice: Remedy? {
+        get { state.withLock { $0.closingAdvice } }
+        set { state.withLock { $0.closingAdvice = newValue } }
+    }
+
     /// The lease that the plan has found last, so that it does not ask again for each key of that lease.
     var leaseSeenByPlan: Int64? {
         get { state.withLock { $0.leaseSeenByPlan } }
@@ -241,7 +248,10 @@ package final class RunLog: Sendable {
         state.withLock { state in
             state.steps[step, default: StepLog()].outcomes[effect.id] = outcome
             if outcome != .done || !effect.change.isOfAccess { state.sharedView = nil }
-            if effect.change.isMaintenance { state.lastView = nil }
+            if effect.change.isMaintenance {
+                state.lastView = nil
+                state.closingAdvice = nil
+            }
             if outcome == .done { state.steps[step]?.applied.insert(effect.id) }
             if let time = state.steps[step]?.times[effect.id], time.seconds == nil {
                 state.steps[step]?.times[effect.id]?.seconds = seconds
