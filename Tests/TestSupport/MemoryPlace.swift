@@ -86,7 +86,8 @@ package final class MemoryPlace: Place {
     package func facts(of name: String) throws(BackupProblem) -> StoredFacts? {
         try expectReadable()
         guard let file = try asking({ $0.files[name] }) else { return nil }
-        var facts = StoredFacts(bytes: Int64(file.bytes.count), modified: state.withLock { $0.dates[name] })
+        var facts = StoredFacts(bytes: Int64(file.bytes.count), modified: nil)
+        if let date = state.withLock(\.dates)[name] { facts.modified = date }
         facts.metadata = file.metadata
         return facts
     }
