@@ -9,6 +9,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [String]>> = [
         "etcd-playbook": [
             "EtcdctlDialect",
             "PlaybookJobs", "PlaybookHost", "PlaybookReports", "PlaybookActions", "ClusterBackup", "PlaybookEngine",
+            "ClusterReading",
             "MemberHost", "ClusterObservation", "KubernetesPods", "BackupPlaces", "EtcdSnapshot", "PlaybookRecord",
             "PlaybookLanguage", "Diagnosis",
             "EtcdSandbox", "EtcdClientYAML", "EtcdClient", "YAMLSyntax", "SystemTools", "CProgramImage",
@@ -16,17 +17,20 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [String]>> = [
         ],
         "EtcdctlDialect": [
             "PlaybookJobs", "PlaybookHost", "PlaybookReports", "PlaybookActions", "ClusterBackup", "PlaybookEngine",
+            "ClusterReading",
             "ClusterObservation", "KubernetesPods", "BackupPlaces", "EtcdSnapshot", "PlaybookRecord",
             "PlaybookLanguage", "EtcdClient", "YAMLSyntax", "SystemTools",
         ],
         "PlaybookJobs": [
-            "PlaybookHost", "PlaybookReports", "PlaybookActions", "ClusterBackup", "PlaybookEngine", "Diagnosis",
+            "PlaybookHost", "PlaybookReports", "PlaybookActions", "ClusterBackup", "PlaybookEngine", "ClusterReading",
+            "Diagnosis",
             "MemberHost", "EtcdLogs", "ClusterObservation", "KubernetesPods", "BackupPlaces", "EtcdSnapshot",
             "PlaybookRecord",
             "PlaybookLanguage", "EtcdSandbox", "EtcdClient", "YAMLSyntax", "SystemTools",
         ],
         "PlaybookHost": [
-            "PlaybookEngine", "MemberHost", "ClusterObservation", "KubernetesPods", "EtcdSnapshot", "PlaybookRecord",
+            "PlaybookEngine", "ClusterReading", "MemberHost", "ClusterObservation", "KubernetesPods", "EtcdSnapshot",
+            "PlaybookRecord",
             "PlaybookLanguage",
             "EtcdClientYAML", "EtcdClient", "YAMLSyntax", "SystemTools", "Digests",
         ],
@@ -35,19 +39,23 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [String]>> = [
     // Plans and runs.
     "Playbooks": [
         "PlaybookActions": [
-            "ClusterBackup", "PlaybookEngine", "Diagnosis", "MemberHost", "ClusterObservation", "KubernetesPods",
+            "ClusterBackup", "PlaybookEngine", "ClusterReading", "Diagnosis", "MemberHost", "ClusterObservation",
+            "KubernetesPods",
             "BackupPlaces",
             "ObjectStorage", "EtcdSnapshot", "KubernetesObjects", "PlaybookRecord", "PlaybookLanguage", "EtcdV2Client",
             "EtcdClient", "YAMLSyntax", "CurlHTTP", "HTTPCommon", "SystemTools", "Digests",
         ],
         "ClusterBackup": [
-            "PlaybookEngine", "ClusterObservation", "BackupPlaces", "EtcdSnapshot", "KubernetesObjects",
+            "ClusterReading", "ClusterObservation", "BackupPlaces", "EtcdSnapshot", "KubernetesObjects",
             "PlaybookRecord", "PlaybookLanguage", "EtcdClient", "SystemTools", "Digests",
         ],
         "PlaybookEngine": [
-            "ClusterObservation", "KubernetesPods", "KubernetesObjects", "PlaybookRecord", "PlaybookLanguage",
-            "EtcdClient", "YAMLSyntax",
-            "SystemTools", "Digests",
+            "ClusterReading", "ClusterObservation", "KubernetesPods", "KubernetesObjects", "PlaybookRecord",
+            "PlaybookLanguage", "EtcdClient", "YAMLSyntax", "SystemTools", "Digests",
+        ],
+        "ClusterReading": [
+            "ClusterObservation", "KubernetesObjects", "PlaybookRecord", "PlaybookLanguage", "EtcdV2Client",
+            "EtcdClient", "YAMLSyntax", "SystemTools",
         ],
     ],
     // What members and their hosts show. It knows nothing of runs.
@@ -121,7 +129,8 @@ let tests: KeyValuePairs<String, [String]> = [
         "SystemTools", "TestSupport",
     ],
     "ClusterBackupTests": [
-        "ClusterBackup", "BackupPlaces", "PlaybookEngine", "ClusterObservation", "PlaybookRecord", "EtcdSnapshot",
+        "ClusterBackup", "BackupPlaces", "PlaybookEngine", "ClusterReading", "ClusterObservation", "PlaybookRecord",
+        "EtcdSnapshot",
         "EtcdSandbox", "EtcdClient", "Digests", "SystemTools", "TestSupport",
     ],
     "HTTP2WireTests": ["HTTP2Wire", "HTTPCommon", "EtcdSandbox", "SystemTools", "TestSupport"],
@@ -155,7 +164,8 @@ let tests: KeyValuePairs<String, [String]> = [
         "SystemTools", "TestSupport",
     ],
     "ClusterObservationTests": [
-        "PlaybookEngine", "ClusterObservation", "PlaybookRecord", "EtcdSandbox", "EtcdClient", "SystemTools",
+        "PlaybookEngine", "ClusterReading", "ClusterObservation", "PlaybookRecord", "EtcdSandbox", "EtcdClient",
+        "SystemTools",
         "TestSupport",
     ],
     "KubernetesPodsTests": ["KubernetesPods", "PlaybookRecord", "SystemTools"],
@@ -164,17 +174,20 @@ let tests: KeyValuePairs<String, [String]> = [
     "PlaybookLanguageTests": ["PlaybookLanguage", "YAMLSyntax", "TestSupport"],
     "PlaybookRecordTests": ["PlaybookRecord", "PlaybookLanguage", "TestSupport"],
     "PlaybookEngineTests": [
-        "PlaybookActions", "PlaybookEngine", "ClusterObservation", "PlaybookRecord", "PlaybookLanguage", "YAMLSyntax",
+        "PlaybookActions", "PlaybookEngine", "ClusterReading", "ClusterObservation", "PlaybookRecord",
+        "PlaybookLanguage", "YAMLSyntax",
         "EtcdClient", "TestSupport",
     ],
     "PlaybookActionsTests": [
-        "Diagnosis", "MemberHost", "PlaybookActions", "PlaybookReports", "PlaybookEngine", "ClusterObservation",
+        "Diagnosis", "MemberHost", "PlaybookActions", "PlaybookReports", "PlaybookEngine", "ClusterReading",
+        "ClusterObservation",
         "PlaybookRecord", "PlaybookLanguage", "ClusterBackup", "BackupPlaces", "KubernetesObjects", "YAMLSyntax",
         "EtcdV2Client", "EtcdClient", "EtcdSandbox", "SystemTools", "TestSupport", "SwiftProtobuf",
     ],
     "PlaybookReportsTests": ["PlaybookReports", "PlaybookRecord", "PlaybookLanguage", "YAMLSyntax", "TestSupport"],
     "PlaybookHostTests": [
-        "PlaybookHost", "PlaybookActions", "PlaybookEngine", "ClusterObservation", "PlaybookRecord", "PlaybookLanguage",
+        "PlaybookHost", "PlaybookActions", "PlaybookEngine", "ClusterReading", "ClusterObservation", "PlaybookRecord",
+        "PlaybookLanguage",
         "YAMLSyntax", "NameService", "EtcdClient", "EtcdConcurrency", "EtcdSandbox", "SystemTools", "TestSupport",
     ],
     "CommandTests": [
@@ -235,7 +248,8 @@ for (layer, targets) in layers {
 
 // Shared by the tests: clusters as suite traits and in memory, runs of playbooks, temporary folders, the built command.
 let support = [
-    "PlaybookEngine", "ClusterObservation", "PlaybookRecord", "PlaybookLanguage", "EtcdSandbox", "EtcdClient",
+    "PlaybookEngine", "ClusterReading", "ClusterObservation", "PlaybookRecord", "PlaybookLanguage", "EtcdSandbox",
+    "EtcdClient",
     "EtcdProtos", "BackupPlaces", "ObjectStorage", "CurlHTTP", "Digests", "SystemTools", "SwiftProtobuf",
     "CTestWidth",
 ]

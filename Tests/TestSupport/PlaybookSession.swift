@@ -1,3 +1,4 @@
+import ClusterReading
 package import EtcdClient
 import Foundation
 package import PlaybookEngine
@@ -52,10 +53,10 @@ package struct PlaybookSession: Sendable {
             identity: PlaybookIdentity(name: "test", path: "test.yaml", digest: ""), catalog: catalog,
             scope: checked.scope, client: client, secrets: FixedSecrets(values: secrets), runID: "test",
             started: started)
-        setting.clusters = PlainClusters()
-        setting.isOnlyPlanned = isOnlyPlanned
-        setting.control = control
-        setting.recorded = recorded.map { ("state.yaml", $0) }
+        setting.host.clusters = PlainClusters()
+        setting.reporting.isOnlyPlanned = isOnlyPlanned
+        setting.host.control = control
+        setting.cluster.recorded = recorded.map { ("state.yaml", $0) }
         if isOffline || recorded != nil { setting.client = nil }
         setting.scope.readFile = { path throws(UnreadableContent) in
             guard let content = FileManager.default.contents(atPath: path) else {
@@ -89,12 +90,12 @@ package struct PlannedSession: Sendable {
     /// - Parameter meanwhile: what happens after the review.
     package func saved(_ meanwhile: (inout SavedPlan) async throws -> Void = { _ in }) async throws -> PlannedSession {
         var (saving, running) = (setting, setting)
-        saving.isSaved = true
+        saving.reporting.isSaved = true
         let reviewed = await Planner.plan(saving)
         var saved = SavedPlan(expires: .now(), inputs: GivenInputs(), plan: Runner.record(of: reviewed, saving))
         saved.review = reviewed.review
         try await meanwhile(&saved)
-        running.approval = Approval(saved, for: running)
+        running.consent.approval = Approval(saved, for: running)
         return PlannedSession(plan: await Planner.plan(running), setting: running)
     }
 

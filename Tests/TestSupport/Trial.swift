@@ -1,3 +1,4 @@
+import ClusterReading
 import EtcdClient
 package import PlaybookEngine
 import PlaybookLanguage

@@ -35,6 +35,30 @@ package struct ClusterProbe: Sendable {
         return period
     }
 
+    /// The prefix with the most writes during half a second, and its share; nil if the user may not watch all keys.
+    package func busiestPrefix() async -> (prefix: String, share: Double)? {
+        var counts: [[UInt8]: Int] = [:]
+        var total = 0
+        try? await client.watch(WatchRequest(.prefix([])), options: .timeout(.milliseconds(500))) { watch in
+            while total < 20_000 {
+                for event in try await watch.next().events {
+                    let key = event.keyValue.key
+                    total += 1
+                    for end in key.indices.dropFirst().filter({ key[$0] == UInt8(ascii: "/") }).prefix(4) {
+                        counts[Array(key[...end]), default: 0] += 1
+                    }
+                    counts[key, default: 0] += 1
+                }
+            }
+        }
+        // The longest one that has most of the writes; otherwise the largest.
+        let most = counts.filter { 2 * $0.value > total }.max { $0.key.count < $1.key.count }
+        guard let best = most ?? counts.max(by: { ($0.value, $0.key.count) < ($1.value, $1.key.count) }) else {
+            return nil
+        }
+        return ("\(KeyText(best.key))", Double(best.value) / Double(total))
+    }
+
     private func observe(
         _ view: MemberView, _ start: ContinuousClock.Instant, _ end: ContinuousClock.Instant
     ) async -> (member: ObservedPeriod.Member, pages: ServerMetrics?, traffic: PeerTraffic) {

@@ -1,4 +1,5 @@
 import ClusterObservation
+import ClusterReading
 import Diagnosis
 package import EtcdClient
 import EtcdLogs
@@ -191,7 +192,7 @@ package struct DiagnoseJob: Sendable {
             "Observing \(HumanValue.count(view.members.count, "member")) for \(HumanValue.duration(length / .seconds(1)))"
         return try await output.showing(what) { () throws(StepFailure) in
             try await StepFailure.observing { () async throws(ObservationFailure) in
-                try await LiveDiagnosis.run(client, for: length, metrics: metrics, from: view)
+                try await LiveDiagnosis.run(ClusterProbe(client, metrics: metrics), for: length, from: view)
             }
         }
     }

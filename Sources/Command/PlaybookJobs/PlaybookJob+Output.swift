@@ -1,3 +1,4 @@
+import ClusterReading
 import EtcdClient
 import Glibc
 import KubernetesPods
@@ -14,12 +15,12 @@ import SystemTools
 extension PlaybookJob {
     /// How a job ended, and what is still to be written.
     struct Outcome: Sendable {
-        var record: RunRecord
+        @Indirect var record: RunRecord
         /// Set if the message is enough.
         var failure: SessionFailure?
         var saves: Saving?
         /// The plan that the operator confirmed at the terminal.
-        var shownPlan: RunRecord?
+        @Indirect var shownPlan: RunRecord?
         /// How to get the work done; nil if the run has finished, or never began.
         var next: NextStep?
         /// Files of steps that reports must not replace, in addition to those in the record.
@@ -36,7 +37,7 @@ extension PlaybookJob {
         var file: PlanFile
         var inputs: GivenInputs
         var playbook: PlaybookCopy?
-        var plan: Plan
+        @Indirect var plan: Plan
         var hasSecretCommands: Bool
     }
 
@@ -213,13 +214,15 @@ extension PlaybookJob {
             var session = try await Session.open(
                 request, Catalog.all, output.environment, output.redactor, log: log)
             defer { session.close() }
-            session.setting.reportsAllOutputs =
+            session.setting.reporting.reportsAllOutputs =
                 output.origin != nil && !output.isQuiet || options.events != nil
                 || ([output.format] + options.reports.map(\.format)).contains(.json)
-            session.setting.rewriteNotes = (try? state.folder(output)).map { RewriteNotes(in: $0.parent) }
-            session.setting.isFromCommandLine = output.origin != nil
+            session.setting.host.stateDirectory = (try? state.folder(output))?.parent
+            session.setting.reporting.isFromCommandLine = output.origin != nil
             // A value on the command line can come from a secret variable.
-            if output.origin != nil, case .written = session.setting.shownValues { session.setting.shownValues = .none }
+            if output.origin != nil, case .written = session.setting.reporting.shownValues {
+                session.setting.reporting.shownValues = .none
+            }
             notice = session.notice
             completeInvocation(session)
             output.announce(session.announcement)
@@ -257,8 +260,8 @@ extension PlaybookJob {
             let settings = session.configuration
         else { return }
         var flags = ConnectionFlags()
-        if session.setting.context != nil || request.clusterFile != nil {
-            (flags.context, flags.clusterFile) = (session.setting.context, request.clusterFile)
+        if session.setting.cluster.context != nil || request.clusterFile != nil {
+            (flags.context, flags.clusterFile) = (session.setting.cluster.context, request.clusterFile)
         } else {
             // The configuration also has what the playbook and the variables have added.
             flags = ConnectionFlags(request.flags)

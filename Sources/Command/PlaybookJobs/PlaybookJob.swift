@@ -1,3 +1,4 @@
+import ClusterReading
 import Glibc
 package import PlaybookEngine
 package import PlaybookHost
@@ -21,13 +22,13 @@ package struct PlaybookJob: Sendable {
         }
     }
 
-    let request: SessionRequest
+    @Indirect private(set) var request: SessionRequest
     let options: Outputs
     let output: CommandOutput
     let progress: ProgressDisplay
     let state: JobState
     let journal = OpenJournal()
-    private let end: RunEnd?
+    private let end: RunDeadline?
     private let lockTimeout: PlaybookDuration?
     /// The temporary copy for the playbook; nil if this is not a rehearsal.
     let copied: CopySource?
@@ -43,7 +44,7 @@ package struct PlaybookJob: Sendable {
 
     package init(
         _ request: SessionRequest, _ options: Outputs, _ output: CommandOutput,
-        state: JobState = JobState(), end: RunEnd? = nil, lockTimeout: PlaybookDuration? = nil,
+        state: JobState = JobState(), end: RunDeadline? = nil, lockTimeout: PlaybookDuration? = nil,
         on copied: CopySource? = nil
     ) {
         self.copied = copied
@@ -68,7 +69,7 @@ package struct PlaybookJob: Sendable {
         }
         return await perform(.plan) { session async throws(SessionFailure) in
             var setting = session.setting
-            setting.isSaved = file != nil
+            setting.reporting.isSaved = file != nil
             let plan = await progress.during { [setting] in await Planner.plan(setting) }
             if let clash = clash(plan, session, saving: file?.path) { return clash }
             if let file { try file.check(session.inputs, in: session.setting.scope.version, output) }
@@ -83,7 +84,7 @@ package struct PlaybookJob: Sendable {
             }
             let isSaved = plan.blocker == nil
             let copy = file == nil ? nil : session.copy(for: plan)
-            let secrets = setting.composedSecrets.union(setting.playbook.secrets)
+            let secrets = setting.reporting.composedSecrets.union(setting.playbook.secrets)
             let hasCommands = secrets.contains { if case .command = $0 { true } else { false } }
             let saving = file.map {
                 Saving(file: $0, inputs: session.inputs, playbook: copy, plan: plan, hasSecretCommands: hasCommands)
@@ -150,7 +151,7 @@ package struct PlaybookJob: Sendable {
         _ session: Session, _ confirmations: Confirmations, _ start: inout Pending<Start>
     ) async throws(SessionFailure) -> Outcome {
         var limited = session.setting
-        limited.end = end
+        limited.host.end = end
         var plan = await progress.during { [limited] in await Planner.plan(limited, waitingForLock: lockTimeout) }
         if let clash = clash(plan, session) { return clash }
         if let stale = staleness(of: plan) {
@@ -193,14 +194,14 @@ package struct PlaybookJob: Sendable {
         guard plan.blocker == nil, state.keepsJournals || plan.hasChanges else {
             return Outcome(record: await Runner.run(plan, setting))
         }
-        setting.origin = RunOrigin(
+        setting.reporting.origin = RunOrigin(
             request, session.inputs, output.environment, by: await start.value().person,
-            isConfirmed: setting.isConfirmed,
+            isConfirmed: setting.consent.isConfirmed,
             mayDestroy: plan.mayDestroy && !isUnconfirmed || confirmations.name != nil)
         if isUnconfirmed {
-            setting.origin.lacksConfirmation = true
+            setting.reporting.origin.lacksConfirmation = true
             // The run may take another course than its plan.
-            setting.approval = Approval(unconfirmed: setting.identity.name)
+            setting.consent.approval = Approval(unconfirmed: setting.identity.name)
         }
         let planned = Runner.record(of: plan, session.setting)
         let journal = try await start.value().journal.get()
@@ -235,15 +236,15 @@ package struct PlaybookJob: Sendable {
             guard let origin = setting.history?.header.origin else {
                 return await journalled(setting, journal, Runner.resume)
             }
-            setting.origin = origin
-            setting.origin.person = .current
-            setting.assumption = assumption
+            setting.reporting.origin = origin
+            setting.reporting.origin.person = .current
+            setting.consent.assumption = assumption
             let isConfirmed = name == setting.identity.name
-            if let saved = origin.saved { setting.approval = Approval(saved, for: setting) }
+            if let saved = origin.saved { setting.consent.approval = Approval(saved, for: setting) }
             if !origin.mayDestroy, !isConfirmed { setting.forbidIrreversibleChanges() }
-            setting.isConfirmed = origin.isConfirmed || isConfirmed
-            setting.acceptsChangedFiles = isConfirmed
-            if output.environment.inputIsTerminal { setting.operatorPrompt = TerminalPrompt(output.console) }
+            setting.consent.isConfirmed = origin.isConfirmed || isConfirmed
+            setting.consent.acceptsChangedFiles = isConfirmed
+            if output.environment.inputIsTerminal { setting.host.operatorPrompt = TerminalPrompt(output.console) }
             return await journalled(setting, journal) { setting in
                 await progress.during { await Runner.resume(setting) }
             }
@@ -256,10 +257,10 @@ package struct PlaybookJob: Sendable {
     ) async -> Outcome {
         var setting = setting
         setting.journal = journal
-        setting.end = end
-        setting.signal = { [journal = self.journal] in journal.signal }
-        if setting.isLocked {
-            setting.lock = RunLockOptions(
+        setting.host.end = end
+        setting.host.signal = { [journal = self.journal] in journal.signal }
+        if setting.locking.isLocked {
+            setting.locking.lock = RunLockOptions(
                 timeout: lockTimeout, folder: (try? state.folder(output))?.runs, current: self.journal.lock)
         }
         self.journal.resume = state.resumption(of: setting.runID)
@@ -280,7 +281,7 @@ package struct PlaybookJob: Sendable {
             record: record,
             next: NextStep(
                 after: record, state.resumption(of: id), typed: state.resumption(of: id, typedFor: output.environment),
-                setting.history?.end, hasSavedPlan: setting.origin.saved != nil))
+                setting.history?.end, hasSavedPlan: setting.reporting.origin.saved != nil))
     }
 
     /// Keeps a copy of the playbook for `resume`. A playbook that a command has written is kept already.
@@ -314,8 +315,8 @@ package struct PlaybookJob: Sendable {
     ) -> RunSetting {
         var setting = setting
         if confirmations.name == nil, !plan.mayDestroy { setting.forbidIrreversibleChanges() }
-        setting.isConfirmed = confirmations.name == setting.identity.name
-        setting.operatorPrompt = terminal.map { TerminalPrompt($0) }
+        setting.consent.isConfirmed = confirmations.name == setting.identity.name
+        setting.host.operatorPrompt = terminal.map { TerminalPrompt($0) }
         return setting
     }
 }

@@ -1,4 +1,5 @@
 import ClusterObservation
+package import ClusterReading
 import CurlHTTP
 import HTTPCommon
 package import PlaybookEngine
@@ -69,10 +70,10 @@ struct Notify: Action, AcceptsStandIns {
         _ seen: Void, _ prediction: Prediction<Outputs>, through performer: Performer
     ) async throws(StepFailure) -> Outputs {
         let content =
-            body.map { performer.context.redact($0.text) }
-            ?? Notification(report: performer.context.report, message: message).json
+            body.map { performer.report.redact($0.text) }
+            ?? Notification(report: performer.report, message: message).json
         var outputs = prediction.outputs
-        outputs.status = try await Webhook(webhook, performer.context.run.secrets).send(content, type: contentType)
+        outputs.status = try await Webhook(webhook, performer.secrets).send(content, type: contentType)
         return outputs
     }
 }

@@ -1,3 +1,4 @@
+import ClusterReading
 import EtcdSandbox
 import Foundation
 import PlaybookEngine

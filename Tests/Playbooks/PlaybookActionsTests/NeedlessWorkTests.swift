@@ -50,7 +50,7 @@ extension OnRealClusters {
                         var planned = try await PlaybookSession(client: client).plan(
                             "- {id: g, action: get, with: {prefix: sandbox/}, timeout: 5m}\n"
                                 + "- {action: assert, with: {that: [\(use) == 100001]}}")
-                        planned.setting.reportsAllOutputs = isReported
+                        planned.setting.reporting.reportsAllOutputs = isReported
                         let record = await planned.run()
                         #expect(record.verdict == .done, "\(record.problems)")
                         #expect(record.steps[0].outputs.map(\.name).contains("keys") == isListed, "\(use)")

@@ -1,4 +1,5 @@
 import ClusterObservation
+import ClusterReading
 import EtcdClient
 import EtcdSandbox
 import PlaybookEngine
@@ -125,7 +126,7 @@ extension OnRealClusters {
             try await withEtcdClient(try TestCluster.current.clientConfiguration) { client in
                 let steps = "- action: put\n  with: {key: not-begun, value: x}"
                 var planned = try await PlaybookSession(client: client).plan(steps)
-                planned.setting.lock = RunLockOptions()
+                planned.setting.locking.lock = RunLockOptions()
                 planned.setting.journal = DyingJournal(limit: 0)
                 let record = await planned.run()
                 #expect(record.verdict == .outputUnwritable && record.error?.message.contains("journal") == true)

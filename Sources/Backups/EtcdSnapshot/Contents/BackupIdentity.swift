@@ -103,7 +103,7 @@ package struct BackupIdentity: Sendable, Hashable {
     /// Whether this backup has newer data than one with a later name, only because its run took longer.
     private func wasOvertaken(by later: BackupIdentity) -> Bool {
         guard let start = named, let laterStart = later.named, revision > later.revision else { return false }
-        let wasRunning = modified > laterStart
+        let wasRunning = modified >= laterStart
         // A copy has a late date too, and must not hide a loss of data.
         let mayBeCopy = modified > start + Self.longestRun
         let hasStartedOver = later.revision < revision / 2

@@ -1,5 +1,5 @@
 package import ClusterObservation
-package import EtcdClient
+import EtcdClient
 package import PlaybookRecord
 
 /// Observes a cluster period by period, and collects what the rules find.
@@ -18,13 +18,11 @@ package struct LiveDiagnosis: Sendable {
 
     /// - Parameters:
     ///   - length: how long to observe; at least one period.
-    ///   - metrics: where members serve their metrics, if not at their client URLs.
     ///   - view: the cluster, if it was just read.
     /// - Returns: if the task is cancelled, the periods that are complete.
     package static func run(
-        _ client: EtcdClient, for length: Duration, metrics: [EtcdEndpoint], from view: ClusterView? = nil
+        _ probe: ClusterProbe, for length: Duration, from view: ClusterView? = nil
     ) async throws(ObservationFailure) -> DiagnosisRecord {
-        let probe = ClusterProbe(client, metrics: metrics)
         var diagnosis = LiveDiagnosis()
         var known = view
         for number in 0..<max(Int((length / ObservedPeriod.length - 0.01).rounded(.up)), 1) {
@@ -37,7 +35,7 @@ package struct LiveDiagnosis: Sendable {
                 known = view
                 var period = try await probe.period(of: view)
                 if period.members.contains(where: { PeriodRules.isHeavy(MemberFigures($0, in: period)) }) {
-                    period.busiest = await busiestPrefix(client)
+                    period.busiest = await probe.busiestPrefix()
                 }
                 diagnosis.add(period)
             } catch {
@@ -46,30 +44,6 @@ package struct LiveDiagnosis: Sendable {
             }
         }
         return diagnosis.result
-    }
-
-    /// The prefix with the most writes during half a second, and its share; nil if the user may not watch all keys.
-    private static func busiestPrefix(_ client: EtcdClient) async -> (prefix: String, share: Double)? {
-        var counts: [[UInt8]: Int] = [:]
-        var total = 0
-        try? await client.watch(WatchRequest(.prefix([])), options: .timeout(.milliseconds(500))) { watch in
-            while total < 20_000 {
-                for event in try await watch.next().events {
-                    let key = event.keyValue.key
-                    total += 1
-                    for end in key.indices.dropFirst().filter({ key[$0] == UInt8(ascii: "/") }).prefix(4) {
-                        counts[Array(key[...end]), default: 0] += 1
-                    }
-                    counts[key, default: 0] += 1
-                }
-            }
-        }
-        // The longest one that has most of the writes; otherwise the largest.
-        let most = counts.filter { 2 * $0.value > total }.max { $0.key.count < $1.key.count }
-        guard let best = most ?? counts.max(by: { ($0.value, $0.key.count) < ($1.value, $1.key.count) }) else {
-            return nil
-        }
-        return ("\(KeyText(best.key))", Double(best.value) / Double(total))
     }
 
     package mutating func add(_ period: ObservedPeriod) {

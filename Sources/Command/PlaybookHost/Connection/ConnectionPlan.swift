@@ -1,6 +1,7 @@
+package import ClusterReading
 package import EtcdClient
 import MemberHost
-package import PlaybookEngine
+import PlaybookEngine
 package import PlaybookLanguage
 package import PlaybookRecord
 import YAMLSyntax

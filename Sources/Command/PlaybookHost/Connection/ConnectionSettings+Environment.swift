@@ -1,4 +1,5 @@
-package import PlaybookEngine
+package import ClusterReading
+import PlaybookEngine
 import PlaybookLanguage
 package import PlaybookRecord
 import SystemTools

@@ -1,3 +1,4 @@
+import ClusterReading
 import Glibc
 import PlaybookEngine
 import Synchronization

@@ -1,5 +1,6 @@
+package import ClusterReading
 import Glibc
-package import PlaybookEngine
+import PlaybookEngine
 import Synchronization
 import SystemTools
 

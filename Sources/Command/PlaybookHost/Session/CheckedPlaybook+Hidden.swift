@@ -1,3 +1,4 @@
+import ClusterReading
 import PlaybookEngine
 import PlaybookLanguage
 import PlaybookRecord

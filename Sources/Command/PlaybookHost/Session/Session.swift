@@ -1,3 +1,4 @@
+package import ClusterReading
 package import EtcdClient
 import Glibc
 import KubernetesPods
@@ -9,7 +10,7 @@ package import YAMLSyntax
 
 /// A playbook that has been read, checked and bound to its inputs, with a client for its cluster.
 package struct Session: Sendable {
-    package var setting: RunSetting
+    @Indirect package var setting: RunSetting
     /// The warnings of the checker.
     package var findings: [Diagnostic]
     package var sources: [SourceText]
@@ -39,10 +40,10 @@ package struct Session: Sendable {
     private let secrets: SecretStore
 
     /// Warnings about the secrets that have been resolved so far.
-    package var secretWarnings: [String] { secrets.warnings.filter { !setting.warnings.contains($0) } }
+    package var secretWarnings: [String] { secrets.warnings.filter { !setting.reporting.warnings.contains($0) } }
     /// The warnings about files with secrets that others can read.
     package var accessWarnings: [String] {
-        (setting.warnings + secretWarnings).filter { $0.hasPrefix(SecretFile.openWarning) }
+        (setting.reporting.warnings + secretWarnings).filter { $0.hasPrefix(SecretFile.openWarning) }
     }
 
     fileprivate init(
@@ -161,20 +162,22 @@ private struct SessionOpening {
                 secrets: secrets, runID: request.history?.header.run.id ?? id.name,
                 started: request.history?.header.run.started ?? started, log: log)
             setting.history = request.history
-            setting.isOnlyPlanned = request.isOnlyPlanned
-            setting.recorded = request.recorded
-            setting.context = context(of: playbook)
-            setting.composedSecrets = expansion.secrets
-            setting.shownValues = request.showsValues ? .all : ShownValues(writtenIn: playbook, checked.scope.version)
-            setting.clusters =
+            setting.reporting.isOnlyPlanned = request.isOnlyPlanned
+            setting.cluster.recorded = request.recorded
+            setting.cluster.context = context(of: playbook)
+            setting.reporting.composedSecrets = expansion.secrets
+            setting.reporting.shownValues =
+                request.showsValues ? .all : ShownValues(writtenIn: playbook, checked.scope.version)
+            setting.host.clusters =
                 request.rehearsal == nil
                 ? OtherClusters(secrets, redactor, isFixed: request.fixedCluster != nil) : NoOtherClusters()
-            setting.control = control(secrets)
-            setting.warnings = (client?.warnings ?? []) + (request.rehearsal?.warnings ?? []) + request.warnings
+            setting.host.control = control(secrets)
+            setting.reporting.warnings =
+                (client?.warnings ?? []) + (request.rehearsal?.warnings ?? []) + request.warnings
             if let (path, state) = request.recorded, let own = state.context, let named = request.context?.name,
                 own != named
             {
-                setting.warnings.append("\(path) was recorded from the context \(own), not from \(named)")
+                setting.reporting.warnings.append("\(path) was recorded from the context \(own), not from \(named)")
             }
             if let planned = request.saved?.plan.cluster?.statefulSet, let pods = client?.client.statefulSet?.name,
                 planned != "\(pods)"
@@ -183,21 +186,21 @@ private struct SessionOpening {
                     .refused, "the plan was made for the StatefulSet \(planned), not for \(pods)",
                     help: "pass --statefulset \(planned), or plan again")
             }
-            if request.saved?.hasDigests == false { setting.warnings.append(planWithoutDigests) }
+            if request.saved?.hasDigests == false { setting.reporting.warnings.append(planWithoutDigests) }
             // No other run uses the copy of a rehearsal, and its keys must be those of the snapshot.
-            setting.isLocked = request.rehearsal == nil
-            setting.onlyKey = request.onlyKey
-            setting.rejectsOldServers = client?.configuration.rejectOldCluster ?? false
-            setting.syncInterval = client?.configuration.autoSyncInterval.flatMap { $0 > .zero ? $0 : nil }
-            setting.redact = { [redactor] in redactor.redact($0) }
-            setting.leftOut = try leftOut(of: playbook)
+            setting.locking.isLocked = request.rehearsal == nil
+            setting.locking.onlyKey = request.onlyKey
+            setting.cluster.rejectsOldServers = client?.configuration.rejectOldCluster ?? false
+            setting.cluster.syncInterval = client?.configuration.autoSyncInterval.flatMap { $0 > .zero ? $0 : nil }
+            setting.host.redact = { [redactor] in redactor.redact($0) }
+            setting.selection.leftOut = try leftOut(of: playbook)
             if let rehearsal = request.rehearsal {
                 let skipped = rehearsal.skippedSteps(of: playbook, catalog)
-                setting.assumed = Set(skipped.keys).subtracting(setting.leftOut.keys)
-                setting.leftOut.merge(skipped) { first, _ in first }
+                setting.selection.assumed = Set(skipped.keys).subtracting(setting.selection.leftOut.keys)
+                setting.selection.leftOut.merge(skipped) { first, _ in first }
             }
-            if let saved = request.saved { setting.approval = Approval(saved, for: setting) }
-            setting.isShown = request.isOnlyPlanned || environment.inputIsTerminal
+            if let saved = request.saved { setting.consent.approval = Approval(saved, for: setting) }
+            setting.reporting.isShown = request.isOnlyPlanned || environment.inputIsTerminal
             var session = Session(
                 setting, checked.findings + inputs.findings, checked.sources + inputs.sources, inputs.given, secrets)
             session.notice = notice

@@ -1,5 +1,6 @@
 import BackupPlaces
 package import ClusterBackup
+import ClusterReading
 import EtcdClient
 import EtcdSandbox
 import EtcdSnapshot

@@ -1,5 +1,6 @@
 import BackupPlaces
 package import ClusterBackup
+import ClusterReading
 import EtcdSnapshot
 package import PlaybookEngine
 package import PlaybookHost

@@ -1,7 +1,8 @@
 package import BackupPlaces
 import ClusterBackup
+package import ClusterReading
 package import EtcdSnapshot
-package import PlaybookEngine
+import PlaybookEngine
 package import PlaybookHost
 import PlaybookRecord
 

@@ -1,4 +1,5 @@
 package import ClusterBackup
+import ClusterReading
 package import EtcdClient
 import PlaybookEngine
 package import PlaybookHost

@@ -65,7 +65,7 @@ package struct TypedRun {
         let result = Mutex<RunRecord?>(nil)
         var job = PlaybookJob(
             request, typed.output.ofRun, output, state: isJournalled ? JobState(flags.stateDirectory) : .none,
-            end: flags.maxDuration.map(RunEnd.init), lockTimeout: flags.lockTimeout)
+            end: flags.maxDuration.map(RunDeadline.init), lockTimeout: flags.lockTimeout)
         job.collect = { record in result.withLock { $0 = record } }
         job.isTakenOver = isTakenOver
         let code = flags.onlyPlans ? await job.plan(detailed: false) : await job.run(flags.confirmations)

@@ -1,5 +1,6 @@
 package import BackupPlaces
 package import ClusterBackup
+import ClusterReading
 package import EtcdClient
 package import EtcdSnapshot
 import PlaybookEngine

@@ -1,6 +1,7 @@
 import ArgumentParser
 import BackupPlaces
 import ClusterBackup
+import ClusterReading
 import PlaybookEngine
 import PlaybookHost
 import PlaybookJobs

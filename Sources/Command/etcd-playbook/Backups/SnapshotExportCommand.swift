@@ -1,6 +1,7 @@
 import ArgumentParser
 import BackupPlaces
 import ClusterBackup
+import ClusterReading
 import EtcdSnapshot
 import PlaybookEngine
 import PlaybookHost

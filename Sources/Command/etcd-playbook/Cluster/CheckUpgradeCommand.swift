@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClusterObservation
+import ClusterReading
 import EtcdClient
 import MemberHost
 import PlaybookActions

@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClusterObservation
+import ClusterReading
 import Diagnosis
 import EtcdClient
 import KubernetesPods

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClusterReading
 import EtcdClient
 import PlaybookEngine
 import PlaybookHost

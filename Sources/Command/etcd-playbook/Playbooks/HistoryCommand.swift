@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClusterReading
 import PlaybookEngine
 import PlaybookHost
 import PlaybookJobs

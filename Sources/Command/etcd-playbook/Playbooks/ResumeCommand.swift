@@ -133,7 +133,7 @@ struct ResumeCommand: ClusterCommand {
             throw SessionFailure(.outputUnwritable, "the journal \(error)")
         }
         let job = PlaybookJob(
-            request, outputs, output, state: state.value, end: limits.maxDuration.map(RunEnd.init),
+            request, outputs, output, state: state.value, end: limits.maxDuration.map(RunDeadline.init),
             lockTimeout: limits.lockTimeout)
         return await job.resume(journal, confirmed: confirm, assuming: assume)
     }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClusterReading
 import PlaybookActions
 import PlaybookEngine
 import PlaybookHost

@@ -1,7 +1,7 @@
 import BackupPlaces
 import ClusterObservation
+package import ClusterReading
 package import EtcdClient
-package import PlaybookEngine
 import PlaybookRecord
 
 /// What a follower asks of its cluster.

@@ -1,7 +1,7 @@
 import BackupPlaces
+import ClusterReading
 package import EtcdClient
 import EtcdSnapshot
-import PlaybookEngine
 import PlaybookRecord
 import SystemTools
 

@@ -1,5 +1,5 @@
 package import BackupPlaces
-package import PlaybookEngine
+package import ClusterReading
 import PlaybookRecord
 
 /// The steps from this host to the place: changes, the snapshots that they are restored on, and retention.

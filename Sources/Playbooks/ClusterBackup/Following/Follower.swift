@@ -1,6 +1,6 @@
 package import BackupPlaces
+package import ClusterReading
 import EtcdClient
-package import PlaybookEngine
 package import PlaybookRecord
 import Synchronization
 

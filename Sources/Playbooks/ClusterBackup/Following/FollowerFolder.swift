@@ -1,9 +1,9 @@
 package import BackupPlaces
+package import ClusterReading
 import Digests
 import EtcdSnapshot
 import FoundationEssentials
 import Glibc
-package import PlaybookEngine
 import Synchronization
 import SystemTools
 

@@ -1,5 +1,5 @@
+package import ClusterReading
 import EtcdClient
-package import PlaybookEngine
 package import PlaybookRecord
 
 extension DiffRecord {

@@ -1,8 +1,8 @@
 package import BackupPlaces
+package import ClusterReading
 import Digests
 import EtcdClient
 import EtcdSnapshot
-package import PlaybookEngine
 package import PlaybookLanguage
 import PlaybookRecord
 package import SystemTools

@@ -1,5 +1,5 @@
 package import BackupPlaces
-package import PlaybookEngine
+package import ClusterReading
 package import PlaybookLanguage
 package import PlaybookRecord
 import SystemTools

@@ -1,5 +1,5 @@
+package import ClusterReading
 package import EtcdClient
-package import PlaybookEngine
 package import PlaybookLanguage
 
 /// Reads the keys of a list, which can have a million, from the cluster.

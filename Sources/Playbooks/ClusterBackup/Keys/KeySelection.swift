@@ -1,6 +1,6 @@
+import ClusterReading
 package import EtcdClient
 package import KubernetesObjects
-import PlaybookEngine
 import PlaybookLanguage
 
 /// The keys that a person has named on the command line, by their bytes or as Kubernetes calls its objects.

@@ -1,6 +1,6 @@
 package import BackupPlaces
+package import ClusterReading
 package import EtcdClient
-package import PlaybookEngine
 package import PlaybookLanguage
 package import PlaybookRecord
 

@@ -1,5 +1,5 @@
+package import ClusterReading
 package import EtcdClient
-package import PlaybookEngine
 
 /// Reads a range in pages of a few megabytes, all at the same revision.
 package struct RangeReader: Sendable {

@@ -1,6 +1,6 @@
+import ClusterReading
 import EtcdClient
 import KubernetesObjects
-import PlaybookEngine
 
 /// What keys have lost in a range of revisions: of each key, the last values that were deleted or replaced.
 /// Writing the same value again loses nothing.

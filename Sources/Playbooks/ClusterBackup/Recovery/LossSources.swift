@@ -1,7 +1,7 @@
 import BackupPlaces
+import ClusterReading
 import EtcdClient
 import EtcdSnapshot
-import PlaybookEngine
 import PlaybookRecord
 import Synchronization
 

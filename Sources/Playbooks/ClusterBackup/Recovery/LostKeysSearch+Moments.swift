@@ -1,6 +1,6 @@
 import BackupPlaces
+import ClusterReading
 import EtcdClient
-import PlaybookEngine
 import PlaybookRecord
 
 /// Finds the state that `--revision` or `--at` names.

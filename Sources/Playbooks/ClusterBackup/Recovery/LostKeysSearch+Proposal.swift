@@ -1,7 +1,7 @@
+import ClusterReading
 import EtcdClient
 import FoundationEssentials
 import KubernetesObjects
-import PlaybookEngine
 import PlaybookLanguage
 import PlaybookRecord
 

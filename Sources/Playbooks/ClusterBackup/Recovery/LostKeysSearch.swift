@@ -1,7 +1,7 @@
 import BackupPlaces
+package import ClusterReading
 package import EtcdClient
 import EtcdSnapshot
-package import PlaybookEngine
 import PlaybookLanguage
 import PlaybookRecord
 

@@ -1,8 +1,8 @@
 import BackupPlaces
 import ClusterObservation
+package import ClusterReading
 package import EtcdClient
 import EtcdSnapshot
-package import PlaybookEngine
 import SystemTools
 
 /// Reads the newest changes of a cluster, back to its last compaction.

@@ -1,8 +1,8 @@
 package import BackupPlaces
 package import ClusterObservation
+package import ClusterReading
 package import EtcdClient
 import EtcdSnapshot
-package import PlaybookEngine
 package import PlaybookRecord
 import SystemTools
 

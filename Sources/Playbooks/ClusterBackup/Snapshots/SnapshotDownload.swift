@@ -1,7 +1,7 @@
 package import BackupPlaces
+package import ClusterReading
 import Digests
 package import EtcdClient
-package import PlaybookEngine
 package import PlaybookRecord
 package import SystemTools
 

@@ -1,5 +1,5 @@
+import ClusterReading
 import EtcdClient
-import PlaybookEngine
 import Synchronization
 
 /// Watches a snapshot that arrives only as fast as its destination takes it.

@@ -1,6 +1,6 @@
 package import ClusterObservation
+package import ClusterReading
 package import EtcdClient
-package import PlaybookEngine
 import PlaybookRecord
 
 /// Which members are asked for a snapshot. The action `snapshot` and the commands that download one share it.

@@ -1,6 +1,6 @@
 package import BackupPlaces
+package import ClusterReading
 package import EtcdSnapshot
-package import PlaybookEngine
 
 extension StepFailure: BackupFailure {
     package init(_ problem: BackupProblem) {

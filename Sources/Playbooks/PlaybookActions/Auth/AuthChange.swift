@@ -1,3 +1,4 @@
+import ClusterReading
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -147,7 +148,7 @@ extension Performer {
         var password: String?
         if let reference { password = try await reader.password(reference, of: "user \(rootName)") }
         try await perform(AuthChange.enable.effect) { client in
-            if password == nil, !staysInCharge { await context.releaseLockBeforeLastCall() }
+            if password == nil, !staysInCharge { await releaseLockBeforeLastCall() }
             try await client.authEnable()
             if let password { client.setCredentials { .user(name: rootName, password: password) } }
         }

@@ -1,4 +1,5 @@
 import ClusterObservation
+import ClusterReading
 import Diagnosis
 import EtcdClient
 import PlaybookEngine
@@ -47,8 +48,7 @@ struct Diagnose: Action {
         performer.reader.wait(for: "the end of the observation")
         let record = try await StepFailure.observing { () async throws(ObservationFailure) in
             try await LiveDiagnosis.run(
-                performer.context.overview ?? performer.context.client, for: self.for.duration,
-                metrics: metrics.compactMap { try? EtcdEndpoint($0) })
+                performer.reader.probe(metrics: metrics.compactMap { try? EtcdEndpoint($0) }), for: self.for.duration)
         }
         guard !Task.isCancelled else { throw StepFailure(.cancelled, "the observation was stopped") }
         for finding in record.findings {

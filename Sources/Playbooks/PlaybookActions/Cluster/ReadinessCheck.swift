@@ -1,4 +1,5 @@
 import ClusterObservation
+import ClusterReading
 import PlaybookEngine
 import PlaybookLanguage
 import PlaybookRecord

@@ -1,5 +1,6 @@
 import ClusterBackup
 import ClusterObservation
+import ClusterReading
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -188,7 +189,7 @@ struct Delete: Action, ReadsFiles, ReadsKeys, HasMomentaryOutputs {
         _ part: KeyRange, _ found: Found, _ effect: Effect, _ performer: Performer
     ) async throws(StepFailure) -> (deleted: Int64, revision: Int64) {
         try await performer.perform(effect, seen: found.revision) { client in
-            let options = performer.context.options(for: [part])
+            let options = performer.reader.live.options(for: [part])
             do {
                 // Holds if no key of the range was written since it was read.
                 let nothingNewer = Compare(part, .less, .modRevision(found.revision &+ 1))

@@ -1,6 +1,7 @@
 import BackupPlaces
 import ClusterBackup
 import ClusterObservation
+import ClusterReading
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage

@@ -1,4 +1,5 @@
 import ClusterBackup
+import ClusterReading
 import Digests
 import EtcdClient
 import PlaybookEngine

@@ -1,4 +1,5 @@
 import ClusterBackup
+import ClusterReading
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage

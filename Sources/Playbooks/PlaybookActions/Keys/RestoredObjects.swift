@@ -1,4 +1,5 @@
 import ClusterBackup
+import ClusterReading
 import EtcdClient
 import KubernetesObjects
 import PlaybookEngine

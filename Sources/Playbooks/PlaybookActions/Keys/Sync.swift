@@ -1,5 +1,6 @@
 import ClusterBackup
 import ClusterObservation
+import ClusterReading
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage

@@ -1,5 +1,6 @@
 import ClusterBackup
 import ClusterObservation
+import ClusterReading
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -169,7 +170,7 @@ struct Transaction: Action, ReadsKeys, HasMomentaryOutputs, AcceptsStandIns {
         let response = try await performer.perform(
             prediction.effects, seen: seen.revision, made: { Self.made(txn.steps($0), prediction.effects) }
         ) { client in
-            try await client.txn(txn, performer.context.options(for: txn.ranges)) {
+            try await client.txn(txn, performer.reader.live.options(for: txn.ranges)) {
                 try await observe(performer.reader).steps == seen.steps
             }
         }

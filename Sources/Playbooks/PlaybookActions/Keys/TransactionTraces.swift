@@ -1,3 +1,4 @@
+import ClusterReading
 import EtcdClient
 import PlaybookEngine
 

@@ -1,4 +1,5 @@
 import ClusterObservation
+import ClusterReading
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -128,7 +129,7 @@ struct Defragment: Action {
             // Sizes do not show whether a value was freed: a small secret stays in a free page of the file.
             let hasFreedNothing =
                 history?.isCompacted == false
-                || seen.compacted.map { cluster.rewriteNotes?.has(member, of: view, compactedTo: $0) } == true
+                || seen.compacted.map { cluster.defragmentationCache?.has(member, of: view, compactedTo: $0) } == true
             seen.skipsSmallGains = seen.skipsSmallGains || hasFreedNothing
             // Releases differ in which of the small gains they skip, so a saved plan decides.
             let maySkip = isPlain && (cluster.isInSavedPlan(effect(on: member)).map { !$0 } ?? hasFreedNothing)
@@ -206,7 +207,7 @@ struct Defragment: Action {
             done.append(result)
             result.add(to: performer.reader)
             if let compacted = seen.compacted {
-                await performer.reader.rewriteNotes?.add(next, of: view, compactedTo: compacted)
+                await performer.reader.defragmentationCache?.add(next, of: view, compactedTo: compacted)
             }
             view = try await gate.pass(after: next, before: view, &leadership, performer.reader)
             performer.reader.beginRest()

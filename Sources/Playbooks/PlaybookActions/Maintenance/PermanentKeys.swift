@@ -1,4 +1,5 @@
 import ClusterObservation
+import ClusterReading
 import EtcdClient
 import PlaybookEngine
 import SystemTools
@@ -10,7 +11,7 @@ extension ClusterReader {
     func permanentKeys(in view: ClusterView) async -> Int64? {
         guard !isRecorded, view.hasQuorum, !view.hasAlarm(.corrupt) else { return nil }
         // A backup matters more than its count.
-        let (count, _) = await within(.seconds(30)) { try? await base.countPermanentKeys() }
+        let (count, _) = await within(.seconds(30)) { try? await self.base.countPermanentKeys() }
         return count.flatMap(\.self)
     }
 
@@ -20,7 +21,7 @@ extension ClusterReader {
         for _ in 0..<3 {
             let before = try await get(all).count
             let leased = try await concurrently(leases(), atMost: 32) { id async throws(StepFailure) in
-                Int64(try await lease(id).keys.count)
+                Int64(try await self.lease(id).keys.count)
             }
             let after = try await get(all).count
             let permanent = max(after - leased.reduce(0, +), 0)

@@ -1,6 +1,7 @@
 import BackupPlaces
 import ClusterBackup
 import ClusterObservation
+import ClusterReading
 import Digests
 import EtcdClient
 import EtcdSnapshot

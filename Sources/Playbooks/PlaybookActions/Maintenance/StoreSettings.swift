@@ -1,4 +1,5 @@
 import BackupPlaces
+import ClusterReading
 import ObjectStorage
 import PlaybookEngine
 import PlaybookLanguage

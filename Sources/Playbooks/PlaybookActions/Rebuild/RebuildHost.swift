@@ -1,4 +1,5 @@
 import BackupPlaces
+import ClusterReading
 import EtcdSnapshot
 import FoundationEssentials
 import MemberHost

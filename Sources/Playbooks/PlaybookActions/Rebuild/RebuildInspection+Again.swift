@@ -1,4 +1,5 @@
 import ClusterObservation
+import ClusterReading
 import EtcdSnapshot
 import KubernetesPods
 import PlaybookEngine

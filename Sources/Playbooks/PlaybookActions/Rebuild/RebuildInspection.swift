@@ -1,6 +1,7 @@
 import BackupPlaces
 import ClusterBackup
 import ClusterObservation
+import ClusterReading
 import EtcdSnapshot
 import PlaybookEngine
 import PlaybookLanguage

@@ -1,3 +1,4 @@
+import ClusterReading
 import KubernetesPods
 import PlaybookEngine
 import PlaybookLanguage

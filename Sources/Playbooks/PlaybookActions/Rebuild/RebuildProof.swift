@@ -1,4 +1,5 @@
 import ClusterBackup
+import ClusterReading
 import EtcdClient
 import EtcdSnapshot
 import KubernetesPods
@@ -15,7 +16,7 @@ struct RebuildProof: Sendable {
     /// How long an init system or a kubelet may take until etcd has opened its database.
     private static let timeToStart = Duration.seconds(60)
 
-    private var client: EtcdClient { run.performer.context.client }
+    private var client: SuccessorReader { run.performer.reader.successor }
     private var reader: ClusterReader { run.performer.reader }
     private var hosts: [RebuildHost] { run.seen.layout.kept }
 
@@ -51,7 +52,7 @@ struct RebuildProof: Sendable {
     /// The Service sends clients only to ready pods.
     private func awaitPods() async throws(StepFailure) {
         guard let set = reader.pods, !reader.isRehearsal else { return }
-        if (try? await client.alarms())?.alarms.isEmpty == false {
+        if (try? await client.alarms())?.isEmpty == false {
             return reader.warn("the pods may not become ready before the alarms are disarmed, so that is not awaited")
         }
         let passwords =
@@ -80,8 +81,8 @@ struct RebuildProof: Sendable {
         var hashes: [UInt32?] = []
         for hash in await concurrently(endpoints, { await hash(at: $0) }) { hashes.append(try hash.get()) }
         let keys = hashes.contains(nil) ? try await countKeys() : proof.keys
-        let members = Set(try await client.memberList().members.map(\.id))
-        let (users, leases) = (try await client.userList().users.count, try await client.leases().leases.count)
+        let members = Set(try await client.members().map(\.id))
+        let (users, leases) = (try await client.users().count, try await client.leases().count)
         let revision = try await client.status(of: endpoints[0]).header.revision
         return Found(
             members: members, hashes: hashes, keys: keys, users: users, leases: leases,
@@ -175,9 +176,9 @@ struct RebuildProof: Sendable {
                 ).then("diagnose")
             }
             if let known = found.values.first,
-                let list = try? await client.pinned(to: known).memberList(linearizable: false)
+                let list = try? await client.members(knownAt: known)
             {
-                candidates.formUnion(list.members.flatMap(\.clientURLs).compactMap { try? EtcdEndpoint($0) })
+                candidates.formUnion(list.flatMap(\.clientURLs).compactMap { try? EtcdEndpoint($0) })
             }
             reader.wait(for: "\(names) to serve" + (idle.isEmpty ? "" : "; \(unopened), so run diagnose there"))
             try await reader.sleep(.milliseconds(50))

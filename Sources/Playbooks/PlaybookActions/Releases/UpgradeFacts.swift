@@ -1,10 +1,11 @@
 import BackupPlaces
 import ClusterBackup
 package import ClusterObservation
+package import ClusterReading
 import EtcdClient
 import EtcdSnapshot
 package import MemberHost
-package import PlaybookEngine
+import PlaybookEngine
 package import SystemTools
 
 /// What is known of a cluster before an upgrade.

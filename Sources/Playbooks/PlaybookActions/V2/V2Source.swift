@@ -1,3 +1,4 @@
+import ClusterReading
 import EtcdClient
 import EtcdV2Client
 import PlaybookEngine
@@ -7,17 +8,14 @@ import PlaybookRecord
 /// The v2 side of a cluster, for reading.
 struct V2Source {
     let scope: V2Scope
-    let client: EtcdV2Client
+    let client: V2Reader
 
     /// Connects to the same servers as the playbook, for as long as `body` runs.
     static func reading<Answer>(
         _ scope: V2Scope, _ cluster: ClusterReader, _ body: (V2Source) async throws(StepFailure) -> Answer
     ) async throws(StepFailure) -> Answer {
         try cluster.expectLive(for: "the data of the v2 API")
-        let client = EtcdV2Client(
-            cluster.connection, credentials: try await login(scope, cluster),
-            // One answer has everything that is in v2.
-            options: V2ClientOptions(attemptTimeout: .seconds(120)))
+        let client = cluster.v2Reader(credentials: try await login(scope, cluster))
         defer { client.close() }
         return try await body(V2Source(scope: scope, client: client))
     }
@@ -219,7 +217,7 @@ struct V2Access: Sendable, Hashable {
     var roles: [String]
 
     /// Reads them; nil if the login may not.
-    init?(_ client: EtcdV2Client) async throws(EtcdError) {
+    init?(_ client: V2Reader) async throws(EtcdError) {
         do throws(EtcdError) {
             isEnabled = try await client.isAuthEnabled()
             users = try await client.users().map(\.name)

@@ -1,3 +1,4 @@
+package import ClusterReading
 import EtcdClient
 import PlaybookLanguage
 package import PlaybookRecord
@@ -90,12 +91,12 @@ package struct Approval: Sendable {
     /// - Throws: if the cluster cannot be read.
     func check(_ effect: Effect, source: ValueDigest?, _ cluster: ClusterReader) async throws(StepFailure) -> Ruling {
         let context = cluster.context
-        let isBeforeRun = context.model != nil
+        let isBeforeRun = context.plan?.model != nil
         let step = steps[context.step] ?? ApprovedStep(leeway: otherwise)
         // A doubt excuses only what happens during the run. What is different before it was not reviewed.
         var leeway = step.leeway == .writes && isBeforeRun ? .nothing : step.leeway
-        if context.followsFailure { leeway = max(leeway, .writes) }
-        let kind = context.severity.kind(of: effect)
+        if context.review.followsFailure { leeway = max(leeway, .writes) }
+        let kind = context.review.severity.kind(of: effect)
         let isSameSource = step.sources.isEmpty || source.map { step.sources.contains($0.text) } != false
 
         var listed: [Int: ApprovedEffect] = [:]
@@ -168,8 +169,8 @@ package struct Approval: Sendable {
 extension RunSetting {
     /// Makes the run stop at an irreversible change that was not announced, even in an unknown step of a saved plan.
     package mutating func forbidIrreversibleChanges() {
-        approval = approval ?? Approval(unconfirmed: identity.name)
-        approval?.unconfirmed = identity.name
+        consent.approval = consent.approval ?? Approval(unconfirmed: identity.name)
+        consent.approval?.unconfirmed = identity.name
     }
 }
 

@@ -1,3 +1,4 @@
+import ClusterReading
 import PlaybookLanguage
 import PlaybookRecord
 
@@ -27,13 +28,13 @@ struct ChangedSources {
     /// Whether one of them would overwrite or delete a key that its approved plan did not name.
     private var losesKeys = false
 
-    init(_ plan: Plan, _ setting: RunSetting) async {
-        let sources = setting.history?.header.sources ?? []
+    init(_ plan: Plan, _ configuration: RunConfiguration) async {
+        let sources = configuration.history?.header.sources ?? []
         let approved = Dictionary(sources.map { ($0.path, $0) }) { first, _ in first }
         for step in plan.steps {
             guard let before = approved[step.path], let action = step.action, let digest = action.source,
                 digest.text != before.digest, !action.effects.isEmpty,
-                let context = try? Planner(setting).context(of: step.step)
+                let context = try? Planner(configuration).context(of: step.step)
             else { continue }
             let approval = Approval(before)
             var losses: [Effect] = []
@@ -51,14 +52,14 @@ struct ChangedSources {
     }
 
     /// Why the run must not continue; nil if it may. Without a terminal, it continues if it loses no further key.
-    func objection(_ setting: RunSetting) async -> StepFailure? {
-        guard !differences.isEmpty, !setting.acceptsChangedFiles else { return nil }
+    func objection(_ configuration: RunConfiguration) async -> StepFailure? {
+        guard !differences.isEmpty, !configuration.consent.acceptsChangedFiles else { return nil }
         let problem = differences.joined(separator: "; ")
         let refusal = StepFailure(
             .refused, problem,
             help: "restore the file and resume, or accept the new file with resume --confirm "
-                + CommandWords.quoted(setting.identity.name))
-        guard let prompt = setting.operatorPrompt else { return losesKeys ? refusal : nil }
+                + CommandWords.quoted(configuration.identity.name))
+        guard let prompt = configuration.host.operatorPrompt else { return losesKeys ? refusal : nil }
         do { try await prompt.confirm(problem) } catch { return error.kind == .cancelled ? error : refusal }
         return nil
     }

@@ -1,4 +1,5 @@
 import ClusterObservation
+import ClusterReading
 import EtcdClient
 import PlaybookLanguage
 import PlaybookRecord
@@ -19,14 +20,16 @@ package struct PlanComparison: Sendable {
 /// Applying an approval before the run.
 extension Planner {
     private var savedApproval: Approval? {
-        earlierRun == nil && setting.approval?.saved != nil ? setting.approval : nil
+        earlierRun == nil && configuration.consent.approval?.saved != nil ? configuration.consent.approval : nil
     }
 
     /// Checks the predicted effects of a step, before they are applied to the model.
     mutating func compareWithReview(_ ready: any PlannedAction, of planned: PlannedStep, _ place: Placement) async {
         let number = planned.step.number
         guard let approval = savedApproval, var context = try? modelContext(of: planned.step) else { return }
-        (context.severity, context.followsFailure) = (setting.severity(at: place), place.isConditional)
+        (context.review.severity, context.review.followsFailure) = (
+            configuration.severity(at: place), place.isConditional
+        )
         do throws(StepFailure) {
             var made: ReviewedResult.Made = [:]
             for effect in ready.effects {
@@ -73,7 +76,7 @@ extension Planner {
         guard others.isEmpty else { return comparison.differences = others }
         if comparison.differences.isEmpty { comparison.differences = comparison.missing }
         guard comparison.differences.isEmpty else { return }
-        for step in setting.playbook.allSteps {
+        for step in configuration.playbook.allSteps {
             guard let due = approval.steps[step.number]?.effects, let context = try? modelContext(of: step) else {
                 continue
             }

@@ -56,10 +56,10 @@ extension ChangedKeys.Entry {
 
 extension ClusterReader {
     /// Collects the keys of an effect that may have very many. It keeps only as many as anyone will look at.
-    package var changedKeys: ChangedKeys { ChangedKeys(limit: context.mostChangedKeys) }
+    package var changedKeys: ChangedKeys { ChangedKeys(limit: context.demand.mostChangedKeys) }
 
     /// The name that a key has in the saved plan, which was made with another `run.id` and `run.stamp`.
-    package func reviewedName(_ key: [UInt8]) -> [UInt8] { context.approval?.names.reviewed(key) ?? key }
+    package func reviewedName(_ key: [UInt8]) -> [UInt8] { context.review.approval?.names.reviewed(key) ?? key }
 }
 
 extension Effect {

@@ -1,4 +1,5 @@
 import ClusterObservation
+import ClusterReading
 import EtcdClient
 import PlaybookLanguage
 import PlaybookRecord
@@ -37,7 +38,8 @@ final class ReviewedResult: Sendable {
         _ cluster: ClusterReader
     ) async throws(StepFailure) -> [(effect: ApprovedEffect, words: String)] {
         let step = cluster.context.step
-        guard let approval = cluster.context.approval, let approved = approval.steps[step], approved.leeway != .anything
+        guard let approval = cluster.context.review.approval, let approved = approval.steps[step],
+            approved.leeway != .anything
         else { return [] }
         settled.withLock {
             $0.formUnion(made.keys.filter { !approved.effects[$0].binding.isPartial }.map { [step, $0] })
@@ -79,7 +81,8 @@ private struct ResultSearch {
         let sources = approval.steps[context.step]?.sources ?? []
         hasBegun =
             ready != nil
-            && (context.before.calls.contains { $0.isMade || $0.isOpen } || context.log.log(of: context.step).changed)
+            && (context.recovery.before.calls.contains { $0.isMade || $0.isOpen }
+                || context.log.log(of: context.step).changed)
         hasCompared =
             approval.saved?.review != nil && ready?.keepsOtherValues == false
             && ready?.content.map { sources.isEmpty || sources.contains($0.text) } == true

@@ -1,3 +1,4 @@
+import ClusterReading
 import EtcdClient
 import PlaybookLanguage
 import PlaybookRecord
@@ -145,7 +146,8 @@ final class ReviewedState: Sendable {
         -> String?
     {
         // What an earlier step of the plan replaces was checked for that step.
-        guard newest > revision, !range.isSingleKey || cluster.context.model?.model.keys.changes(range) != true else {
+        guard newest > revision, !range.isSingleKey || cluster.context.plan?.model?.model.keys.changes(range) != true
+        else {
             return nil
         }
         let (start, written, finished) = known.withLock { ($0.start, $0.ranges, $0.finished) }

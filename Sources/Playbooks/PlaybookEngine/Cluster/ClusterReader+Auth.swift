@@ -1,4 +1,5 @@
 import ClusterObservation
+package import ClusterReading
 package import EtcdClient
 package import PlaybookLanguage
 package import PlaybookRecord
@@ -6,71 +7,31 @@ import SystemTools
 
 extension ClusterReader {
     /// Whether authentication is enabled.
-    ///
-    /// Tries a login with an empty user name, which never succeeds; the error shows whether authentication is enabled.
-    /// The call AuthStatus would crash 3.4 members in a cluster that is being upgraded.
     package func authIsOn() async throws(StepFailure) -> Bool {
-        if let model = changedAccess { return model.rules(over: AccessRules(isOn: try await base.authIsOn())).isOn }
-        if let recorded = context.recorded { return try recorded.access.isOn }
-        do {
-            _ = try await client.authenticate(name: "", password: "")
-            return true
-        } catch {
-            switch error.code {
-            case .authNotEnabled: return false
-            case .authFailed, .userEmpty, .userNotFound: return true
-            default: throw StepFailure(reading: error)
-            }
-        }
+        try await source.authIsOn()
     }
 
     /// The model of the plan, if earlier steps change users or roles.
-    private var changedAccess: ClusterModel? { context.model.flatMap { $0.model.access.isEmpty ? nil : $0.model } }
+    private var changedAccess: ClusterModel? {
+        context.plan?.model.flatMap { $0.model.access.isEmpty ? nil : $0.model }
+    }
 
     package func users() async throws(StepFailure) -> [String] {
-        if let model = changedAccess {
-            var rules = AccessRules(isOn: false)
-            for name in try await base.users() { rules.users[name] = [] }
-            return model.rules(over: rules).users.keys.sorted()
-        }
-        if let recorded = context.recorded { return try recorded.access.users.keys.sorted() }
-        return try await asRoot { () async throws(EtcdError) in try await client.userList().users } ?? []
+        try await source.users()
     }
 
     /// The roles of a user; nil if the user does not exist.
     package func roles(ofUser name: String) async throws(StepFailure) -> [String]? {
-        if let model = changedAccess {
-            var rules = AccessRules(isOn: false)
-            rules.users[name] = try await base.roles(ofUser: name)
-            return model.rules(over: rules).users[name]
-        }
-        if let recorded = context.recorded { return try recorded.access.users[name] }
-        return try await asRoot(unless: .userNotFound) { () async throws(EtcdError) in
-            try await client.userGet(name).roles
-        }
+        try await source.roles(ofUser: name)
     }
 
     package func roles() async throws(StepFailure) -> [String] {
-        if let model = changedAccess {
-            var rules = AccessRules(isOn: false)
-            for name in try await base.roles() { rules.roles[name] = [] }
-            return model.rules(over: rules).roles.keys.sorted()
-        }
-        if let recorded = context.recorded { return try recorded.access.roles.keys.sorted() }
-        return try await asRoot { () async throws(EtcdError) in try await client.roleList().roles } ?? []
+        try await source.roles()
     }
 
     /// The permissions of a role; nil if the role does not exist.
     package func permissions(ofRole name: String) async throws(StepFailure) -> [Permission]? {
-        if let model = changedAccess {
-            var rules = AccessRules(isOn: false)
-            rules.roles[name] = try await base.permissions(ofRole: name)
-            return model.rules(over: rules).roles[name]
-        }
-        if let recorded = context.recorded { return try recorded.access.roles[name] }
-        return try await asRoot(unless: .roleNotFound) { () async throws(EtcdError) in
-            try await client.roleGet(name).permissions
-        }
+        try await source.permissions(ofRole: name)
     }
 
     /// Reads users and roles concurrently; nil stands for all. Those that do not exist are left out.
@@ -85,7 +46,7 @@ extension ClusterReader {
             [.isOn, .roles] + (users?.map { .user($0) } ?? [.users]) + (roles ?? []).map { .role($0) }
         while !reads.isEmpty {
             let answers = try await concurrently(reads, atMost: 64) { read async throws(StepFailure) in
-                try await answer(to: read)
+                try await self.answer(to: read)
             }
             reads = []
             for answer in answers {
@@ -127,16 +88,6 @@ extension ClusterReader {
         }
     }
 
-    /// Users without the role root may read only themselves and their own roles.
-    private func asRoot<Answer>(
-        unless absent: EtcdError.Code? = nil, _ call: () async throws(EtcdError) -> Answer
-    ) async throws(StepFailure) -> Answer? {
-        do { return try await call() } catch {
-            if error.code == absent { return nil }
-            throw error.code == .permissionDenied ? .mayNotReadUsers : StepFailure(reading: error)
-        }
-    }
-
     /// The name of the user that the run is logged in as; nil if it uses no login, a token or a client certificate.
     package func ownUser() async -> String? { await context.client.username() }
 
@@ -153,7 +104,7 @@ extension ClusterReader {
         guard let model = changedAccess else { return true }
         if model.access.contains(where: { $0.decidesPassword(of: name) }) { return model.isComplete }
         guard try await !base.authIsOn() else { return true }
-        context.model?.doubt("the password of user \(name) cannot be verified before authentication is enabled")
+        context.plan?.model?.doubt("the password of user \(name) cannot be verified before authentication is enabled")
         return false
     }
 
@@ -163,7 +114,7 @@ extension ClusterReader {
             guard let reference = change.password else { return false }
             return isRecorded ? "\(reference)" == password : try await secret(reference).revealText() == password
         }
-        context.recorded?.assumePassword()
+        context.plan?.recorded?.assumePassword()
         guard !isRecorded else { return true }
         let login = try await existing(unless: .authFailed) { () async throws(EtcdError) in
             try await client.authenticate(name: name, password: password)
@@ -185,7 +136,7 @@ extension ClusterReader {
     /// cannot endanger the quorum, and etcd itself rejects them if it has none.
     func viewForAccessChange() async throws(StepFailure) -> ClusterView {
         if let shared = context.log.sharedView, shared.time.duration(to: .now) < .seconds(1) { return shared.view }
-        let view = try await view(peers: context.need == .members)
+        let view = try await view(peers: context.demand.need == .members)
         // A retry must see a repair at once.
         context.log.sharedView = view.hasQuorum && view.alarms.isEmpty ? (view, .now) : nil
         return view
@@ -201,7 +152,7 @@ extension ClusterReader {
     package func memberForPasswords() async throws(StepFailure) -> EtcdEndpoint? {
         let glance = try await viewForAccessChange()
         do { return try await memberForPasswords(in: glance) } catch {
-            guard context.need < .members else { throw error }
+            guard context.demand.need < .members else { throw error }
         }
         // This job waited only briefly for members that are not among its endpoints. That is no basis for a refusal:
         // 3.4 rejects the tokens of 3.5, so a read through such a member first needs another login.
@@ -227,20 +178,11 @@ extension ClusterReader {
     /// A secret of the playbook. It is resolved once, and removed from all later output.
     package func secret(_ reference: SecretReference) async throws(StepFailure) -> Secret {
         try expectLive(for: "secrets")
-        return try await context.run.secrets.resolve(reference)
+        return try await context.run.host.secrets.resolve(reference)
     }
 }
 
 extension StepFailure {
-    fileprivate static var mayNotReadUsers: StepFailure {
-        var failure = StepFailure(
-            .denied, "permission denied: reading and changing users and roles requires the role root",
-            help: "run as a user with the role root", restsOn: [.auth])
-        failure.code = .permissionDenied
-        failure.requiresRoot = true
-        return failure
-    }
-
     fileprivate static func upgradeUnderWay(_ member: String) -> StepFailure {
         StepFailure(
             .refused,

@@ -1,3 +1,4 @@
+package import ClusterReading
 package import EtcdClient
 
 /// What the history of the cluster shows about a write whose response was lost.

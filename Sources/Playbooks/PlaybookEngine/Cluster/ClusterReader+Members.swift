@@ -1,4 +1,5 @@
 package import ClusterObservation
+package import ClusterReading
 package import EtcdClient
 import PlaybookRecord
 import SystemTools
@@ -17,7 +18,7 @@ extension ClusterReader {
     package func status(of member: MemberView) async throws(StepFailure) -> Status {
         let endpoint = try member.address()
         let status = try await reading { () async throws(EtcdError) in try await client.status(of: endpoint) }
-        try expect(status.header, from: member)
+        try context.expect(status.header, from: member)
         return status
     }
 
@@ -25,18 +26,7 @@ extension ClusterReader {
     ///
     /// - Parameter revision: the revision to hash at; 0 for the member's latest.
     package func hash(of member: MemberView, revision: Int64) async throws(StepFailure) -> HashKVResponse {
-        let endpoint = try member.address()
-        if let recorded = context.recorded { return try recorded.hash(at: endpoint, revision: revision) }
-        let response: HashKVResponse
-        do {
-            response = try await client.hashKV(of: endpoint, revision: revision, options: .timeout(.seconds(600)))
-        } catch {
-            var failure = StepFailure(reading: error)
-            failure.requiresRoot = error.code == .permissionDenied
-            throw failure
-        }
-        try expect(response.header, from: member)
-        return response
+        try await source.hash(of: member, revision: revision)
     }
 
     /// Makes members finish a compaction, and count the space that it has freed.
@@ -44,7 +34,7 @@ extension ClusterReader {
     /// A member counts free pages only some commits after it has freed them, and a quiet or full cluster commits nothing.
     /// etcd rejects a compaction to revision 0, but first waits for the one in progress, and from 3.5 on it commits.
     package func refreshSizes(of members: [MemberView]) async {
-        _ = await concurrently(members.filter { !$0.isLearner }.compactMap(\.endpoint)) { endpoint in
+        _ = await concurrently(members.filter { !$0.isLearner }.compactMap(\.endpoint)) { [self] endpoint in
             let options = CallOptions(timeout: .seconds(60), endpoint: endpoint)
             for _ in 0..<4 {
                 do throws(EtcdError) {
@@ -61,12 +51,16 @@ extension ClusterReader {
     package func members(knownTo member: MemberView) async throws(StepFailure) -> [Member] {
         let asked = (context.overview ?? client).pinned(to: try member.address())
         let list = try await reading { () async throws(EtcdError) in try await asked.memberList(linearizable: false) }
-        try expect(list.header, from: member)
+        try context.expect(list.header, from: member)
         return list.members
     }
 
-    private func expect(_ header: ResponseHeader, from member: MemberView) throws(StepFailure) {
-        try context.expectCluster(header.clusterID)
+}
+
+extension StepContext {
+    /// Throws `refused` if a response is from another cluster or member.
+    func expect(_ header: ResponseHeader, from member: MemberView) throws(StepFailure) {
+        try expectCluster(header.clusterID)
         guard !member.isSender(of: header) else { return }
         throw StepFailure(
             .refused,
@@ -78,7 +72,7 @@ extension ClusterReader {
 }
 
 extension MemberView {
-    fileprivate func address() throws(StepFailure) -> EtcdEndpoint {
+    func address() throws(StepFailure) -> EtcdEndpoint {
         guard let endpoint else { throw StepFailure(.unreachable, "cannot reach \(reference): \(healthProblem)") }
         return endpoint
     }

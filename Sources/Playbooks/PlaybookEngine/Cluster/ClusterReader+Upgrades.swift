@@ -1,65 +1,9 @@
 package import ClusterObservation
-package import EtcdClient
+package import ClusterReading
+import EtcdClient
 import PlaybookRecord
-import SystemTools
 
-/// What an upgrade and a downgrade must know.
-extension DirectReader {
-    /// Receives the database of a member, in pieces.
-    package func database(
-        of endpoint: EtcdEndpoint, _ write: ([UInt8]) async throws -> Void
-    ) async throws(StepFailure) {
-        do {
-            try await client.snapshot(from: endpoint) { stream in
-                var piece: [UInt8] = []
-                for try await chunk in stream {
-                    piece += chunk.bytes
-                    guard piece.count >= 1 << 20 else { continue }
-                    try await write(piece)
-                    piece.removeAll(keepingCapacity: true)
-                }
-                try await write(piece)
-            }
-        } catch let error as EtcdError {
-            throw StepFailure(reading: error)
-        } catch let error as StepFailure {
-            throw error
-        } catch { throw StepFailure(.failed, "\(error)") }
-    }
-
-    /// The members with their votes, and what the others hear from them.
-    package func view() async throws(StepFailure) -> ClusterView {
-        try await ClusterObserver(client).observe(peers: true, votes: true)
-    }
-
-    /// The keys of the old v2 API that a member shows.
-    package func legacyKeys(at endpoint: EtcdEndpoint) async -> LegacyKeys {
-        await client.legacyKeys(of: endpoint, options: .page(within: .seconds(3)))
-    }
-
-    /// The arguments with which a member's process was started; nil if it does not show them.
-    package func arguments(at endpoint: EtcdEndpoint) async -> [String]? {
-        await client.serverArguments(of: endpoint, options: .page(within: .seconds(3)))
-    }
-
-    /// What the members have done with their raft logs by now, by their ids.
-    package func raftLogs(of view: ClusterView) async -> [UInt64: RaftLogCounts] {
-        await ClusterObserver(client).raftLogs(of: view)
-    }
-
-    /// Adds entries to the raft log that change nothing: the servers put each request for the list of alarms there.
-    package func addRaftEntries(_ count: Int) async throws(StepFailure) {
-        let parallel = 32
-        let failures = await concurrently(Array(0..<min(parallel, count))) { first -> EtcdError? in
-            for _ in stride(from: first, to: count, by: parallel) {
-                do throws(EtcdError) { _ = try await client.alarms() } catch { return error }
-            }
-            return nil
-        }
-        if let failure = failures.compactMap(\.self).first { throw StepFailure(reading: failure) }
-    }
-}
-
+/// What a downgrade must know.
 extension ClusterReader {
     /// The minor version on which the members have agreed, such as `3.5`; nil if no member shows it.
     package func agreedVersion(in view: ClusterView) async -> String? {

@@ -1,48 +1,57 @@
 package import ClusterObservation
+package import ClusterReading
 package import EtcdClient
 package import PlaybookLanguage
 package import PlaybookRecord
 
 /// The interface for observing and verifying: it has all reads and no changes.
-package struct ClusterReader: KeyReader {
+package final class ClusterReader: KeyReader {
     let context: StepContext
+    let source: any ClusterSource
     /// What a recorded state cannot answer goes here, and makes the step unknown.
     var client: EtcdClient {
-        context.recorded?.lack("what this step asks the servers")
+        context.plan?.recorded?.lack("what this step asks the servers")
         return context.client
     }
 
     /// The cluster itself, without the model of a plan.
     package var live: DirectReader { DirectReader(client, until: context.deadline) }
 
-    var observer: ClusterObserver { ClusterObserver(context.overview ?? client, need: context.need) }
+    var observer: ClusterObserver { ClusterObserver(context.overview ?? client, need: context.demand.need) }
 
-    package init(_ context: StepContext) { self.context = context }
+    init(_ context: StepContext) {
+        self.context = context
+        source = context.plan?.model ?? context.baseSource
+    }
 
-    /// How the cluster is connected to, for reading through another API of the same servers.
-    package var connection: EtcdClient.Connection { client.connection }
+    /// Reads the v2 API of the same servers. The caller closes the reader.
+    package func v2Reader(credentials: EtcdConfiguration.CredentialsProvider?) -> V2Reader {
+        V2Reader(beside: client, credentials: credentials)
+    }
+
+    /// Reads the cluster with which the step has replaced this one.
+    package var successor: SuccessorReader { SuccessorReader(client) }
+
+    /// Observes the members for a period.
+    ///
+    /// - Parameter metrics: where members serve their metrics, if not at their client URLs.
+    package func probe(metrics: [EtcdEndpoint]) -> ClusterProbe { ClusterProbe(observer.client, metrics: metrics) }
+
+    /// The directory in which an action can keep notes between runs; nil if there is none, and for a recorded state.
+    package var stateDirectory: String? { isRecorded ? nil : context.run.host.stateDirectory }
 
     /// The current state of the cluster; in a plan, the state that the earlier steps leave.
     package func view(
         quotas: Bool = false, peers: Bool = false, votes: Bool = false
     ) async throws(StepFailure) -> ClusterView {
-        if let model = context.model?.model {
-            return model.view(over: try await base.view(quotas: quotas, peers: peers, votes: votes))
-        }
-        if let recorded = context.recorded { return try recorded.view }
-        if let planned = context.planned, !quotas || planned.knowsQuotas { return planned }
-        let view = try await observer.observe(
-            quotas: quotas, peers: peers, votes: votes)
-        try context.expectSameCluster(view)
-        if context.clusterID != nil, context.need == .members { context.log.lastView = view }
-        return view
+        try await source.view(quotas: quotas, peers: peers, votes: votes)
     }
 
     /// The latest observation of the run, without a call; nil if members or their storage have been changed since.
     package var lastView: ClusterView? { context.log.lastView }
 
     /// Whether the playbook neither changes the cluster nor writes a file, so that a failed check stops no work.
-    package var onlyChecks: Bool { context.run.onlyChecks }
+    package var onlyChecks: Bool { context.run.survey.onlyChecks }
 
     /// Reads the certificates at the peer URLs. etcd logs each of these handshakes as a rejected connection.
     package func peerCertificates(in view: ClusterView) async -> PeerCertificates {
@@ -53,14 +62,14 @@ package struct ClusterReader: KeyReader {
     /// and the speed of their disks.
     package func viewOfVoters(quotas: Bool = false) async throws(StepFailure) -> ClusterView {
         var view = try await view(quotas: quotas, peers: true, votes: true)
-        guard context.planned == nil else { return view }
+        guard context.plan?.view == nil else { return view }
         try await observer.addLinks(to: &view, remembering: context.log)
         return view
     }
 
     /// Tries the peer URLs of the members in a view.
     package func tryPeerURLs(in view: inout ClusterView) async {
-        guard context.recorded?.lack("the responses at peer URLs") == nil else { return }
+        guard context.plan?.recorded?.lack("the responses at peer URLs") == nil else { return }
         await observer.tryPeerURLs(in: &view)
     }
 
@@ -74,15 +83,14 @@ package struct ClusterReader: KeyReader {
 
     /// How many old revisions the cluster keeps; nil if no member reports it.
     package func history(in view: ClusterView) async -> KeptHistory? {
-        if let recorded = context.recorded { return recorded.history }
-        return await observer.history(in: view)
+        await source.history(in: view)
     }
 
-    /// Since when the leader has led that the plan has seen.
+    /// The observed leader's tenure.
     package var leadership: LeaderStability { context.log.leadership }
 
     /// The steps of the run so far; empty in a plan.
-    package var stepsSoFar: [StepRecord] { context.report.steps }
+    package var stepsSoFar: [StepRecord] { context.execution?.earlierSteps ?? [] }
 
     /// What the operator calls the cluster; nil if no context was used.
     package var contextName: String? {
@@ -96,29 +104,31 @@ package struct ClusterReader: KeyReader {
     package var version: LanguageVersion { context.scope.version }
 
     /// Whether the saved plan of the run has this effect; nil if there is none, or if it could not predict the step.
-    package func isInSavedPlan(_ effect: Effect) -> Bool? { context.approval?.includes(effect, step: context.step) }
+    package func isInSavedPlan(_ effect: Effect) -> Bool? {
+        context.review.approval?.includes(effect, step: context.step)
+    }
 
     /// How many revisions the run lock adds before the step; 0 in a run, where they exist already.
-    package var lockRevisions: Int64 { context.lockRevisions }
+    package var lockRevisions: Int64 { context.plan?.lockRevisions ?? 0 }
 
     /// The key of the run lock. Actions do not copy or overwrite it.
-    package var lockKey: [UInt8]? { context.run.lockKey.map { Array($0.utf8) } }
+    package var lockKey: [UInt8]? { Array(context.run.lockKey.utf8) }
 
     /// The revision at which a finished step has read. `resume` reads there again to restore values that the journal
     /// does not store.
-    package var earlierReadRevision: Int64? { context.before.readRevision }
+    package var earlierReadRevision: Int64? { context.recovery.before.readRevision }
 
     /// Whether the step's outputs need the values that it reads. Otherwise, their sizes are enough.
-    package var usesValues: Bool { context.usesValues }
+    package var usesValues: Bool { context.demand.usesValues }
 
     /// Whether an expression or a report needs all keys that the step reads.
-    package var usesKeys: Bool { context.usesKeys }
+    package var usesKeys: Bool { context.demand.usesKeys }
 
     /// Whether reports may show values of the cluster.
-    package var showsValues: Bool { context.showsValues }
+    package var showsValues: Bool { context.demand.showsValues }
 
     /// Whether the step, which runs again, wrote this file before the run was interrupted.
-    package func hasWritten(_ effect: String) -> Bool { context.before.filesWritten.contains(effect) }
+    package func hasWritten(_ effect: String) -> Bool { context.recovery.before.filesWritten.contains(effect) }
 
     /// Adds a warning to the notes of the step in a run, unless it has this one.
     package func warn(_ message: String) {
@@ -130,15 +140,7 @@ package struct ClusterReader: KeyReader {
 
     /// - Parameter maxBytes: the largest response to accept; nil for the client's limit.
     package func get(_ request: GetRequest, maxBytes: Int?) async throws(StepFailure) -> GetResponse {
-        if let model = context.model { return try await model.get(request, maxBytes: maxBytes, base) }
-        if let recorded = context.recorded { return try recorded.get(request) }
-        let answer =
-            if let early = context.log.earlyReads.take(request) { early } else {
-                try await live.get(request, maxBytes: maxBytes)
-            }
-        try context.expectCluster(answer.header.clusterID)
-        see(revision: answer.header.revision)
-        return answer
+        try await source.get(request, maxBytes: maxBytes)
     }
 
     /// The response to a read at a revision; nil if that revision has been compacted.
@@ -151,27 +153,12 @@ package struct ClusterReader: KeyReader {
     /// The newest revision; in a plan, the lowest that it can be by then. The user must be allowed to read the key with
     /// which Kubernetes compacts.
     package func newestRevision() async throws(StepFailure) -> Int64 {
-        if let model = context.model?.model { return try await base.newestRevision() &+ model.revisions }
-        if let recorded = context.recorded { return try recorded.header.revision }
-        return try await get(Self.probe(at: 0)).header.revision
+        try await source.newestRevision()
     }
 
     /// Whether a revision that has existed can still be read; it needs the same permission.
     package func keeps(revision: Int64) async throws(StepFailure) -> Bool {
-        if let model = context.model?.model, model.isComplete {
-            if revision < model.compactedTo ?? 0 { return false }
-            if model.revisions > 0, try await revision > base.newestRevision() { return true }
-        }
-        if let recorded = context.recorded {
-            return revision >= (try recorded.part(\.oldestRevision, "the oldest revision"))
-        }
-        return try await getIfKept(Self.probe(at: revision)) != nil
-    }
-
-    private static func probe(at revision: Int64) -> GetRequest {
-        var request = GetRequest(key: "compact_rev_key")
-        (request.countOnly, request.revision) = (true, revision)
-        return request
+        try await source.keeps(revision: revision)
     }
 
     /// Evaluates comparisons and reads at a single revision.
@@ -183,12 +170,7 @@ package struct ClusterReader: KeyReader {
             throw StepFailure(
                 .failed, "only a read-only transaction can be evaluated here, but this transaction writes")
         }
-        if let model = context.model { return try await model.evaluate(txn, base, over: ranges) }
-        if let recorded = context.recorded { return try recorded.evaluate(txn) }
-        let answer = try await live.evaluate(txn, over: ranges)
-        try context.expectCluster(answer.header.clusterID)
-        see(revision: answer.header.revision)
-        return answer
+        return try await source.evaluate(txn, over: ranges)
     }
 
     /// Notes that the cluster has reached a revision, so that later calls need not be looked for before it.
@@ -196,31 +178,17 @@ package struct ClusterReader: KeyReader {
 
     /// Whether a lease exists and has not expired.
     package func hasLease(_ id: Int64) async throws(StepFailure) -> Bool {
-        if let seconds = context.model?.model.leases[id] { return seconds > 0 }
-        if let recorded = context.recorded { return try recorded.part(\.leases, "leases").contains(id) }
-        if isPlanning, context.log.leaseSeenByPlan == id { return true }
-        let exists = try await live.hasLease(id)
-        if isPlanning, exists { context.log.leaseSeenByPlan = id }
-        return exists
+        try await source.hasLease(id)
     }
 
     /// A lease with its keys; its time to live is 0 or less if it has expired.
     package func lease(_ id: Int64) async throws(StepFailure) -> LeaseTimeToLiveResponse {
-        if let model = context.model { return try await model.lease(id, base) }
-        if let recorded = context.recorded {
-            guard try await !hasLease(id) else { throw recorded.lack("the time and the keys of a lease") }
-            return LeaseTimeToLiveResponse(header: try recorded.header, id: id, ttl: -1, grantedTTL: 0, keys: [])
-        }
-        return try await reading { () async throws(EtcdError) in try await client.leaseTimeToLive(id, keys: true) }
+        try await source.lease(id)
     }
 
     /// The ids of all leases.
     package func leases() async throws(StepFailure) -> [Int64] {
-        if let own = context.model?.model.leases {
-            return try await base.leases().filter { own[$0] == nil } + own.filter { $0.value > 0 }.keys.sorted()
-        }
-        if let recorded = context.recorded { return try recorded.part(\.leases, "leases").sorted() }
-        return try await reading { () async throws(EtcdError) in try await client.leases() }.leases
+        try await source.leases()
     }
 
     /// Whether this key exists.
@@ -233,7 +201,9 @@ package struct ClusterReader: KeyReader {
     /// Whether a Kubernetes API server stores its objects here: there are keys below `/registry/` or the prefix of
     /// OpenShift, or its compaction key.
     package func servesKubernetes() async throws(StepFailure) -> Bool {
-        if let recorded = context.recorded { return try recorded.part(\.servesKubernetes, "the Kubernetes check") }
+        if let recorded = context.plan?.recorded {
+            return try recorded.part(\.servesKubernetes, "the Kubernetes check")
+        }
         if try await hasKey("compact_rev_key") { return true }
         if try await hasKeys(below: "/registry/") { return true }
         // Users need no permission for this prefix.
@@ -325,18 +295,18 @@ package struct ClusterReader: KeyReader {
     // MARK: An interrupted run
 
     /// The step's changing calls before the run was interrupted, or in earlier attempts.
-    package var earlierCalls: [EarlierIntent] { context.before.calls }
+    package var earlierCalls: [EarlierIntent] { context.recovery.before.calls }
 
     /// Whether one of these calls was applied, if the cluster does not show it: what the operator says.
     ///
     /// - Throws: `unknown`, with the question, if the operator has not said it.
     package func assume(_ question: String) throws(StepFailure) -> Assumption {
-        guard let assumption = context.assumption else { throw context.question(question) }
+        guard let assumption = context.recovery.assumption else { throw context.question(question) }
         return assumption
     }
 
     /// Whether this effect is known to have been applied before the run was interrupted.
-    package func wasMade(_ effect: String) -> Bool { context.before.appliedEffects.contains(effect) }
+    package func wasMade(_ effect: String) -> Bool { context.recovery.before.appliedEffects.contains(effect) }
 
     /// Whether this effect may have been applied before the run was interrupted in this step.
     package func wasBegun(_ effect: String) -> Bool { begun(effect) != nil }
@@ -344,7 +314,7 @@ package struct ClusterReader: KeyReader {
     /// The change of an effect that may have been applied before the run was interrupted in this step; nil if there is
     /// none.
     package func begun(_ effect: String) -> Change? {
-        let earlier = context.before.calls.last { [.unknown, .done].contains($0.outcomes[effect]) }
+        let earlier = context.recovery.before.calls.last { [.unknown, .done].contains($0.outcomes[effect]) }
         return earlier?.intent.effects.first { $0.id == effect }?.change
     }
 
@@ -424,14 +394,16 @@ package struct ClusterReader: KeyReader {
     ) async throws(StepFailure) -> Answer {
         guard let cluster else { return try await body(self) }
         try expectLive(for: "other clusters")
-        guard let clusters = context.run.clusters else {
+        guard let clusters = context.run.host.clusters else {
             throw StepFailure(.configuration, "only the playbook's own cluster can be used here")
         }
         let client = try await clusters.open(cluster)
         defer { client.close() }
         var other = context
         other.client = client
-        (other.overview, other.clusterID, other.planned, other.lock, other.model) = (nil, nil, nil, nil, nil)
+        other.overview = nil
+        other.clusterID = nil
+        if other.plan != nil { other.phase = .none }
         return try await body(ClusterReader(other))
     }
 
@@ -443,7 +415,7 @@ package struct ClusterReader: KeyReader {
     /// Notes that a member is healthy again after the run's work on it.
     package func beginRest() { context.log.restingSince = .now }
 
-    /// Waits until that is so long ago. Returns whether it had to wait.
+    /// Waits until `time` after ``beginRest()``. Returns whether it had to wait.
     package func rest(for time: PlaybookDuration?) async throws(StepFailure) -> Bool {
         guard let time, !isRehearsal, let start = context.log.restingSince, start + time.duration > .now else {
             return false
@@ -473,8 +445,11 @@ package struct ClusterReader: KeyReader {
     }
 }
 
-extension StepFailure {
-    static let stopped = StepFailure(.cancelled, "the run was interrupted")
+extension ClusterObserver {
+    /// Adds the missing links and the speed of the disks, which a run keeps for some seconds.
+    func addLinks(to view: inout ClusterView, remembering log: RunLog) async throws(StepFailure) {
+        do { log.links = try await addLinks(to: &view, known: log.links) } catch { throw StepFailure(error) }
+    }
 }
 
 /// Opens clusters other than the run's own, which steps name.

@@ -1,4 +1,5 @@
 import ClusterObservation
+package import ClusterReading
 import EtcdClient
 import PlaybookRecord
 
@@ -8,7 +9,7 @@ extension Runner {
     /// Replaces the endpoints by those that the cluster advertises, if the interval has passed. If that fails, the
     /// current endpoints remain.
     mutating func syncEndpoints() async {
-        guard let interval = setting.syncInterval, let client = setting.client,
+        guard let interval = configuration.cluster.syncInterval, let client = configuration.client,
             lastSync.map({ $0 + interval <= .now }) ?? true
         else { return }
         _ = try? await client.sync(options: .timeout(.seconds(5)))

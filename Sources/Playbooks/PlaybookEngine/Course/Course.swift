@@ -1,3 +1,4 @@
+import ClusterReading
 package import PlaybookLanguage
 import PlaybookRecord
 

@@ -1,86 +1,20 @@
 import ClusterObservation
+import ClusterReading
 import EtcdClient
 import PlaybookLanguage
-package import PlaybookRecord
+import PlaybookRecord
 import SystemTools
 
 /// The journal of a run, and how a resumed run follows it.
 extension Runner {
-    /// Resumes an interrupted run from its journal.
-    package static func resume(_ setting: RunSetting) async -> RunRecord {
-        var plan = Plan(steps: [])
-        var runner = Runner(plan, setting)
-        await runner.logInAsBefore()
-        // This plan is not run. It only shows whether the run may continue.
-        let left = await Planner.plan(setting)
-        (plan.view, plan.quorum) = (left.view, left.quorum)
-        plan.failure = otherCluster(left.view, setting) ?? left.failure ?? left.refusal
-        if plan.failure?.kind == .denied, let help = await runner.ownPasswordHelp() { plan.failure?.help = help }
-        let changed = await ChangedSources(left, setting)
-        if plan.failure == nil { plan.failure = await changed.objection(setting) }
-        var setting = setting
-        if plan.failure == nil { setting.warnings += changed.differences }
-        runner = Runner(plan, setting)
-        return await runner.run()
-    }
-
-    private static func otherCluster(_ view: ClusterView?, _ setting: RunSetting) -> StepFailure? {
-        guard let id = view.map({ String($0.id, radix: 16) }), let before = setting.history?.header.cluster?.id,
-            before != id
-        else { return nil }
-        return StepFailure(
-            .refused, "the endpoints belong to cluster \(id), but the run started on cluster \(before)",
-            help: "set the endpoints of that cluster with --endpoints")
-    }
-
-    /// Acquires the lock, and starts or continues the journal. The first line of a new journal is written while the
-    /// lock is acquired.
-    ///
-    /// - Returns: why the run must not start; nil if it may.
-    mutating func begin() async -> StepFailure? {
-        let journal = course.journal
-        let first: JournalRecord? = setting.history == nil ? .begun(header) : nil
-        let (problem, lockFailure) = await both({ await Self.write(first, to: journal) }, { await takeLock() })
-        if let failure = lockFailure ?? problem { return failure }
-        // Written only now: a run that did not get the lock has not been resumed.
-        return await Self.write(setting.history == nil ? nil : .resumed(resumption), to: journal)
-    }
-
-    private static func write(_ line: JournalRecord?, to journal: (any Journal)?) async -> StepFailure? {
-        guard let line, let journal else { return nil }
-        do throws(FileProblem) {
-            try await journal.write(line, durably: true)
-            return nil
-        } catch { return .noJournal(error) }
-    }
-
-    /// Writes the end of the run to the journal, and releases the lock. A run is done only after that, so that `resume`
-    /// releases the lock of one that is killed in between.
-    ///
-    /// - Returns: warnings about the lock for the record.
-    func finish(_ record: RunRecord) async -> [String] {
-        let record = record.ended(by: setting.signal())
-        let released = record.verdict == .done ? await lock?.release() : nil
-        // The journal itself reports a failed write when it is closed.
-        let (_, warnings): (StepFailure?, [String]) = await both(
-            { [journal = course.journal] in await Self.write(.ended(JournalEnd(record)), to: journal) },
-            { if let released { released } else { await lock?.release() ?? [] } })
-        if !warnings.isEmpty {
-            var record = record
-            record.add(closing: warnings)
-            course.journal?.append(.ended(JournalEnd(record)))
-        }
-        return warnings
-    }
-
-    private var header: JournalHeader {
+    var header: JournalHeader {
         var header = JournalHeader(
-            playbook: setting.identity, run: RunIdentity(id: setting.runID, started: setting.started),
-            origin: setting.origin)
-        header.cluster = plan.view.map { setting.record(of: $0) }
+            playbook: configuration.identity, run: RunIdentity(id: configuration.runID, started: configuration.started),
+            origin: configuration.reporting.origin)
+        header.cluster = plan.view.map { configuration.record(of: $0) }
         header.quorum = startMargin
-        header.warnings = setting.warnings
-        header.sources = setting.journal == nil ? nil : plan.sources
+        header.warnings = configuration.reporting.warnings
+        header.sources = configuration.journal == nil ? nil : plan.sources
         for planned in plan.steps where planned.isCertain {
             let pinned = planned.action?.effects.pinnedMembers ?? [:]
             if !pinned.isEmpty { header.pinned[planned.record.number] = pinned }
@@ -88,14 +22,14 @@ extension Runner {
         return header
     }
 
-    private var resumption: JournalResumption {
-        JournalResumption(started: .now(), person: setting.origin.person, kept: course.count)
+    var resumption: JournalResumption {
+        JournalResumption(started: .now(), person: configuration.reporting.origin.person, kept: course.count)
     }
 
     /// The members that the original plan was made for, if this run is resumed.
     func pinnedBefore(_ step: PlaybookStep, _ place: Placement) -> [String: MemberReference] {
         guard !place.isRepeated else { return [:] }
-        return setting.history?.header.pinned[step.number] ?? [:]
+        return configuration.history?.header.pinned[step.number] ?? [:]
     }
 
     // MARK: Decisions
@@ -132,11 +66,11 @@ extension Runner {
     func line(
         of step: PlaybookStep, at path: StepPath, _ record: StepRecord, _ outputs: [String: Value]
     ) -> JournalStep {
-        let showsValues = showingValues.contains(path.step)
+        let showsValues = configuration.survey.showingValues.contains(path.step)
         var ended = JournalStep(
             path, record, outputs: outputs.mapValues { JournalValue($0, showingValues: showsValues) },
             goesOn: step.goesOn(after: record))
-        if setting.approval?.saved != nil { ended.revision = setting.log.newestRevision }
+        if configuration.consent.approval?.saved != nil { ended.revision = configuration.log.newestRevision }
         return ended
     }
 
@@ -144,8 +78,8 @@ extension Runner {
 
     /// Adds the records of all steps if none of them runs.
     mutating func addAllUnreached() {
-        for step in setting.playbook.steps { addUnreached(step, .top) }
-        guard let done = setting.history?.steps else { return }
+        for step in configuration.playbook.steps { addUnreached(step, .top) }
+        guard let done = configuration.history?.steps else { return }
         let numbers = Set(done.map(\.number))
         records = StepRecords(done + records.all.filter { !numbers.contains($0.number) })
     }
@@ -155,7 +89,7 @@ extension Runner {
         if isToSettle(done, place) { return await settle(done, of: step, place) }
         noteIfLeftBehind(done.record)
         var record = done.whole
-        setting.log.recall(record)
+        configuration.log.recall(record)
         var outputs = done.outputs.compactMapValues(\.value)
         let lost = done.outputs.filter { $0.value.value == nil }.map(\.key).sorted()
         if !lost.isEmpty, record.status == .succeeded, mayReadAgain(step) {
@@ -187,37 +121,37 @@ extension Runner {
     }
 
     private func mayReadAgain(_ step: PlaybookStep) -> Bool {
-        guard step.id != nil, let action = setting.catalog.action(named: step.action) else { return false }
+        guard step.id != nil, let action = configuration.catalog.action(named: step.action) else { return false }
         return !action.changesCluster && !action.has(.waitsForOthers) && !action.has(.unconditional)
     }
 
     /// Logs in as the run did after these effects of a step.
     private func logIn(after step: PlaybookStep, _ effects: [EffectRecord]) async {
         guard effects.contains(where: \.isOfAuth), let context = context(of: step),
-            case .bound(let action)? = setting.catalog.bind(step.action, step.arguments, in: context.scope)
+            case .bound(let action)? = configuration.catalog.bind(step.action, step.arguments, in: context.scope)
         else { return }
         await action.logIn(after: effects, context)
     }
 
     /// The changes of users and roles that the interrupted run has made or begun, by the numbers of their steps.
     private var authChanges: [(step: Int, effects: [EffectRecord])] {
-        guard let history = setting.history else { return [] }
+        guard let history = configuration.history else { return [] }
         let ended = history.entries.compactMap(\.step).map { ($0.path.step, $0.record.changes) }
         let begun = history.intents.map { ($0.key.step, $0.value.flatMap(\.intent.effects)) }
         return (ended + begun).filter { $0.1.contains(where: \.isOfAuth) }
     }
 
     /// Logs in as the run did when it was interrupted.
-    private func logInAsBefore() async {
+    func logInAsBefore() async {
         for (number, effects) in authChanges {
-            guard let step = setting.playbook.allSteps.first(where: { $0.number == number }) else { continue }
+            guard let step = configuration.playbook.allSteps.first(where: { $0.number == number }) else { continue }
             await logIn(after: step, effects)
         }
     }
 
     /// What to do about a rejected login if the run has set the password of its own user; nil if it has not.
-    private func ownPasswordHelp() async -> String? {
-        guard let user = await setting.client?.username(),
+    func ownPasswordHelp() async -> String? {
+        guard let user = await configuration.client?.username(),
             authChanges.contains(where: { $0.effects.contains { $0.setsPassword(of: user) } })
         else { return nil }
         return "this run has changed the password of user \(user): resume it with the new password"
@@ -225,11 +159,10 @@ extension Runner {
 
     /// The context for reading the cluster outside of a step.
     func context(of step: PlaybookStep) -> StepContext? {
-        setting.client.map { client in
+        configuration.client.map { client in
             StepContext(
-                client: client, clusterID: plan.view?.id, step: step.number, scope: scope.names(of: step),
-                log: setting.log,
-                run: RunServices(setting), showsValues: false)
+                run: configuration, step: step.number, scope: scope.names(of: step), client: client,
+                clusterID: plan.view?.id)
         }
     }
 }

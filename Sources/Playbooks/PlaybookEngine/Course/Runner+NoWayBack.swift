@@ -1,3 +1,4 @@
+package import ClusterReading
 import PlaybookLanguage
 import PlaybookRecord
 
@@ -9,7 +10,7 @@ extension Runner {
     /// Whether the run has continued after this step without knowing its outcome.
     func isToSettle(_ done: JournalStep, _ place: Placement) -> Bool {
         // Up to version 3 of the journal, a group was retried before the outcome was known.
-        let wasRetried = place.retryOfUnknown != nil && (setting.history?.header.version ?? .max) < 4
+        let wasRetried = place.retryOfUnknown != nil && (configuration.history?.header.version ?? .max) < 4
         return done.record.isOpen && !wasRetried && !course.earlierAttempt(at: done.path).calls.isEmpty
     }
 
@@ -17,17 +18,17 @@ extension Runner {
     mutating func settle(_ done: JournalStep, of step: PlaybookStep, _ place: Placement) async -> StepFailure? {
         var record = start(step, place)
         record.seconds = done.record.seconds
-        if case .bound(let action)? = setting.catalog.bind(step.action, step.arguments, in: scope.current),
+        if case .bound(let action)? = configuration.catalog.bind(step.action, step.arguments, in: scope.current),
             var context = try? await context(of: step, place)
         {
-            context.unlessComplete = step.onFailure == .continue ? .late : .leftBehind("was not completed")
+            context.recovery.unlessComplete = step.onFailure == .continue ? .late : .leftBehind("was not completed")
             var result = await action.carryOut(in: context)
             if result.failure == nil, hasActedOnFailure(of: step) { result.failure = .leftBehind("was applied") }
             recordResult(result, of: step, in: &record)
         }
         guard !record.isOpen || record.status == .unknown, !record.effects.isEmpty else {
             // The cluster could not be checked, so the earlier record remains.
-            setting.log.recall(done.whole)
+            configuration.log.recall(done.whole)
             scope.record(step, status: done.whole.status, outputs: [:])
             records.put(done.whole, at: done.path)
             return judge(step, done.whole)
@@ -42,7 +43,7 @@ extension Runner {
     private func hasActedOnFailure(of step: PlaybookStep) -> Bool {
         guard step.onFailure == .continue else { return true }
         guard let id = step.id else { return false }
-        let siblings = setting.playbook.allSteps.filter { $0.calls.last?.number == step.calls.last?.number }
+        let siblings = configuration.playbook.allSteps.filter { $0.calls.last?.number == step.calls.last?.number }
         let dependent = siblings.filter {
             $0.needs.contains(id) || $0.when?.source.contains("steps.\(id).") == true
         }
@@ -51,8 +52,8 @@ extension Runner {
 
     /// Makes the run fail at its end if it has left out work because a response was lost.
     mutating func noteIfLeftBehind(_ record: StepRecord) {
-        guard let error = record.error, StepFailure(error).isLeftBehind, leftBehind == nil else { return }
-        leftBehind = StepFailure(
+        guard let error = record.error, StepFailure(error).isLeftBehind, outcome.leftBehind == nil else { return }
+        outcome.leftBehind = StepFailure(
             .failed, "step \(record.number), \"\(record.title)\": \(error.message)", advisedAs: StepFailure(error))
     }
 
@@ -60,7 +61,7 @@ extension Runner {
 
     /// What the `always` section of a group had changed when the run was interrupted.
     func earlierCleanUp(of group: StepGroup, _ place: Placement) -> [EffectRecord] {
-        guard setting.history != nil, !group.always.isEmpty else { return [] }
+        guard configuration.history != nil, !group.always.isEmpty else { return [] }
         let numbers = Set(group.always.flatMap(\.withInner).map(\.number))
         return course.lastChanges
             .filter { numbers.contains($0.path.step) && $0.path.iterations.starts(with: place.iterations) }
@@ -71,10 +72,10 @@ extension Runner {
     ///
     /// In version 1 of the language, that is only so if they concern what earlier steps have changed.
     func endsBlock(_ cleanUp: [EffectRecord], of group: StepGroup) -> Bool {
-        guard !cleanUp.isEmpty, !setting.scope.version.has(.blockAfterCleanUp) else { return !cleanUp.isEmpty }
+        guard !cleanUp.isEmpty, !configuration.scope.version.has(.blockAfterCleanUp) else { return !cleanUp.isEmpty }
         let own = Set(group.always.flatMap(\.withInner).map(\.number))
         var earlier = TouchedSubjects()
-        for record in records.all + (setting.history?.steps ?? []) where !own.contains(record.number) {
+        for record in records.all + (configuration.history?.steps ?? []) where !own.contains(record.number) {
             for effect in record.changes { earlier.add(effect.change, by: record.title) }
         }
         let subjects = cleanUp.flatMap(\.change.facts.touches).filter { $0 != .revision && $0 != .storage }
@@ -90,7 +91,7 @@ extension Runner {
     /// The record of a step of such an `always` section if it has succeeded already; nil if it must run.
     mutating func finished(_ step: PlaybookStep, _ place: Placement) -> StepRecord? {
         guard place.keepsFinished, let done = course.repeated[place.path(of: step)] else { return nil }
-        setting.log.recall(done.record)
+        configuration.log.recall(done.record)
         outputs = done.outputs.compactMapValues(\.value)
         scope.record(step, status: .succeeded, outputs: outputs)
         return done.whole

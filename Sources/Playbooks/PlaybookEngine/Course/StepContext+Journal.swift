@@ -1,52 +1,55 @@
+import ClusterReading
 import PlaybookLanguage
 import PlaybookRecord
 import Synchronization
 import SystemTools
 
 /// What a step writes to the journal: an intent before each changing call, and the outcome after it.
-extension StepContext {
+extension Performer {
     /// Writes the intent before a call.
     ///
     /// - Throws: `journal` if it cannot be written; the call must not be made then.
-    func intend(
+    func writeIntent(
         _ effects: [Effect], _ verdicts: [GuardVerdict], _ margin: QuorumMargin?, seen: Int64?, keys: [KeyText]?
     ) async throws(StepFailure) {
-        guard journal != nil || calls != nil else { return }
+        guard let step = context.execution, step.journal != nil || step.calls != nil else { return }
         // A step can make thousands of changes, and list them all in its outputs.
         let repeatsOutputs = predictedOutputs.areWritten
         var intent = JournalIntent(
-            path, title: title, action: action, at: .now(),
-            effects: effects.map { EffectRecord($0, kind: severity.kind(of: $0), outcome: .unknown) },
+            step.path, title: step.title, action: step.action, at: .now(),
+            effects: effects.map { EffectRecord($0, kind: context.review.severity.kind(of: $0), outcome: .unknown) },
             guards: verdicts, seen: seen,
             outputs: repeatsOutputs
-                ? [:] : predictedOutputs.values.mapValues { JournalValue($0, showingValues: showsValues) })
+                ? [:]
+                : predictedOutputs.values.mapValues { JournalValue($0, showingValues: context.demand.showsValues) })
         intent.repeatsOutputs = repeatsOutputs ? true : nil
-        (intent.quorum, intent.after, intent.keys) = (margin, log.newestRevision, keys)
+        (intent.quorum, intent.after, intent.keys) = (margin, context.log.newestRevision, keys)
         do throws(FileProblem) {
             let durably = !isIdempotent || effects.outliveTheMachine
-            try await journal?.write(.intent(intent), durably: durably)
-            calls?.add(intent)
+            try await step.journal?.write(.intent(intent), durably: durably)
+            step.calls?.add(intent)
             predictedOutputs.areWritten = true
         } catch { throw .noJournal(error) }
     }
 
     /// Writes the outcome after a call. If that fails, the next intent reports it, and `resume` checks the cluster.
-    func conclude(
+    func writeOutcome(
         _ effects: [Effect], since start: ContinuousClock.Instant, _ outcome: (Effect) -> EffectRecord.Outcome
     ) async {
+        guard let step = context.execution else { return }
         let outcomes = effects.map { ($0.id, outcome($0)) }
-        calls?.conclude(outcomes)
-        guard let journal else { return }
+        step.calls?.conclude(outcomes)
+        guard let journal = step.journal else { return }
         // The line of the step follows immediately and contains the same outcome. If the run is interrupted between
         // them, `resume` checks the key, as it does after an intent.
         if isIdempotent, effects.isOnePut, outcomes.allSatisfy({ $0.1 == .done }) { return }
         let record = JournalRecord.outcome(
             JournalOutcome(
-                path, Dictionary(outcomes, uniquingKeysWith: { first, _ in first }),
+                step.path, Dictionary(outcomes, uniquingKeysWith: { first, _ in first }),
                 seconds: start.duration(to: .now) / .seconds(1)))
         guard effects.outliveTheMachine else { return journal.append(record) }
         do throws(FileProblem) { try await journal.write(record, durably: true) } catch {
-            log.addNote("the outcome could not be written to the journal: \(error)", step: step)
+            context.log.addNote("the outcome could not be written to the journal: \(error)", step: context.step)
         }
     }
 }
@@ -55,8 +58,8 @@ extension StepContext {
     /// Adds to outputs, and writes the totals to the journal.
     func add(_ amounts: [String: Value]) -> [String: Value] {
         let totals = log.add(amounts, step: step)
-        if let journal, amounts.values.contains(where: { $0 != .integer(0) }) {
-            var outcome = JournalOutcome(path, [:], seconds: 0)
+        if let execution, let journal = execution.journal, amounts.values.contains(where: { $0 != .integer(0) }) {
+            var outcome = JournalOutcome(execution.path, [:], seconds: 0)
             outcome.totals = totals.mapValues { JournalValue($0, showingValues: false) }
             journal.append(.outcome(outcome))
         }
@@ -66,8 +69,9 @@ extension StepContext {
     /// The context for a further attempt, which first finds out what became of the calls so far.
     var retrying: StepContext {
         var context = self
-        context.before.calls = calls?.all ?? []
-        (context.isRetry, context.assumption) = (true, nil)
+        context.recovery.before.calls = execution?.calls?.all ?? []
+        context.recovery.isRetry = true
+        context.recovery.assumption = nil
         return context
     }
 
@@ -78,7 +82,7 @@ extension StepContext {
     ///   - outcome: returns the outcome of an effect, by its id, that was unknown before.
     func settle(_ unpredicted: [Effect] = [], _ outcome: (String) -> EffectRecord.Outcome) {
         for effect in unpredicted { log.recall(effect, as: .done, step: step) }
-        for (index, intent) in before.calls.enumerated() {
+        for (index, intent) in recovery.before.calls.enumerated() {
             let open = intent.outcomes.filter { $0.value == .unknown }
             for effect in intent.intent.effects {
                 let known = open[effect.id] == nil ? intent.outcomes[effect.id] : nil
@@ -87,12 +91,13 @@ extension StepContext {
                 let time = EffectTime(started: intent.intent.at, seconds: known == .done ? intent.seconds : nil)
                 log.setTime(time, of: effect.id, step: step)
             }
-            guard !open.isEmpty else { continue }
-            let others = index == before.calls.count - 1 ? unpredicted.map { ($0.id, EffectRecord.Outcome.done) } : []
+            guard !open.isEmpty, let execution else { continue }
+            let others =
+                index == recovery.before.calls.count - 1 ? unpredicted.map { ($0.id, EffectRecord.Outcome.done) } : []
             let settled = open.keys.map { ($0, outcome($0)) } + others
-            calls?.conclude(settled, at: index)
+            execution.calls?.conclude(settled, at: index)
             let outcomes = Dictionary(settled, uniquingKeysWith: { first, _ in first })
-            journal?.append(.outcome(JournalOutcome(path, outcomes, seconds: 0)))
+            execution.journal?.append(.outcome(JournalOutcome(execution.path, outcomes, seconds: 0)))
         }
     }
 }

@@ -25,7 +25,7 @@ extension Effect {
     var deletesKey: Bool { if case .key = change { after == nil } else { false } }
 }
 
-extension RunSetting {
+extension RunConfiguration {
     func severity(at place: Placement) -> Severity {
         Severity(version: scope.version, isInLoop: place.iteration != nil)
     }

@@ -1,3 +1,4 @@
+import ClusterReading
 import Glibc
 import PlaybookRecord
 import Synchronization

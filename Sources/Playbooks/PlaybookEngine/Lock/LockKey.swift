@@ -1,3 +1,4 @@
+package import ClusterReading
 package import EtcdClient
 import FoundationEssentials
 import PlaybookLanguage

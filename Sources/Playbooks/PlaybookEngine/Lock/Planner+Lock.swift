@@ -8,7 +8,7 @@ extension Planner {
     ///
     /// - Parameter timeout: how long to wait; nil for not at all.
     package static func plan(_ setting: RunSetting, waitingForLock timeout: PlaybookDuration?) async -> Plan {
-        guard let timeout, setting.isLocked, let client = setting.client else { return await plan(setting) }
+        guard let timeout, setting.locking.isLocked, let client = setting.client else { return await plan(setting) }
         let key = LockKey(setting.playbook.lock.key, client)
         var (waited, hasRetried) = (Duration.zero, false)
         while true {

@@ -1,4 +1,5 @@
 package import ClusterObservation
+import ClusterReading
 import EtcdClient
 package import PlaybookRecord
 import Synchronization

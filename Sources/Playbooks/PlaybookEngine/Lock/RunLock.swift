@@ -1,3 +1,4 @@
+package import ClusterReading
 package import EtcdClient
 package import PlaybookLanguage
 package import PlaybookRecord

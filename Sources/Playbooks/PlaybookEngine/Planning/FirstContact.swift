@@ -1,4 +1,5 @@
 import ClusterObservation
+import ClusterReading
 import PlaybookLanguage
 import PlaybookRecord
 
@@ -10,19 +11,19 @@ struct FirstContact {
     let step: Int
     private let retry: StepRetry?
     private let timeout: Duration?
-    private let setting: RunSetting
+    private let configuration: RunConfiguration
     private let start = ContinuousClock.now
     private var attempts: Int64 = 0
 
     /// Nil if the run does not begin with such a step. Messages before it do not count.
-    init?(_ setting: RunSetting, _ scope: RunScope) {
-        guard !setting.isOnlyPlanned, setting.history == nil,
-            let (step, retry, timeout) = Self.waitingStep(among: setting.playbook.steps, setting, scope)
+    init?(_ configuration: RunConfiguration, _ scope: RunScope) {
+        guard !configuration.reporting.isOnlyPlanned, configuration.history == nil,
+            let (step, retry, timeout) = Self.waitingStep(among: configuration.playbook.steps, configuration, scope)
         else { return nil }
         self.step = step
         self.retry = retry
         self.timeout = timeout
-        self.setting = setting
+        self.configuration = configuration
     }
 
     /// How much of the step's timeout is used up. Each attempt of a retry has its own.
@@ -30,11 +31,15 @@ struct FirstContact {
 
     /// Pauses after an observation that has found no cluster to plan on. Returns whether to observe again.
     mutating func pause(after failure: StepFailure) async -> Bool {
-        guard [.unreachable, .timedOut].contains(failure.kind), setting.end?.overdue == nil else { return false }
+        guard [.unreachable, .timedOut].contains(failure.kind), configuration.host.end?.overdue == nil else {
+            return false
+        }
         attempts += 1
         let hasPatience = retry.map { attempts < $0.attempts.value } ?? timeout.map { spent < $0 } ?? true
         guard hasPatience else { return false }
-        if attempts == 1 { setting.log.report(.remark(step: step, "Waiting for the cluster: \(failure.message)")) }
+        if attempts == 1 {
+            configuration.log.report(.remark(step: step, "Waiting for the cluster: \(failure.message)"))
+        }
         // The next observation reports a signal.
         try? await Task.sleep(for: retry?.pause(after: attempts).duration ?? .milliseconds(500), clock: .continuous)
         return true
@@ -42,10 +47,10 @@ struct FirstContact {
 
     /// - Parameter outer: the retry and the timeout of the groups around these steps.
     private static func waitingStep(
-        among steps: [PlaybookStep], _ setting: RunSetting, _ scope: RunScope,
+        among steps: [PlaybookStep], _ configuration: RunConfiguration, _ scope: RunScope,
         within outer: (retry: StepRetry?, timeout: Duration?) = (nil, nil)
     ) -> (Int, StepRetry?, Duration?)? {
-        for step in steps where setting.leftOut[step.number] == nil {
+        for step in steps where configuration.selection.leftOut[step.number] == nil {
             let names = scope.names(of: step)
             if step.when?.evaluate(in: names) == .value(.bool(false)) { continue }
             let ownTimeout = (try? step.timeout?.length(in: names))?.duration
@@ -53,9 +58,9 @@ struct FirstContact {
             let timeout = [ownTimeout, outer.timeout].compactMap(\.self).min()
             let retry = [step.retry, outer.retry].compactMap(\.self).first { $0.classes.contains(.unreachable) }
             if let group = step.group {
-                return waitingStep(among: group.steps, setting, scope, within: (retry, timeout))
+                return waitingStep(among: group.steps, configuration, scope, within: (retry, timeout))
             }
-            guard let action = setting.catalog.action(named: step.action) else { return nil }
+            guard let action = configuration.catalog.action(named: step.action) else { return nil }
             if action.has(.awaitsCluster) { return (step.number, nil, timeout) }
             if action.has(.check), retry != nil { return (step.number, retry, nil) }
             guard action.sendsMessage else { return nil }

@@ -1,3 +1,4 @@
+import ClusterReading
 import EtcdClient
 import PlaybookLanguage
 import PlaybookRecord
@@ -59,10 +60,10 @@ extension Planner {
     }
 
     private func isUnprepared(_ step: PlaybookStep, _ turn: LookAhead.Turn) -> Bool {
-        ahead.ready[turn] == nil && setting.client != nil && earlierRun == nil && step.when == nil
+        ahead.ready[turn] == nil && configuration.client != nil && earlierRun == nil && step.when == nil
             && step.require == nil
-            && setting.leftOut[step.number] == nil && !StepBatch.isOne(step.arguments)
-            && setting.catalog.action(named: step.action)?.has(.comparesBeforeWriting) == true
+            && configuration.selection.leftOut[step.number] == nil && !StepBatch.isOne(step.arguments)
+            && configuration.catalog.action(named: step.action)?.has(.comparesBeforeWriting) == true
     }
 
     /// - Returns: false if the arguments are not known yet.

@@ -1,4 +1,5 @@
 package import ClusterObservation
+package import ClusterReading
 package import PlaybookLanguage
 package import PlaybookRecord
 

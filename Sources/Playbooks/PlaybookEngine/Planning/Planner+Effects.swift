@@ -1,4 +1,5 @@
 import ClusterObservation
+import ClusterReading
 import PlaybookLanguage
 import PlaybookRecord
 
@@ -22,15 +23,15 @@ extension Planner {
         for effect in ready.effects + possible + further {
             record(effect, naming: ready.edits.memberName, openValue: openValue, in: &planned, place)
         }
-        for index in ready.effects.indices where setting.isSaved {
+        for index in ready.effects.indices where configuration.reporting.isSaved {
             planned.review.effects[index].need = need(of: planned, ready, place)
         }
-        if setting.isSaved, let content = ready.content, openValue == nil, !writesSource(of: ready) {
+        if configuration.reporting.isSaved, let content = ready.content, openValue == nil, !writesSource(of: ready) {
             planned.review.source = content.text
         }
         if writesSource(of: ready) { hasOpenChanges = true }
         await describeKeys(of: ready.effects, in: &planned)
-        if setting.catalog.action(named: step.action)?.has(.findsKeysToDelete) == true {
+        if configuration.catalog.action(named: step.action)?.has(.findsKeysToDelete) == true {
             // Several keys that the playbook does not name are as hard to bring back as a range.
             let deletions = ready.effects.indices.filter { ready.effects[$0].deletesKey }
             if deletions.count > 1 { for index in deletions { planned.record.effects[index].kind = .destructive } }
@@ -53,7 +54,7 @@ extension Planner {
         !ready.sourceFiles.isEmpty
             && planned.contains { earlier in
                 earlier.record.status == .undetermined
-                    && setting.catalog.action(named: earlier.step.action)?.has(.notRehearsed) == true
+                    && configuration.catalog.action(named: earlier.step.action)?.has(.notRehearsed) == true
                     || earlier.record.effects.contains {
                         $0.change.facts.touches.contains(where: ready.sourceFiles.map(Subject.file).contains)
                     }
@@ -82,7 +83,8 @@ extension Planner {
         let step = planned.step
         let happens = model.isComplete ? step.expectedError == nil : !place.isConditional
         let ofRun =
-            step.passedArguments.mentionsRun ? [setting.runID, setting.started.stamp, "\(setting.started)"] : []
+            step.passedArguments.mentionsRun
+            ? [configuration.runID, configuration.started.stamp, "\(configuration.started)"] : []
         let isComplete = model.apply(
             happens ? ready.effects + possible : [], happens ? ready.edits : .unknown, of: step.title,
             isKnown: { value in !ofRun.contains { value.firstRange(of: $0.utf8) != nil } })
@@ -109,14 +111,14 @@ extension Planner {
         if effect.contents.old == StandIn.value { effect.contents.old = nil }
         if let reason, !planned.record.notes.contains(reason) { planned.record.notes.append(reason) }
         let refusal = judge(effect, naming: name, in: &planned, place)
-        let severity = setting.severity(at: place)
+        let severity = configuration.severity(at: place)
         var record = EffectRecord(
             effect, kind: severity.kind(of: effect), outcome: refusal == nil ? .planned : .refused)
         // The later of the two is the last to be compacted.
         record.reviewedRevision = effect.contents.oldRevision.map { max(StandIn.real($0), view?.revision ?? 0, 1) }
         record.facts = ValueDigest { [effect] in effect.digestOfFacts }
-        if setting.isSaved { planned.review.effects.append(binding(of: effect, isOpen: reason != nil)) }
-        record.diff = setting.shownValues.diff(of: effect, setting.redact)
+        if configuration.reporting.isSaved { planned.review.effects.append(binding(of: effect, isOpen: reason != nil)) }
+        record.diff = configuration.reporting.shownValues.diff(of: effect, configuration.host.redact)
         planned.record.effects.append(record)
         if severity.isLenient(about: effect) { planned.needsMoreInVersion2 = true }
         guard let refusal, planned.record.error == nil else { return }
@@ -127,14 +129,14 @@ extension Planner {
     /// What the guards say about an effect in the simulated cluster.
     func verdicts(on effect: Effect) -> [GuardVerdict] {
         guard let view = simulation?.view else { return [] }
-        return effect.change.facts.guards.map { $0.rule(on: effect, seeing: view, in: setting.scope.version) }
+        return effect.change.facts.guards.map { $0.rule(on: effect, seeing: view, in: configuration.scope.version) }
     }
 
     /// Checks the guards of an effect in the simulated cluster. Returns the refusal, or nil.
     private mutating func judge(
         _ effect: Effect, naming name: String?, in planned: inout PlannedStep, _ place: Placement
     ) -> StepFailure? {
-        if let lock = effect.change.ownLock(setting.playbook.lock.key) { return lock }
+        if let lock = effect.change.ownLock(configuration.playbook.lock.key) { return lock }
         guard var simulation else { return nil }
         var refusal: StepFailure?
         for verdict in verdicts(on: effect) {

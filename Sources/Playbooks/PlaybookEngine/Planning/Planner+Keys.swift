@@ -1,3 +1,4 @@
+import ClusterReading
 import EtcdClient
 import PlaybookLanguage
 import PlaybookRecord
@@ -17,18 +18,20 @@ extension Planner {
                 above 1.5MiB. The step fails unless the members run with a higher --max-request-bytes
                 """)
         }
-        guard setting.isShown else { return }
+        guard configuration.reporting.isShown else { return }
         for (index, effect) in effects.enumerated() where effect.change.singleKey == nil {
             guard let (names, count) = await keys(of: effect, in: planned.step), !names.isEmpty else { continue }
             planned.record.effects[index].keys = names.map { KeyText(StandIn.shown(.key(KeyText($0))).singleKey ?? $0) }
             planned.record.effects[index].keyCount = count
         }
-        if case .all = setting.shownValues { return }
+        if case .all = configuration.reporting.shownValues { return }
         let hidesValue = zip(effects, planned.record.effects).contains { effect, record in
             effect.contents.old != nil || effect.contents.new != nil && record.diff == nil
                 || effect.contents.keys?.entries.first?.shown.new != nil
         }
-        guard hidesValue, !hasNamedFlagForValues, setting.isOnlyPlanned, !setting.isFromCommandLine else { return }
+        guard hidesValue, !hasNamedFlagForValues, configuration.reporting.isOnlyPlanned,
+            !configuration.reporting.isFromCommandLine
+        else { return }
         hasNamedFlagForValues = true
         planned.record.notes.append("to see the values that this plan hides, add --show-values")
     }

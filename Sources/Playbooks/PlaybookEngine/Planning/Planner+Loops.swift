@@ -1,4 +1,5 @@
 import ClusterObservation
+import ClusterReading
 import EtcdClient
 import PlaybookLanguage
 import PlaybookRecord
@@ -33,7 +34,8 @@ extension Planner {
         case .bound(.members(let choice)):
             guard let view = modelledView else {
                 throw .undetermined(
-                    setting.recorded == nil ? Self.offline : "the recorded state does not contain the members")
+                    configuration.cluster.recorded == nil
+                        ? Self.offline : "the recorded state does not contain the members")
             }
             let members: [MemberView]
             do throws(StepFailure) { members = try self.members(of: path, choice, in: view) } catch {

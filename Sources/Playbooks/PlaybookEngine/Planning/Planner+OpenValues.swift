@@ -13,8 +13,8 @@ struct OpenValues {
 extension Planner {
     /// Binds a step, with stand-ins for the values that its effects do not depend on.
     func bindOpen(_ step: PlaybookStep) throws(StepOutcome) -> (any Action, OpenValues) {
-        let standIns = (setting.catalog.action(named: step.action) as? any AcceptsStandIns.Type)?.standIns ?? [:]
-        guard model.isComplete, setting.client != nil || setting.recorded != nil, !standIns.isEmpty,
+        let standIns = (configuration.catalog.action(named: step.action) as? any AcceptsStandIns.Type)?.standIns ?? [:]
+        guard model.isComplete, configuration.client != nil || configuration.cluster.recorded != nil, !standIns.isEmpty,
             model.hasNewIDs || step.arguments.readsTheRun
         else { return (try bind(step), OpenValues()) }
         var open = OpenValues()

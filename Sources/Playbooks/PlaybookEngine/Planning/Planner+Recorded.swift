@@ -1,3 +1,4 @@
+import ClusterReading
 import PlaybookLanguage
 import PlaybookRecord
 import SystemTools
@@ -6,7 +7,7 @@ import SystemTools
 extension Planner {
     /// Throws unless the state had everything that the step has read; returns what its prediction still assumes.
     func expectAnswered(_ action: any Action, in context: StepContext) throws(StepOutcome) -> [String] {
-        guard let noted = context.recorded?.noted else { return [] }
+        guard let noted = context.plan?.recorded?.noted else { return [] }
         let values =
             noted.gaveValues && (action as? any ReadsKeys)?.needsValues(ClusterReader(context)) != false
             ? "values" : nil
@@ -23,7 +24,7 @@ extension Planner {
         if planned.mayChangeAnything {
             planned.mayDestroyAnything =
                 (action as? any ReadsKeys)?.mayDestroy ?? type.has(.canDestroy)
-                || setting.scope.version.has(.droppedAccessRule) && type.has(.canDropAccessRules)
+                || configuration.scope.version.has(.droppedAccessRule) && type.has(.canDropAccessRules)
             if planned.mayDestroyAnything { planned.record.notes.append("may make irreversible changes") }
         }
         for file in action.filesRead where !filesOfSteps.contains(.file(file)) {
@@ -40,12 +41,12 @@ extension Planner {
         guard file.contains("://") || file.hasPrefix("rclone:") || isRegularFile(file) || isFolder(file) else {
             return "\(StepNote.warning)\(file) does not exist on this host, but the run needs it"
         }
-        let context = try context(of: step, reading: RecordedState(recorded: setting.started, revision: 0))
+        let context = try context(of: step, reading: RecordedState(recorded: configuration.started, revision: 0))
         do throws(StepFailure) {
             return
                 "\(file) has \(try await (action as? any ReadsFiles)?.content(of: file, ClusterReader(context)) ?? "")"
         } catch {
-            guard context.recorded?.noted.missing != nil else { throw StepOutcome(error) }
+            guard context.plan?.recorded?.noted.missing != nil else { throw StepOutcome(error) }
             return "\(file) is not checked, because the check needs access to object storage or a secret"
         }
     }

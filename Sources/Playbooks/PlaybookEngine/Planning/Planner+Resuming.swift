@@ -1,4 +1,5 @@
 import ClusterObservation
+import ClusterReading
 import EtcdClient
 import PlaybookLanguage
 import PlaybookRecord
@@ -13,8 +14,8 @@ extension Planner {
     mutating func recall(_ step: PlaybookStep, _ place: Placement) -> Bool {
         guard let earlierRun else { return false }
         guard let done = earlierRun.known(\.step, at: place.path(of: step)) else {
-            guard setting.history?.header.sources == nil,
-                setting.catalog.action(named: step.action)?.has(.comparesBeforeWriting) == true
+            guard configuration.history?.header.sources == nil,
+                configuration.catalog.action(named: step.action)?.has(.comparesBeforeWriting) == true
             else { return false }
             uncertain.add(.keysWritten(KeyText([0]), end: KeyText([0])), by: step.title)
             return true
@@ -53,11 +54,12 @@ extension Planner {
     ) async throws(StepOutcome) -> Bool {
         guard !before.calls.isEmpty else { return false }
         var context = try context(of: step)
-        context.before = before
+        context.recovery.before = before
         guard let settlement = try? await action.settle(before.calls, ClusterReader(context)) else { return true }
         switch settlement {
         case .made: return true
-        case .open(_, let hasRest): return setting.assumption == nil || setting.assumption == .done && !hasRest
+        case .open(_, let hasRest):
+            return configuration.consent.assumption == nil || configuration.consent.assumption == .done && !hasRest
         case .lookAgain, .notMade, .partly: return false
         }
     }

@@ -1,4 +1,5 @@
 package import ClusterObservation
+import ClusterReading
 import EtcdClient
 import PlaybookLanguage
 package import PlaybookRecord
@@ -89,22 +90,22 @@ extension Planner {
         _ outcome: Result<any PlannedAction, StepFailure>, of action: any Action, _ step: PlaybookStep,
         _ missing: inout [String]
     ) async -> Result<any PlannedAction, StepFailure> {
-        if setting.isOnlyPlanned, case .failure(let failure) = outcome {
+        if configuration.reporting.isOnlyPlanned, case .failure(let failure) = outcome {
             return await shown(failure, of: action, step)
         }
         guard step.login == nil, touched.step(touching: [.auth]) == nil, case .success(let ready) = outcome,
             !ready.effects.isEmpty, let rights = await rights(in: step)
         else { return outcome }
-        let lock = setting.playbook.lock.key
+        let lock = configuration.playbook.lock.key
         let keys = ready.effects.compactMap(\.firstKey)
-        let takesLock = try? context(of: step).lockRevisions > 0
+        let takesLock = try? context(of: step).plan?.lockRevisions ?? 0 > 0
         let mayNotLock =
             takesLock == true && !keys.isEmpty && step.expectedError == nil
-            && setting.playbook.lock.ifDenied.value == .fail
+            && configuration.playbook.lock.ifDenied.value == .fail
             && rights.failure(writing: [KeyText(Array(lock.utf8))]) != nil
         let root = rights.failure(making: ready.effects.map(\.change), on: view?.version)
         let writing = rights.failure(writing: keys)
-        guard setting.isOnlyPlanned, step.expectedError == nil else {
+        guard configuration.reporting.isOnlyPlanned, step.expectedError == nil else {
             return (root ?? (mayNotLock ? .mayNotLock(lock) : writing)).map { .failure($0) } ?? outcome
         }
         missing = [root, writing].compactMap { $0?.message }

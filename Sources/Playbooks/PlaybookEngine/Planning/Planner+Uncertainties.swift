@@ -1,4 +1,5 @@
 import ClusterObservation
+import ClusterReading
 import PlaybookLanguage
 import PlaybookRecord
 import YAMLSyntax
@@ -11,7 +12,7 @@ extension Planner {
         let earlier = model.isComplete ? stepCausingDoubt(found, reads, action) : touched.step(touching: reads)
         let seesLock = type(of: action).has(.seesLock) && lock.step(touching: reads) != nil
         let reasons: [String?] = [
-            earlier.map(ModelReader.dependence), found.causeOfFailure == nil ? found.doubt : nil,
+            earlier.map(ModelledCluster.dependence), found.causeOfFailure == nil ? found.doubt : nil,
             seesLock ? "it reads a range that contains the run lock" : nil, argumentsMayDiffer(step),
             doubt(about: open, (try? found.outcome.get())?.effects ?? [], step),
         ]
@@ -62,7 +63,7 @@ extension Planner {
     /// Notes what other clients may do during a step.
     mutating func letOthersAct(during planned: PlannedStep) {
         let step = planned.step
-        let isMarked = setting.catalog.action(named: step.action)?.has(.letsOthersAct) == true
+        let isMarked = configuration.catalog.action(named: step.action)?.has(.letsOthersAct) == true
         if waitsForOthers(step) {
             touched.addUnknown(by: step.title)
             if isMarked { uncertain.addUnknownMembers(by: step.title) } else { uncertain.addUnknown(by: step.title) }
@@ -129,7 +130,7 @@ extension Planner {
         guard !possible.isEmpty, planned.contains(where: \.changesCluster) else { return [] }
         return possible.filter { effect in
             // Earlier releases saved their plans without them.
-            setting.approval.map { $0.includes(effect, step: step.number) == true } ?? true
+            configuration.consent.approval.map { $0.includes(effect, step: step.number) == true } ?? true
                 && !verdicts(on: effect).contains { $0.ruling == .refuses }
                 && (hasDoubt || effect.change.facts.kind == .destructive)
         }
@@ -141,7 +142,7 @@ extension Planner {
     /// recorded state has no such protection, so the reviewer must see these changes. As long as the state has answered
     /// everything, the plan is the same as that against the cluster.
     func effectsAfterUnknownStep(of ready: any PlannedAction, besides known: [Effect]) -> [Effect] {
-        guard setting.recorded != nil, planned.contains(where: \.mayChangeAnything),
+        guard configuration.cluster.recorded != nil, planned.contains(where: \.mayChangeAnything),
             planned.contains(where: { $0.lacksCluster || $0.leavesKeysUnknown })
         else { return [] }
         let ids = Set(known.map(\.id))
@@ -154,9 +155,9 @@ extension Planner {
     /// earlier steps make necessary. In version 2 of the language, that holds only for such a change in a step with a
     /// doubt, and only if its action cannot announce it as possible.
     func postponeConfirmation(of action: any Action, _ possible: [Effect], in planned: inout PlannedStep) async {
-        let isStrict = setting.scope.version.has(.possibleDestruction)
+        let isStrict = configuration.scope.version.has(.possibleDestruction)
         let irreversible = planned.record.effects.filter { $0.kind == .destructive && !$0.isOfAuth }
-        guard setting.approval == nil, earlierRun == nil, !irreversible.isEmpty,
+        guard configuration.consent.approval == nil, earlierRun == nil, !irreversible.isEmpty,
             !isStrict || planned.record.status == .may,
             let alone = try? await predicted(
                 action, planned.step, EarlierAttempt(), on: ClusterModel(isComplete: false)

@@ -1,3 +1,4 @@
+import ClusterReading
 import PlaybookLanguage
 import PlaybookRecord
 import YAMLSyntax
@@ -7,16 +8,17 @@ extension Planner {
     ///
     /// Most receivers are chats, so a plan assumes that they write nothing. But if the run changes nothing before the
     /// check, it can safely find out. Otherwise the plan still fails, and says how to wait for the key.
-    static func allowingForWebhook(_ plan: Plan, _ setting: RunSetting) async -> Plan {
+    static func allowingForWebhook(_ plan: Plan, _ configuration: RunConfiguration) async -> Plan {
         guard let index = plan.steps.firstIndex(where: { $0.certainFailure != nil }),
             plan.steps[index].certainFailure?.kind == .failed
         else { return plan }
         let check = plan.steps[index]
         let earlier = plan.steps[..<index].filter { !$0.isConditional && $0.record.status != .skipped }
-        var planner = Planner(setting)
+        var planner = Planner(configuration)
         let isCheck =
             !planner.changesCluster(check.step) || check.step.require != nil || check.step.passedArguments.readsTheRun
-        guard isCheck, earlier.contains(where: { setting.catalog.action(named: $0.step.action)?.sendsMessage == true })
+        guard isCheck,
+            earlier.contains(where: { configuration.catalog.action(named: $0.step.action)?.sendsMessage == true })
         else { return plan }
 
         planner.hasAwaitedOthers = true

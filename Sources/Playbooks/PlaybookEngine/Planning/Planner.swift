@@ -1,4 +1,5 @@
 import ClusterObservation
+import ClusterReading
 import EtcdClient
 import PlaybookLanguage
 import PlaybookRecord
@@ -7,7 +8,7 @@ import YAMLSyntax
 /// Plans a playbook: observes and predicts each step on a model of the cluster, checks the guards there, and applies the
 /// effects to the model for the next step. It changes nothing.
 package struct Planner: PlaybookWalk {
-    let setting: RunSetting
+    let configuration: RunConfiguration
     var scope: RunScope
     var simulation: PlanSimulation?
     var model: ClusterModel
@@ -53,49 +54,52 @@ package struct Planner: PlaybookWalk {
     var filesOfSteps: Set<Subject> = []
     var ahead = LookAhead()
 
-    package init(_ setting: RunSetting) {
-        self.setting = setting
-        model = ClusterModel(isComplete: setting.history != nil || setting.approval?.saved?.savedPlan != 1)
-        lock = setting.touchedByLock
-        earlierRun = setting.history.map { Course($0, setting.playbook) }
-        var names = setting.scope
+    init(_ configuration: RunConfiguration) {
+        self.configuration = configuration
+        model = ClusterModel(
+            isComplete: configuration.history != nil || configuration.consent.approval?.saved?.savedPlan != 1)
+        lock = configuration.touchedByLock
+        earlierRun = configuration.history.map { Course($0, configuration.playbook) }
+        var names = configuration.scope
         if let read = names.readFile {
-            names.readFile = { [log = setting.log] path throws(UnreadableContent) in
+            names.readFile = { [log = configuration.log] path throws(UnreadableContent) in
                 log.note(valueFile: path)
                 return try read(path)
             }
         }
-        scope = RunScope(names, run: setting.runID, started: setting.started, context: setting.contextOfRun)
+        scope = RunScope(
+            names, run: configuration.runID, started: configuration.started, context: configuration.contextOfRun)
     }
 
     /// Makes the plan. Never throws: the plan says why it could not be made, or why it must not run.
     package static func plan(_ setting: RunSetting) async -> Plan {
-        var planner = Planner(setting)
-        var plan = await allowingForWebhook(planner.plan(), setting)
-        plan.sourceFiles = setting.log.valueFiles.union(plan.steps.flatMap { $0.action?.sourceFiles ?? [] })
+        let configuration = RunConfiguration(setting)
+        var planner = Planner(configuration)
+        var plan = await allowingForWebhook(planner.plan(), configuration)
+        plan.sourceFiles = configuration.log.valueFiles.union(plan.steps.flatMap { $0.action?.sourceFiles ?? [] })
         return plan
     }
 
     mutating func plan() async -> Plan {
         var plan = Plan(steps: [])
-        if setting.client != nil { setting.log.report(.planning("reading the cluster's state")) }
-        var contact = FirstContact(setting, scope)
+        if configuration.client != nil { configuration.log.report(.planning("reading the cluster's state")) }
+        var contact = FirstContact(configuration, scope)
         while true {
             plan = Plan(steps: [])
             do throws(StepFailure) { plan.view = try await seeCluster() } catch { plan.failure = error }
             unled = plan.view.flatMap(Self.missingLeader)
-            let obstacle = plan.failure ?? (setting.playbook.steps.contains(where: changesCluster) ? unled : nil)
+            let obstacle = plan.failure ?? (configuration.playbook.steps.contains(where: changesCluster) ? unled : nil)
             guard let obstacle, await contact?.pause(after: obstacle) == true else { break }
         }
         if let contact { plan.waitedForCluster[contact.step] = contact.spent }
         view = plan.view
         if plan.failure == nil {
-            setting.approval?.state?.begin(at: view?.revision ?? 0)
-            _ = await walkSteps(setting.playbook.steps, .top)
+            configuration.consent.approval?.state?.begin(at: view?.revision ?? 0)
+            _ = await walkSteps(configuration.playbook.steps, .top)
             await finishComparison()
-            if setting.isSaved { plan.review = await review() }
+            if configuration.reporting.isSaved { plan.review = await review() }
         } else {
-            for step in setting.playbook.steps { addUnreached(step, .top) }
+            for step in configuration.playbook.steps { addUnreached(step, .top) }
         }
         (plan.steps, plan.comparison) = (planned, comparison)
         let refused = planned.first { $0.record.status == .refused && $0.record.error != nil }
@@ -121,6 +125,8 @@ package struct Planner: PlaybookWalk {
         planned += step.placed(place).map { PlannedStep($0.step, $0.place) }
     }
 
+    func reasonToLeaveOut(_ step: PlaybookStep) -> String? { configuration.selection.leftOut[step.number] }
+
     mutating func leaveOut(_ step: PlaybookStep, _ place: Placement, because reason: String) {
         addAll(step, place, .skipped(reason))
     }
@@ -140,35 +146,36 @@ package struct Planner: PlaybookWalk {
     }
 
     private mutating func seeCluster() async throws(StepFailure) -> ClusterView? {
-        guard let client = setting.client else {
-            guard let view = setting.recorded?.state.view else { return nil }
+        guard let client = configuration.client else {
+            guard let view = configuration.cluster.recorded?.state.view else { return nil }
             scope.update(view)
             simulation = PlanSimulation(view)
             return view
         }
-        guard !setting.replacesCluster else {
+        guard !configuration.survey.replacesCluster else {
             // Other changes would be made without the run lock, and in any cluster that responds.
-            guard setting.playbook.allSteps.count(where: { $0.group == nil && changesCluster($0) }) == 1 else {
+            guard configuration.playbook.allSteps.count(where: { $0.group == nil && changesCluster($0) }) == 1 else {
                 throw StepFailure(
                     .refused, "a playbook that rebuilds the cluster cannot make other changes to it",
                     help: "move the other changes to a second playbook")
             }
             return nil
         }
-        let votes = setting.playbook.allSteps.contains {
-            setting.catalog.action(named: $0.action)?.has(.countsVotes) == true
+        let votes = configuration.playbook.allSteps.contains {
+            configuration.catalog.action(named: $0.action)?.has(.countsVotes) == true
         }
-        let observer = ClusterObserver(client, need: setting.need)
-        let keys = setting.onlyKey.map { [$0, Array(setting.playbook.lock.key.utf8)] } ?? []
-        let reads = keys.map { key in Task { [log = setting.log] in await log.earlyReads.read(key, with: client) } }
+        let observer = ClusterObserver(client, need: configuration.need)
+        let keys = configuration.locking.onlyKey.map { [$0, Array(configuration.playbook.lock.key.utf8)] } ?? []
+        let reads = keys.map { key in Task { [log = configuration.log] in await log.earlyReads.read(key, with: client) }
+        }
         defer { for read in reads { read.cancel() } }
         var view = try await observer.observe(
-            quotas: setting.playbook.mentionsQuota, peers: setting.need == .members, votes: votes)
-        setting.log.see(leaderIn: view)
-        if setting.need == .members { setting.log.lastView = view }
-        if votes { try await observer.addLinks(to: &view, remembering: setting.log) }
+            quotas: configuration.playbook.mentionsQuota, peers: configuration.need == .members, votes: votes)
+        configuration.log.see(leaderIn: view)
+        if configuration.need == .members { configuration.log.lastView = view }
+        if votes { try await observer.addLinks(to: &view, remembering: configuration.log) }
         if let earlierRun { view.expectAnswers(of: earlierRun.occupied) }
-        if setting.rejectsOldServers { try view.expectNoOldServer() }
+        if configuration.cluster.rejectsOldServers { try view.expectNoOldServer() }
         scope.update(view)
         simulation = PlanSimulation(view)
         return view
@@ -179,7 +186,9 @@ package struct Planner: PlaybookWalk {
         var bound: (any Action)?
         do throws(StepOutcome) {
             if let unled, changesCluster(step) { throw StepOutcome(unled) }
-            if setting.replacesCluster, let waitedFor { throw StepOutcome.undetermined("it follows \"\(waitedFor)\"") }
+            if configuration.survey.replacesCluster, let waitedFor {
+                throw StepOutcome.undetermined("it follows \"\(waitedFor)\"")
+            }
             let before = earlierRun?.earlierAttempt(at: place.path(of: step)) ?? EarlierAttempt()
             var uncertainties =
                 place.uncertainties
@@ -217,7 +226,7 @@ package struct Planner: PlaybookWalk {
                 planned.isCertainIteration = isFixed && place.iteration != nil && place.hasFixedItems
                 await record(ready, of: action, in: &planned, uncertainties, place)
                 planned.record.notes += missingRights + ready.effects.flatMap(\.notesOnLogin)
-                if earlierRun == nil { planned.record.notes += setting.log.log(of: step.number).notes }
+                if earlierRun == nil { planned.record.notes += configuration.log.log(of: step.number).notes }
             }
         } catch {
             recordOutcome(error.whereItRuns(planned.uncertainties ?? []), in: &planned)
@@ -242,8 +251,8 @@ package struct Planner: PlaybookWalk {
     func recordOutcome(_ outcome: StepOutcome, in planned: inout PlannedStep) {
         planned.record.status = outcome.status
         planned.record.error = outcome.failure
-        if setting.client == nil, outcome.status == .undetermined, planned.step.group == nil,
-            let intent = planned.step.intent(in: scope.current, showsValues: !setting.isFromCommandLine)
+        if configuration.client == nil, outcome.status == .undetermined, planned.step.group == nil,
+            let intent = planned.step.intent(in: scope.current, showsValues: !configuration.reporting.isFromCommandLine)
         {
             planned.record.notes.append("with {\(intent)}")
         }
@@ -251,7 +260,7 @@ package struct Planner: PlaybookWalk {
         planned.isUnlikely = outcome.isUnlikely
         // If it comes to an irreversible change after all, the run stops for its confirmation.
         guard planned.mayChangeAnything, !outcome.isUnlikely else { return }
-        planned.mayDestroyAnything = canDestroy(planned.step, in: setting.scope.version)
+        planned.mayDestroyAnything = canDestroy(planned.step, in: configuration.scope.version)
         planned.needsMoreInVersion2 = !planned.mayDestroyAnything && canDestroy(planned.step, in: .latest)
     }
 
@@ -269,7 +278,7 @@ package struct Planner: PlaybookWalk {
         }
         if planned.mayChangeAnything {
             let mayAddVoter = step.withInner.contains {
-                setting.catalog.action(named: $0.action)?.has(.mayAddVoter) == true
+                configuration.catalog.action(named: $0.action)?.has(.mayAddVoter) == true
             }
             if mayAddVoter { mayHaveAddedVoter = step.title }
         }
@@ -292,7 +301,7 @@ package struct Planner: PlaybookWalk {
 
     /// - Parameter arguments: what to use instead of the step's own.
     func bind(_ step: PlaybookStep, _ arguments: Node? = nil) throws(StepOutcome) -> any Action {
-        switch setting.catalog.bind(step.action, arguments ?? step.arguments, in: scope.names(of: step)) {
+        switch configuration.catalog.bind(step.action, arguments ?? step.arguments, in: scope.names(of: step)) {
         case .bound(let action)?: return action
         case .unknown(let names)?:
             throw .undetermined(Self.uses(names))
@@ -302,7 +311,7 @@ package struct Planner: PlaybookWalk {
                 throw .checkedLater("step \"\(writer)\" writes a file first")
             }
             if !answers.isEmpty,
-                case .unknown? = setting.catalog.bind(step.action, step.arguments, in: certainScope.current)
+                case .unknown? = configuration.catalog.bind(step.action, step.arguments, in: certainScope.current)
             {
                 throw .checkedLater(othersMayAnswer)
             }
@@ -315,32 +324,33 @@ package struct Planner: PlaybookWalk {
 
     /// - Parameter state: what to read instead of the setting's cluster or state.
     func context(of step: PlaybookStep, reading state: RecordedState? = nil) throws(StepOutcome) -> StepContext {
-        let state = state ?? setting.recorded?.state
-        guard let client = state == nil ? setting.client : NoConnection.client else {
+        let state = state ?? configuration.cluster.recorded?.state
+        guard let client = state == nil ? configuration.client : NoConnection.client else {
             throw .withoutCluster(Self.offline)
         }
         var context = StepContext(
-            client: client, clusterID: view?.id, step: step.number, scope: scope.current, log: setting.log,
-            run: RunServices(setting), showsValues: step.showsValues,
-            planned: view)
-        context.recorded = state.map(RecordedCluster.init)
-        context.expectsError = step.expectedError != nil
-        let isBound = setting.isSaved || setting.approval?.saved?.review != nil
-        context.mostChangedKeys = isBound ? ChangedKeys.mostBound : setting.isShown ? ChangedKeys.mostNamed : 0
-        context.approval = setting.approval
-        (context.usesKeys, context.usesValues) = setting.uses(of: step, isReported: setting.isOnlyPlanned)
+            run: configuration, step: step.number, scope: scope.current, client: client, clusterID: view?.id)
+        context.demand.showsValues = step.showsValues
+        context.demand.expectsError = step.expectedError != nil
+        let isBound = configuration.reporting.isSaved || configuration.consent.approval?.saved?.review != nil
+        context.demand.mostChangedKeys =
+            isBound ? ChangedKeys.mostBound : configuration.reporting.isShown ? ChangedKeys.mostNamed : 0
+        context.review.approval = configuration.consent.approval
+        (context.demand.usesKeys, context.demand.usesValues) = configuration.uses(
+            of: step, isReported: configuration.reporting.isOnlyPlanned)
         let takesLock =
-            setting.isLocked && setting.onlyKey == nil
+            configuration.locking.isLocked && configuration.locking.onlyKey == nil
             && view.map { $0.hasAlarm(.noSpace) || $0.hasAlarm(.corrupt) } != true
-        context.lockRevisions = takesLock ? 1 : 0
+        context.phase = .plan(
+            StepPlanning(view: view, recorded: state.map(RecordedCluster.init), lockRevisions: takesLock ? 1 : 0))
         return context
     }
 
     /// For the planner's own reads of the model. What is doubtful about them does not concern the step.
     func modelContext(of step: PlaybookStep) throws(StepOutcome) -> StepContext {
-        var context = try context(of: step)
-        context.model = ModelReader(model, touched: touched, uncertain: uncertain) { [] }
-        return context
+        let context = try context(of: step)
+        return context.seeing(
+            ModelledCluster(model, over: context.baseSource, touched: touched, uncertain: uncertain) { [] })
     }
 
     func predicted(
@@ -348,14 +358,15 @@ package struct Planner: PlaybookWalk {
         _ early: LookAhead.Ready? = nil
     ) async throws(StepOutcome) -> Found {
         var context = try context(of: step)
-        context.before = before
+        context.recovery.before = before
         context.deadline = (try? step.timeout?.length(in: scope.current)).map { .now + $0.duration }
-        let reader = ModelReader(
-            model, touched: touched, uncertain: uncertain, early: early, readLater: keysRead(after: step))
-        context.model = reader
+        let reader = ModelledCluster(
+            model, over: context.baseSource, touched: touched, uncertain: uncertain, early: early,
+            readLater: keysRead(after: step))
+        context = context.seeing(reader)
         var found: Found
         do throws(StepFailure) { found = Found(.success(try await action.planned(in: context))) } catch {
-            found = Found(.failure(await withOtherSecrets(error, of: action).reported(in: setting.scope.version)))
+            found = Found(.failure(await withOtherSecrets(error, of: action).reported(in: configuration.scope.version)))
         }
         found.assumed = try expectAnswered(action, in: context)
         let usesStandIn =
@@ -366,7 +377,7 @@ package struct Planner: PlaybookWalk {
 
     /// Finds the keys that the steps after this one read, as far as their arguments are known now.
     private func keysRead(after step: PlaybookStep) -> @Sendable () -> [KeyRange] {
-        { [playbook = setting.playbook, catalog = setting.catalog, scope] in
+        { [playbook = configuration.playbook, catalog = configuration.catalog, scope] in
             playbook.allSteps.filter { $0.number > step.number }.flatMap { later -> [KeyRange] in
                 let action = catalog.bind(later.action, later.arguments, in: scope.names(of: later))?.value
                 return action?.reads.compactMap(\.keyRange) ?? []
@@ -376,14 +387,15 @@ package struct Planner: PlaybookWalk {
 
     /// If a step fails because a secret is missing, the failure names those that other steps miss, too.
     private func withOtherSecrets(_ failure: StepFailure, of action: any Action) async -> StepFailure {
-        guard failure.kind == .configuration, setting.client != nil else { return failure }
-        let others = setting.playbook.allSteps.filter { setting.leftOut[$0.number] == nil }.compactMap { try? bind($0) }
+        guard failure.kind == .configuration, configuration.client != nil else { return failure }
+        let others = configuration.playbook.allSteps.filter { configuration.selection.leftOut[$0.number] == nil }
+            .compactMap { try? bind($0) }
         // A command is not run only to improve a message.
         let references = ([action] + others).flatMap(\.secretReferences).filter {
             if case .command = $0 { false } else { true }
         }
-        for reference in references where await setting.secrets.missing(of: [reference]) == failure {
-            return await setting.secrets.missing(of: references) ?? failure
+        for reference in references where await configuration.host.secrets.missing(of: [reference]) == failure {
+            return await configuration.host.secrets.missing(of: references) ?? failure
         }
         return failure
     }
@@ -425,11 +437,13 @@ package struct Planner: PlaybookWalk {
 
     /// The secrets of a step that the playbook does not spell out, as a note.
     private func composedSecrets(of action: any Action, _ step: PlaybookStep) -> [String] {
-        guard !setting.composedSecrets.isEmpty else { return [] }
+        guard !configuration.reporting.composedSecrets.isEmpty else { return [] }
         let references = action.secretReferences + [scope.login(of: step)?.value?.password].compactMap(\.self)
         var seen: Set<SecretReference> = []
-        let names = references.filter { setting.composedSecrets.contains($0) && seen.insert($0).inserted }
-            .map(ShownValues.words(for:))
+        let names = references.filter {
+            configuration.reporting.composedSecrets.contains($0) && seen.insert($0).inserted
+        }
+        .map(ShownValues.words(for:))
         return names.isEmpty ? [] : ["reads secrets from \(names.joined(separator: ", "))"]
     }
 
@@ -444,15 +458,17 @@ package struct Planner: PlaybookWalk {
     }
 
     func waitsForOthers(_ step: PlaybookStep) -> Bool {
-        setting.catalog.action(named: step.action)?.has(.waitsForOthers) == true
+        configuration.catalog.action(named: step.action)?.has(.waitsForOthers) == true
     }
 
     func changesCluster(_ step: PlaybookStep) -> Bool {
-        step.withInner.contains { $0.group == nil && setting.catalog.action(named: $0.action)?.changesCluster ?? true }
+        step.withInner.contains {
+            $0.group == nil && configuration.catalog.action(named: $0.action)?.changesCluster ?? true
+        }
     }
 
     private func changesOnlyMembers(_ step: PlaybookStep) -> Bool {
-        step.withInner.compactMap { setting.catalog.action(named: $0.action) }.allSatisfy {
+        step.withInner.compactMap { configuration.catalog.action(named: $0.action) }.allSatisfy {
             !$0.changesCluster || $0.has(.countsVotes)
         }
     }
@@ -460,7 +476,7 @@ package struct Planner: PlaybookWalk {
     private func canDestroy(_ step: PlaybookStep, in version: LanguageVersion) -> Bool {
         step.withInner.contains { step in
             guard step.group == nil else { return false }
-            guard let action = setting.catalog.action(named: step.action) else { return true }
+            guard let action = configuration.catalog.action(named: step.action) else { return true }
             return action.has(.canDestroy) || version.has(.droppedAccessRule) && action.has(.canDropAccessRules)
         }
     }

@@ -1,3 +1,4 @@
+import ClusterReading
 import PlaybookLanguage
 import PlaybookRecord
 
@@ -30,14 +31,15 @@ struct StepAttempts: Sendable {
             guard !isTooLate(for: pause), (try? await Task.sleep(for: pause.duration, clock: .continuous)) != nil
             else { break }
             var context = context.retrying
-            context.unlessComplete = StepFailure(.unknown, "the response was lost, and the change was not completed")
+            context.recovery.unlessComplete = StepFailure(
+                .unknown, "the response was lost, and the change was not completed")
             let result = await once(from: nil, limit, context)
             if !isOpen { return result }
         }
         return lost
     }
 
-    private var isOpen: Bool { context.calls?.all.contains(where: \.isOpen) == true }
+    private var isOpen: Bool { context.execution?.calls?.all.contains(where: \.isOpen) == true }
     private var isIdempotent: Bool { catalog.action(named: step.action)?.isIdempotent == true }
 
     private func attempts(from plan: (any PlannedAction)?, _ limit: PlaybookDuration?) async -> StepResult {
@@ -128,7 +130,7 @@ extension Runner {
         let start = records.all.count
         defer { records.endAttempts(of: path) }
         while true {
-            let worst = worst
+            let worst = outcome.worst
             let failure = await attemptBlock(of: step, group, place, attempt)
             guard let failure, attempt < most, let pause = step.retry?.pause(after: attempt),
                 course.isRecalling
@@ -138,12 +140,12 @@ extension Runner {
             if isToldToStop { return .stopped }
             let note = "attempt \(attempt) of \(most): \(failure.message); retried after \(pause)"
             record.notes.append(note)
-            setting.log.report(.waiting(step: step.number, note))
+            configuration.log.report(.waiting(step: step.number, note))
             // The interrupted run has already waited after its own attempts.
             let wait = course.afterInterruption(min(pause.duration, place.time?.left ?? pause.duration))
             do { if let wait { try await Task.sleep(for: wait, clock: .continuous) } } catch { return .stopped }
             course.record(.recovery(JournalRecovery(path, .retry)))
-            self.worst = worst
+            outcome.worst = worst
             startAnew(group.steps)
             attempt += 1
         }
@@ -197,7 +199,7 @@ extension Runner {
         guard !failure.isLeftBehind, !attempted.contains(where: \.isOpen) else { return false }
         return attempted.allSatisfy { record in
             record.status != .unknown || record.action == StepRecord.groupAction
-                || setting.catalog.action(named: record.action)?.isIdempotent == true
+                || configuration.catalog.action(named: record.action)?.isIdempotent == true
         }
     }
 }

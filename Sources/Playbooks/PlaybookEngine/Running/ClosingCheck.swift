@@ -1,4 +1,5 @@
 import ClusterObservation
+import ClusterReading
 import EtcdClient
 import PlaybookLanguage
 import PlaybookRecord
@@ -12,13 +13,13 @@ struct ClosingCheck {
     private let advice: Remedy?
 
     /// Nil unless the run has worked on members or their storage, or has succeeded because it found no such work.
-    init?(after record: RunRecord, from start: ClusterView?, _ setting: RunSetting) {
-        guard let client = setting.client, let start, !Task.isCancelled else { return nil }
+    init?(after record: RunRecord, from start: ClusterView?, _ configuration: RunConfiguration) {
+        guard let client = configuration.client, let start, !Task.isCancelled else { return nil }
         let hasChanged = record.steps.lazy.flatMap(\.effects).contains {
             $0.outcome == .done && $0.change.isMaintenance
         }
         let hadNoWork = record.steps.contains { step in
-            guard step.status == .succeeded, let action = setting.catalog.action(named: step.action) else {
+            guard step.status == .succeeded, let action = configuration.catalog.action(named: step.action) else {
                 return false
             }
             return action.has(.maintains)
@@ -26,8 +27,8 @@ struct ClosingCheck {
         guard hasChanged || hadNoWork && record.verdict == .done else { return nil }
         observer = ClusterObserver(client)
         self.start = start
-        last = setting.log.lastView
-        advice = setting.log.closingAdvice
+        last = configuration.log.lastView
+        advice = configuration.log.closingAdvice
     }
 
     /// Nil if the cluster is healthy.

@@ -1,3 +1,4 @@
+import ClusterReading
 import EtcdClient
 import PlaybookLanguage
 import PlaybookRecord
@@ -86,7 +87,7 @@ extension Planner {
                 throw .failed("an earlier step revokes the lease that should be kept alive")
             }
             guard model.leases[id.id] == nil else { return }
-            guard let client = setting.client, touched.step(touching: [.lease(id.text)]) == nil else { return }
+            guard let client = configuration.client, touched.step(touching: [.lease(id.text)]) == nil else { return }
             let left: Int64
             do throws(EtcdError) { left = try await client.leaseTimeToLive(id.id).ttl } catch {
                 throw StepOutcome(StepFailure(reading: error))

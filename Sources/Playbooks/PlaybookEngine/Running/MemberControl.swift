@@ -1,3 +1,4 @@
+package import ClusterReading
 import EtcdClient
 package import KubernetesPods
 import PlaybookLanguage
@@ -80,7 +81,7 @@ extension StartedCommand {
 
 extension ClusterReader {
     /// Whether this is the copy of a rehearsal.
-    package var isRehearsal: Bool { context.run.control?.isRehearsal == true }
+    package var isRehearsal: Bool { context.run.host.control?.isRehearsal == true }
 
     /// Notes that another run has written a file with the stamp of this one.
     package func noteTakenStamp() { context.log.isStampTaken = true }
@@ -96,14 +97,14 @@ extension ClusterReader {
     package var endpoints: [(host: String, port: Int)] { context.client.endpoints.map { ($0.host, $0.port) } }
 
     /// Whether the step is only planned, so that it must not wait.
-    package var isPlanning: Bool { context.planned != nil || isRecorded }
+    package var isPlanning: Bool { context.plan?.view != nil || isRecorded }
 
     /// What the operator has said about calls with an unknown outcome; nil if nothing.
-    package var assumption: Assumption? { context.assumption }
+    package var assumption: Assumption? { context.recovery.assumption }
 
     /// A warning if this host lacks the program of a command. An earlier step or another host may have it.
     package func notesOnProgram(of words: [String]) -> [String] {
-        guard let program = words.first, !program.contains("{"), context.run.control?.lacks(program) == true else {
+        guard let program = words.first, !program.contains("{"), context.run.host.control?.lacks(program) == true else {
             return []
         }
         return ["\(StepNote.warning)the command \(program) was not found on this host; check its name and PATH"]
@@ -111,7 +112,7 @@ extension ClusterReader {
 
     /// Throws `configuration` unless the run may start this command.
     package func expectAllowed(_ words: [String]) throws(StepFailure) {
-        guard let program = words.first, context.run.control?.isAllowed != true else { return }
+        guard let program = words.first, context.run.host.control?.isAllowed != true else { return }
         throw StepFailure(
             .configuration, "the step runs the command \(program), which is not allowed",
             help: "check the command with plan, then pass --allow-command")
@@ -121,21 +122,21 @@ extension ClusterReader {
     package var pods: StatefulSet? { context.client.statefulSet }
 
     /// See ``MemberControl/mayInspect``.
-    package var mayInspectHosts: Bool { context.run.control?.mayInspect == true }
+    package var mayInspectHosts: Bool { context.run.host.control?.mayInspect == true }
 
     /// Starts a command whose standard input and output are pipes.
     package func open(
         _ words: [String]
     ) async throws(StepFailure) -> (pipes: ChildProcess, command: any StartedCommand) {
         try expectAllowed(words)
-        guard let control = context.run.control else {
+        guard let control = context.run.host.control else {
             throw StepFailure(.configuration, "commands cannot be run in this mode")
         }
         return try await control.open(words)
     }
 
     /// The member of a rehearsal's copy that has this name; nil for real members.
-    package func copy(named name: String) -> CopiedMember? { context.run.control?.copy(named: name) }
+    package func copy(named name: String) -> CopiedMember? { context.run.host.control?.copy(named: name) }
 }
 
 extension Performer {
@@ -144,7 +145,7 @@ extension Performer {
         _ words: [String], for member: String, variables: [String: String] = [:], isBuiltIn: Bool = false
     ) async throws(StepFailure) -> any StartedCommand {
         if !isBuiltIn { try reader.expectAllowed(words) }
-        guard let control = context.run.control else {
+        guard let control = context.run.host.control else {
             throw StepFailure(.configuration, "commands cannot be run in this mode")
         }
         return try await control.start(words, for: member, variables: variables)

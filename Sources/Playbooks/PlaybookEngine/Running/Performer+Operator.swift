@@ -1,4 +1,5 @@
 package import ClusterObservation
+package import ClusterReading
 package import PlaybookLanguage
 import PlaybookRecord
 
@@ -30,7 +31,7 @@ extension Performer {
 
         fileprivate init(_ message: String, _ performer: Performer) {
             self.init(message, performer, excusing: [])
-            checks = performer.context.checks
+            checks = performer.context.execution?.checks ?? []
         }
 
         /// An instruction for which guards and checks have just passed.
@@ -71,7 +72,7 @@ extension Performer {
     ///
     /// - Throws: `failed` if there is no terminal.
     package func ask(_ message: String) async throws(StepFailure) {
-        guard let operatorPrompt = context.run.operatorPrompt else {
+        guard let operatorPrompt = context.run.host.operatorPrompt else {
             throw StepFailure(
                 .failed, "this step waits for an operator, and there is no terminal: \(message)",
                 help: "run the playbook in a terminal, or add an \"until\" condition to the step")
@@ -85,7 +86,7 @@ extension Performer {
 
     /// Makes checks again that succeeded before the run was interrupted.
     package func repeatChecks() async throws(StepFailure) {
-        for check in context.checks {
+        for check in context.execution?.checks ?? [] {
             reader.wait(for: "\"\(check.step.title)\", which is checked again after the interruption")
             context.log.restart(check.step.number)
             context.log.dropWarnings(step: check.step.number)

@@ -1,16 +1,40 @@
 import ClusterObservation
+package import ClusterReading
 package import EtcdClient
 import PlaybookLanguage
 package import PlaybookRecord
 
 /// The only way for an action to change anything. It observes the cluster again, checks the guards, writes the intent
 /// to the journal, makes the call, and writes the outcome.
-package struct Performer: Sendable {
-    package let context: StepContext
+///
+/// An action gets a client only inside ``perform(_:seen:_:)``. There is one performer for each attempt of a step.
+package final class Performer: Sendable {
+    let context: StepContext
     /// For reads between the changes of one step.
-    package var reader: ClusterReader { ClusterReader(context) }
+    package let reader: ClusterReader
+    /// Whether it is safe to repeat the step's changes.
+    let isIdempotent: Bool
+    let predictedOutputs: PredictedOutputs
+    /// Set if the responses of this attempt prove its result.
+    let isProven = StepFlag()
 
-    init(_ context: StepContext) { self.context = context }
+    init(_ context: StepContext, isIdempotent: Bool, predicting outputs: [String: Value]) {
+        self.context = context
+        self.isIdempotent = isIdempotent
+        reader = ClusterReader(context)
+        predictedOutputs = PredictedOutputs(outputs)
+    }
+
+    /// The run so far, for a message to others.
+    package var report: ReportSoFar {
+        ReportSoFar(
+            playbook: context.run.identity, run: context.run.runID,
+            cluster: context.clusterID.map { String($0, radix: 16) },
+            steps: reader.stepsSoFar, redact: context.run.host.redact)
+    }
+
+    /// Resolves the references to secrets.
+    package var secrets: any SecretResolving { context.run.host.secrets }
 
     /// Makes one change. `call` must make exactly one changing call with the client that it gets. Only
     /// `keysWritten` can have several. For a change that is performed again and again, see ``beginParts(of:)``.
@@ -34,16 +58,16 @@ package struct Performer: Sendable {
         _ effects: [Effect], seen: Int64? = nil, keys: [KeyText]? = nil, made: (Answer) -> [Effect],
         _ call: (EtcdClient) async throws -> Answer
     ) async throws(StepFailure) -> Answer {
-        if let overdue = context.end?.overdue { throw overdue }
-        if let loss = context.leases.lazy.compactMap(\.loss).first { throw loss }
+        if let overdue = context.execution?.end?.overdue { throw overdue }
+        if let loss = context.execution?.leases.lazy.compactMap(\.loss).first { throw loss }
         for effect in effects {
             guard let refusal = effect.change.ownLock(context.run.lockKey) else { continue }
             context.log.refuse(effect, step: context.step)
             throw refusal
         }
-        try await context.takeLockLate(for: effects)
+        try await takeLockLate(for: effects)
         let (verdicts, margin, leader) = try await passGuards(effects)
-        try await context.intend(effects, verdicts, margin, seen: seen, keys: keys)
+        try await writeIntent(effects, verdicts, margin, seen: seen, keys: keys)
         if let margin { context.log.add(margin) }
         for effect in effects { context.log.intend(effect, step: context.step) }
         for effect in effects where effect.change.isTimed {
@@ -51,23 +75,23 @@ package struct Performer: Sendable {
         }
         let start = ContinuousClock.now
         do {
-            let client = finishing(effects, try await context.locked(effects))
-            let answer = try await context.keepingLock(during: effects) { try await call(client) }
+            let client = finishing(effects, try await locked(effects))
+            let answer = try await keepingLock(during: effects) { try await call(client) }
             let made = made(answer)
             for effect in effects where !made.contains(effect) { conclude(effect, .notReached, since: start) }
             for effect in made { conclude(effect, .done, since: start) }
             let all = effects + made.filter { !effects.contains($0) }
-            await context.conclude(all, since: start) { made.contains($0) ? .done : .notReached }
-            // The links of a new process must be measured again.
+            await writeOutcome(all, since: start) { made.contains($0) ? .done : .notReached }
+            // A restart invalidates the test of the peer connections.
             if made.contains(where: \.change.isRestart) { context.log.links = nil }
-            await context.lock?.restore(after: made)
-            if made.contains(where: \.disarms) { await context.lock?.takeKey() }
+            await lock?.restore(after: made)
+            if made.contains(where: \.disarms) { await lock?.takeKey() }
             return answer
         } catch {
-            let failure = context.lockLost(StepFailure(changing: error))
+            let failure = lockLost(StepFailure(changing: error))
             let outcome: EffectRecord.Outcome = failure.kind == .unknown ? .unknown : .failed
             for effect in effects { conclude(effect, outcome, since: start) }
-            await context.conclude(effects, since: start) { _ in outcome }
+            await writeOutcome(effects, since: start) { _ in outcome }
             throw failure
         }
     }
@@ -87,7 +111,7 @@ package struct Performer: Sendable {
     /// Checks that the lock is still held, before a call that cannot compare it.
     ///
     /// - Throws: `stopped` if the lock is lost.
-    package func expectLock() async throws(StepFailure) { try await context.lock?.expectHeld(in: context.clusterID) }
+    package func expectLock() async throws(StepFailure) { try await lock?.expectHeld(in: context.clusterID) }
 
     /// Adds to the number of keys that the step has written; returns the total of all attempts.
     package func count(_ written: Int64) -> Int64 {
@@ -106,7 +130,7 @@ package struct Performer: Sendable {
     }
 
     /// Skips `verify`, because the responses to the changes already prove what it would read.
-    package func skipReadingBack() { context.isProven.set() }
+    package func skipReadingBack() { isProven.set() }
 
     /// Adds a note to the report.
     package func note(_ text: String) { context.log.addNote(text, step: context.step) }
@@ -125,7 +149,7 @@ package struct Performer: Sendable {
     private func passGuards(
         _ effects: [Effect]
     ) async throws(StepFailure) -> ([GuardVerdict], QuorumMargin?, leader: String?) {
-        try await context.approval?.expect(effects.filter { !$0.isApprovedAhead }, in: context)
+        try await context.review.approval?.expect(effects.filter { !$0.isApprovedAhead }, in: context)
         let guarded = effects.map { ($0, $0.change.facts.guards) }.filter { !$0.1.isEmpty }
         guard !guarded.isEmpty else { return ([], nil, nil) }
         let countsVotes = effects.contains(where: \.change.facts.countsVotes)
@@ -133,10 +157,10 @@ package struct Performer: Sendable {
             if countsVotes { try await reader.viewOfVoters() } else if effects.allSatisfy(\.change.isOfAccess) {
                 try await reader.viewForAccessChange()
             } else {
-                try await reader.view(peers: context.need == .members)
+                try await reader.view(peers: context.demand.need == .members)
             }
         try context.expectSameCluster(view)
-        context.lock?.updateEndpoints(from: view)
+        lock?.updateEndpoints(from: view)
         var all: [GuardVerdict] = []
         for (effect, guards) in guarded {
             let verdicts = guards.map { $0.rule(on: effect, seeing: view, in: context.scope.version) }

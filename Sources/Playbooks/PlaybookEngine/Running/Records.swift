@@ -1,4 +1,5 @@
 package import ClusterObservation
+package import ClusterReading
 import EtcdClient
 import KubernetesPods
 package import PlaybookLanguage
@@ -23,11 +24,11 @@ extension RecordedOutput {
     }
 }
 
-extension RunSetting {
+extension RunConfiguration {
     /// The state of the cluster, with the names that the operator has for it.
     func record(of view: ClusterView) -> ClusterRecord {
         var record = ClusterRecord(view)
-        (record.context, record.statefulSet) = (context, client?.statefulSet?.name.description)
+        (record.context, record.statefulSet) = (cluster.context, client?.statefulSet?.name.description)
         record.endpoints = client?.endpoints.map(\.description)
         return record
     }

@@ -1,4 +1,5 @@
 import ClusterObservation
+import ClusterReading
 import PlaybookLanguage
 import PlaybookRecord
 
@@ -32,14 +33,16 @@ extension Runner {
 
     /// Reads the state of the cluster again if it may have changed, or if it is older than a second.
     mutating func refreshCluster() async throws(StepFailure) {
-        guard seenAt.map({ $0.duration(to: .now) >= .seconds(1) }) ?? true, setting.client != nil else { return }
+        guard seenAt.map({ $0.duration(to: .now) >= .seconds(1) }) ?? true, configuration.client != nil else { return }
         _ = try await look()
     }
 
     /// Reads the state of the cluster, and makes it visible to expressions.
     mutating func look(quotas: Bool = false) async throws(StepFailure) -> ClusterView {
-        guard let client = setting.client else { throw StepFailure(.configuration, "this playbook needs a cluster") }
-        let view = try await ClusterObserver(client).observe(quotas: quotas || setting.playbook.mentionsQuota)
+        guard let client = configuration.client else {
+            throw StepFailure(.configuration, "this playbook needs a cluster")
+        }
+        let view = try await ClusterObserver(client).observe(quotas: quotas || configuration.playbook.mentionsQuota)
         scope.update(view)
         seenAt = .now
         return view

@@ -1,3 +1,4 @@
+import ClusterReading
 import PlaybookLanguage
 import PlaybookRecord
 
@@ -60,7 +61,7 @@ extension Runner {
         _ step: PlaybookStep, _ group: StepGroup, _ place: Placement, _ record: inout StepRecord
     ) async -> StepFailure? {
         do throws(StepFailure) {
-            guard let client = setting.client, let keeper = try keeper(of: step) else {
+            guard let client = configuration.client, let keeper = try keeper(of: step) else {
                 return await runParts(of: step, group, place, nil, &record)
             }
             return await keeper.whileRenewing(client) {
@@ -103,7 +104,7 @@ extension Runner {
         let isTooLate = course.afterInterruption(place.isCleanedUp) == true
         if let blockFailure = failure, !blockFailure.kind.isLast, !group.rescue.isEmpty, !isTooLate {
             course.record(.recovery(JournalRecovery(place.path(of: step), .rescue)))
-            wasRescued = true
+            outcome.wasRescued = true
             let second = await walkSteps(group.rescue, place.inside(step, .rescue))
             if let second {
                 failure = blockFailure.followed(by: second, in: "rescue")

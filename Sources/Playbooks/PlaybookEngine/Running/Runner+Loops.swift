@@ -1,4 +1,5 @@
 import ClusterObservation
+import ClusterReading
 import EtcdClient
 import PlaybookLanguage
 import PlaybookRecord
@@ -79,7 +80,7 @@ extension Runner {
         let view = if let known = seen ?? plan.view { known } else { try await look(quotas: choice.mentionsQuota) }
         // A resumed check judges the member as it is now, or no repair could make it pass. Other steps may compare the
         // member with its earlier state. The journal does not store a value that contains a secret.
-        let isCheck = step.group == nil && setting.catalog.action(named: step.action)?.has(.check) == true
+        let isCheck = step.group == nil && configuration.catalog.action(named: step.action)?.has(.check) == true
         let earlier = isCheck && view.member(id)?.isReachable == true ? nil : turn.value.value
         let value = earlier ?? view.value(of: view.member(id) ?? MemberView(id: id))
         return (id, LoopIteration(label: turn.label, value: value, view: view))

@@ -1,3 +1,4 @@
+package import ClusterReading
 import EtcdClient
 import PlaybookLanguage
 import PlaybookRecord
@@ -14,7 +15,7 @@ extension Runner {
         guard let binding = scope.login(of: step) else { return own }
         switch binding {
         case .bound(let login):
-            let secret = try await setting.secrets.resolve(login.password)
+            let secret = try await configuration.host.secrets.resolve(login.password)
             guard let password = secret.revealText(), !password.isEmpty else {
                 throw StepFailure(.configuration, "the password of user \(login.username) is empty or not valid UTF-8")
             }
@@ -32,12 +33,12 @@ extension Runner {
         guard let failure = unanswered() else { return nil }
         let first = plan.steps.prefix { $0.step.question == nil || $0.record.status == .skipped }
         guard plan.beginsWithFiles, first.contains(where: \.writesFile) else { return failure }
-        plannedEnd = plannedEnd ?? failure
+        outcome.plannedFailure = outcome.plannedFailure ?? failure
         return nil
     }
 
     private func unanswered() -> StepFailure? {
-        guard setting.operatorPrompt == nil, !setting.isConfirmed else { return nil }
+        guard configuration.host.operatorPrompt == nil, !configuration.consent.isConfirmed else { return nil }
         let asking = plan.steps.first { $0.step.question != nil && $0.record.status != .skipped }
         return asking.map { planned in
             StepFailure(
@@ -54,8 +55,8 @@ extension Runner {
     /// - Returns: whether there was a prompt.
     /// - Throws: `cancelled` if the operator declines; `timedOut` if the time limit of a group has passed.
     func ask(before step: PlaybookStep, _ time: BlockTime?) async throws(StepFailure) -> Bool {
-        guard let question = step.question, !setting.isConfirmed else { return false }
-        guard let operatorPrompt = setting.operatorPrompt else {
+        guard let question = step.question, !configuration.consent.isConfirmed else { return false }
+        guard let operatorPrompt = configuration.host.operatorPrompt else {
             throw StepFailure(.refused, "it needs a confirmation, and there is no terminal to ask on")
         }
         switch question.bind(in: scope.current) {
@@ -86,7 +87,7 @@ extension Runner {
     mutating func rememberCheck(
         _ step: PlaybookStep, _ record: StepRecord, _ place: Placement, isRecalled: Bool
     ) {
-        let action = setting.catalog.action(named: step.action)
+        let action = configuration.catalog.action(named: step.action)
         if record.changed || action?.has(.waitsForOthers) == true { recalledChecks = [] }
         guard isRecalled, action?.has(.check) == true, record.status == .succeeded, step.expectedError == nil else {
             return
@@ -98,12 +99,13 @@ extension Runner {
     mutating func checksToRepeat(
         before step: PlaybookStep, _ place: Placement
     ) async throws(StepFailure) -> [StepAttempts] {
-        guard setting.catalog.action(named: step.action)?.has(.waitsForOthers) == true else { return [] }
+        guard configuration.catalog.action(named: step.action)?.has(.waitsForOthers) == true else { return [] }
         var checks: [StepAttempts] = []
         for check in recalledChecks where place.iterations.starts(with: check.place.iterations) {
             checks.append(
                 StepAttempts(
-                    step: check.step, catalog: setting.catalog, context: try await context(of: check.step, check.place),
+                    step: check.step, catalog: configuration.catalog,
+                    context: try await context(of: check.step, check.place),
                     blockTime: place.time))
         }
         return checks

@@ -1,11 +1,12 @@
 import ClusterObservation
+package import ClusterReading
 package import EtcdClient
 import PlaybookRecord
 import Synchronization
 
 /// Answers the reads of one step from a recorded state, and notes what the state cannot answer. The planner looks at
 /// these notes itself, so a step is unknown even if its action ignores the failed read.
-final class RecordedCluster: Sendable {
+final class RecordedCluster: ClusterSource {
     let state: RecordedState
     private let notes = Mutex(Notes())
 
@@ -34,8 +35,10 @@ final class RecordedCluster: Sendable {
         return part
     }
 
-    var view: ClusterView { get throws(StepFailure) { try part(\.view, "the state of the members") } }
-    var access: AccessRules { get throws(StepFailure) { try part(\.access, "users and roles") } }
+    func expectLive(for what: String) throws(StepFailure) { throw lack(what) }
+
+    private var cluster: ClusterView { get throws(StepFailure) { try part(\.view, "the state of the members") } }
+    private var access: AccessRules { get throws(StepFailure) { try part(\.access, "users and roles") } }
 
     func assumePassword() { notes.withLock { $0.assumedPassword = true } }
 
@@ -49,7 +52,7 @@ final class RecordedCluster: Sendable {
     // MARK: Keys
 
     /// Values are stand-ins of the right size, which are not text.
-    func get(_ request: GetRequest) throws(StepFailure) -> GetResponse {
+    func get(_ request: GetRequest, maxBytes: Int? = nil) throws(StepFailure) -> GetResponse {
         guard [0, state.revision].contains(request.revision) else { throw lack("revision \(request.revision)") }
         guard request.isPlain else { throw lack("sorted or filtered keys") }
         let found = try keys(in: request.range)
@@ -66,7 +69,7 @@ final class RecordedCluster: Sendable {
     }
 
     /// The pair with `value` if the key has it, and otherwise with a stand-in that differs from it.
-    func pair(_ found: KeyValue, comparedWith value: [UInt8]) -> KeyValue {
+    func comparable(_ found: KeyValue, with value: [UInt8]) -> KeyValue {
         var pair = found
         if state.keys(in: .key(found.key))?.first?.holds(value) == true {
             pair.value = value
@@ -76,7 +79,7 @@ final class RecordedCluster: Sendable {
         return pair
     }
 
-    func evaluate(_ txn: Txn) throws(StepFailure) -> TxnResponse {
+    func evaluate(_ txn: Txn, over ranges: [KeyRange] = []) throws(StepFailure) -> TxnResponse {
         var succeeded = true
         for compare in txn.if where succeeded { succeeded = try holds(compare) }
         var responses: [TxnResponse.OperationResponse] = []
@@ -108,16 +111,44 @@ final class RecordedCluster: Sendable {
         return keys
     }
 
+    func newestRevision() throws(StepFailure) -> Int64 { try header.revision }
+
+    func keeps(revision: Int64) throws(StepFailure) -> Bool {
+        try revision >= part(\.oldestRevision, "the oldest revision")
+    }
+
+    // MARK: Leases
+
+    func hasLease(_ id: Int64) throws(StepFailure) -> Bool { try part(\.leases, "leases").contains(id) }
+    func leases() throws(StepFailure) -> [Int64] { try part(\.leases, "leases").sorted() }
+
+    func lease(_ id: Int64) throws(StepFailure) -> LeaseTimeToLiveResponse {
+        guard try !hasLease(id) else { throw lack("the time and the keys of a lease") }
+        return LeaseTimeToLiveResponse(header: try header, id: id, ttl: -1, grantedTTL: 0, keys: [])
+    }
+
+    // MARK: Users and roles
+
+    func authIsOn() throws(StepFailure) -> Bool { try access.isOn }
+    func users() throws(StepFailure) -> [String] { try access.users.keys.sorted() }
+    func roles(ofUser name: String) throws(StepFailure) -> [String]? { try access.users[name] }
+    func roles() throws(StepFailure) -> [String] { try access.roles.keys.sorted() }
+    func permissions(ofRole name: String) throws(StepFailure) -> [Permission]? { try access.roles[name] }
+
     // MARK: Members
 
-    func hash(at endpoint: EtcdEndpoint, revision: Int64) throws(StepFailure) -> HashKVResponse {
+    func view(quotas: Bool, peers: Bool, votes: Bool) throws(StepFailure) -> ClusterView { try cluster }
+
+    func hash(of member: MemberView, revision: Int64) throws(StepFailure) -> HashKVResponse {
+        let endpoint = try member.address()
         guard [0, state.revision].contains(revision), let oldest = state.oldestRevision,
-            let member = try view.members.first(where: { $0.endpoint == endpoint }), let hash = state.hashes[member.id]
+            let member = try cluster.members.first(where: { $0.endpoint == endpoint }),
+            let hash = state.hashes[member.id]
         else { throw lack("the hashes of the members") }
         return HashKVResponse(header: try header, hash: hash, compactRevision: oldest > 1 ? oldest : -1)
     }
 
-    var history: KeptHistory? {
+    func history(in view: ClusterView) -> KeptHistory? {
         guard let keys = state.keyCount, let oldest = state.oldestRevision else { return nil }
         var history = KeptHistory(keys: keys, revisions: max(0, state.revision - (oldest > 1 ? oldest : 0)))
         history.isCompacted = oldest > 1
@@ -136,23 +167,22 @@ struct NoConnection: EtcdTransport {
 
 extension ClusterReader {
     /// Whether reads come from a recorded state, so that neither a server nor a secret may be used.
-    package var isRecorded: Bool { context.recorded != nil }
+    package var isRecorded: Bool { context.plan?.recorded != nil }
 
     /// Makes the step unknown if the plan is made from a recorded state.
     ///
     /// - Parameter what: what such a state does not have.
     package func expectLive(for what: String) throws(StepFailure) {
-        if let recorded = context.recorded { throw recorded.lack(what) }
+        try source.expectLive(for: what)
     }
 
     /// A pair that was read, in a form whose value can be compared with this one. A recorded state has only a digest.
     package func comparable(_ found: KeyValue, with value: [UInt8]) -> KeyValue {
-        guard let recorded = context.recorded, context.model?.model.keys.covers(found.key) != true else { return found }
-        return recorded.pair(found, comparedWith: value)
+        source.comparable(found, with: value)
     }
 
     /// The recorded size of all keys; nil for a live cluster.
     package func recordedKeyBytes() throws(StepFailure) -> Int64? {
-        try context.recorded?.part(\.keyBytes, "the size of all keys")
+        try context.plan?.recorded?.part(\.keyBytes, "the size of all keys")
     }
 }

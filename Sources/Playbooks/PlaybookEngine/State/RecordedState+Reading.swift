@@ -1,4 +1,5 @@
 import ClusterObservation
+package import ClusterReading
 import EtcdClient
 import PlaybookLanguage
 import PlaybookRecord

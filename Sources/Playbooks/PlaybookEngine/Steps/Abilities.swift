@@ -1,3 +1,4 @@
+package import ClusterReading
 package import PlaybookLanguage
 package import PlaybookRecord
 

@@ -1,4 +1,5 @@
 import ClusterObservation
+import ClusterReading
 import EtcdClient
 import PlaybookLanguage
 import PlaybookRecord
@@ -11,7 +12,7 @@ extension Planner {
     ) async -> Result<any PlannedAction, StepFailure> {
         let unknown = "it runs as another user, and the plan cannot tell whether that user has the permission"
         // Older saved plans have the effects of such a step.
-        guard setting.approval?.saved?.savedPlan ?? .max > 2, case .success(let ready) = outcome,
+        guard configuration.consent.approval?.saved?.savedPlan ?? .max > 2, case .success(let ready) = outcome,
             uncertain.step(touching: [.auth]) == nil,
             let login = scope.login(of: step)?.value,
             case let user = login.username,
@@ -36,7 +37,9 @@ extension Planner {
         if let denied, rules.users[user] != nil, step.expectedError != nil || !othersMayChange([.auth]),
             step.expectedError.map({ $0.message.map { "permission denied".contains($0.value) } ?? true }) ?? true
         {
-            if !setting.isOnlyPlanned, let missing = await setting.secrets.missing(of: [login.password]) {
+            if !configuration.reporting.isOnlyPlanned,
+                let missing = await configuration.host.secrets.missing(of: [login.password])
+            {
                 return .failure(missing)
             }
             let message = "permission denied: no role of user \"\(user)\" allows \(denied)"
@@ -70,13 +73,14 @@ extension Runner {
     /// What the server answers to the change itself, for the step's user; nil if the step expects no denial, or if it
     /// cannot be told.
     func access(for step: PlaybookStep, _ context: StepContext) async -> Result<Void, EtcdError>? {
-        guard let expected = step.expectedError, expected.class?.value ?? .denied == .denied, let own = setting.client,
-            let action = setting.catalog.bind(step.action, step.arguments, in: context.scope)?.value,
+        guard let expected = step.expectedError, expected.class?.value ?? .denied == .denied,
+            let own = configuration.client,
+            let action = configuration.catalog.bind(step.action, step.arguments, in: context.scope)?.value,
             type(of: action).changesCluster
         else { return nil }
         var observing = context
         observing.client = own
-        observing.mostChangedKeys = ChangedKeys.mostBound
+        observing.demand.mostChangedKeys = ChangedKeys.mostBound
         let effects = (try? await action.planned(in: observing))?.effects ?? []
         let written = effects.flatMap { effect in
             effect.contents.keys?.entries.map { KeyRange.key($0.key) } ?? [effect.change.keyRange].compactMap(\.self)

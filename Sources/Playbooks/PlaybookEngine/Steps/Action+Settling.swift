@@ -1,3 +1,4 @@
+import ClusterReading
 import EtcdClient
 import PlaybookLanguage
 import PlaybookRecord
@@ -6,11 +7,11 @@ import PlaybookRecord
 extension Action {
     /// The result of a step that turns out to be finished, or whose outcome is unknown; nil if it must run.
     func settled(in context: StepContext) async -> StepResult? {
-        guard !context.before.calls.isEmpty else { return nil }
-        await logIn(after: context.before.calls.flatMap(\.intent.effects), context)
+        guard !context.recovery.before.calls.isEmpty else { return nil }
+        await logIn(after: context.recovery.before.calls.flatMap(\.intent.effects), context)
         do throws(StepFailure) {
-            let settlement = try await settle(context.before.calls, ClusterReader(context))
-            switch (settlement, context.assumption) {
+            let settlement = try await settle(context.recovery.before.calls, ClusterReader(context))
+            switch (settlement, context.recovery.assumption) {
             case (.lookAgain, _): return try await lookedAgain(in: context)
             case (.notMade, _), (.open, .undone):
                 context.settle { _ in .notReached }
@@ -37,17 +38,18 @@ extension Action {
         let plan = try await plan(in: context)
         let left = Set(plan.effects.map(\.id))
         let others = plan.prediction.writtenByOthers(context.openEffects)
-        guard others.isEmpty || context.assumption != nil else {
+        guard others.isEmpty || context.recovery.assumption != nil else {
             throw context.question(plan.notes.joined(separator: "; "))
         }
-        let undone = context.assumption == .undone ? left.union(others) : left
+        let undone = context.recovery.assumption == .undone ? left.union(others) : left
         context.settle { undone.contains($0) ? .notReached : .done }
         // An attempt that failed after its calls has not finished the step.
-        guard undone.isEmpty, context.before.calls.contains(where: { $0.isOpen || $0.isMade && !context.isRetry })
+        guard undone.isEmpty,
+            context.recovery.before.calls.contains(where: { $0.isOpen || $0.isMade && !context.recovery.isRetry })
         else {
             return nil
         }
-        let predicted = context.before.calls.last?.intent.outputs["changed"]?.value
+        let predicted = context.recovery.before.calls.last?.intent.outputs["changed"]?.value
         return StepResult(
             effects: context.earlierEffects,
             outputs: plan.outputs.merging(["changed": predicted].compactMapValues { $0 }) { $1 },
@@ -60,7 +62,7 @@ extension Action {
         let earlier = context.earlierEffects
         let unpredicted = effects?.filter { effect in !earlier.contains { $0.id == effect.id } } ?? []
         context.settle(unpredicted) { id in effects?.contains { $0.id == id } == false ? .notReached : .done }
-        let predicted = context.before.calls.last?.intent.outputs.compactMapValues(\.value) ?? [:]
+        let predicted = context.recovery.before.calls.last?.intent.outputs.compactMapValues(\.value) ?? [:]
         return StepResult(effects: earlier + unpredicted, outputs: predicted.merging(outputs) { $1 }, notes: [note])
     }
 
@@ -97,12 +99,14 @@ extension StepContext {
     /// The effects of the earlier calls, each one once.
     var earlierEffects: [Effect] {
         var known: Set<String> = []
-        return before.calls.flatMap(\.intent.effects).filter { known.insert($0.id).inserted }.map { Effect($0) }
+        return recovery.before.calls.flatMap(\.intent.effects).filter { known.insert($0.id).inserted }.map {
+            Effect($0)
+        }
     }
 
     /// The result of a step, including the effects that its earlier calls have applied.
     func withEarlier(_ result: StepResult) -> StepResult {
-        guard !before.calls.isEmpty else { return result }
+        guard !recovery.before.calls.isEmpty else { return result }
         var result = result
         let outcomes = log.log(of: step).outcomes
         let made = earlierEffects.filter { effect in
@@ -114,7 +118,9 @@ extension StepContext {
 
     /// The failure that asks the operator whether a call was applied.
     func question(_ reason: String) -> StepFailure {
-        let start = isRetry || unlessComplete != nil ? "the response was lost" : "the run was interrupted in this step"
+        let start =
+            recovery.isRetry || recovery.unlessComplete != nil
+            ? "the response was lost" : "the run was interrupted in this step"
         return StepFailure(
             .unknown, "\(start), so it is unknown whether the change was applied: \(reason)",
             help: "check the cluster, then resume with --assume done (it was applied) or --assume undone (it was not)",
@@ -123,11 +129,11 @@ extension StepContext {
 
     /// The ids of the effects whose outcome is unknown.
     fileprivate var openEffects: Set<String> {
-        Set(before.calls.flatMap { $0.outcomes.filter { $0.value == .unknown }.keys })
+        Set(recovery.before.calls.flatMap { $0.outcomes.filter { $0.value == .unknown }.keys })
     }
 
     fileprivate func undecided(_ failure: StepFailure) -> StepResult {
-        for intent in before.calls {
+        for intent in recovery.before.calls {
             for effect in intent.intent.effects {
                 log.recall(Effect(effect), as: intent.outcomes[effect.id] ?? .unknown, step: step)
             }
@@ -136,7 +142,7 @@ extension StepContext {
     }
 
     fileprivate var carriedOut: String {
-        "applied \(isRetry ? "by an earlier attempt" : "before the run was interrupted"), as the cluster shows"
+        "applied \(recovery.isRetry ? "by an earlier attempt" : "before the run was interrupted"), as the cluster shows"
     }
 }
 

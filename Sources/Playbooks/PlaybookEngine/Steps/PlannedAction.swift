@@ -1,3 +1,4 @@
+package import ClusterReading
 package import PlaybookLanguage
 package import PlaybookRecord
 
@@ -58,7 +59,7 @@ extension Action {
 
     func plan(in context: StepContext) async throws(StepFailure) -> ActionPlan<Self> {
         let seen = try await observe(ClusterReader(context))
-        let prediction = context.expectsError ? try predictAttempt(seen) : try predict(seen)
+        let prediction = context.demand.expectsError ? try predictAttempt(seen) : try predict(seen)
         return ActionPlan(action: self, seen: seen, prediction: prediction)
     }
 
@@ -71,14 +72,16 @@ extension Action {
     // So it is safe to observe and predict again.
     fileprivate func carryOut(in context: StepContext, from plan: ActionPlan<Self>?) async -> StepResult {
         if let settled = await settled(in: context) { return settled }
-        if let failure = context.unlessComplete { return StepResult(effects: context.earlierEffects, failure: failure) }
+        if let failure = context.recovery.unlessComplete {
+            return StepResult(effects: context.earlierEffects, failure: failure)
+        }
         var plan = plan
         // Scripts write one key from many processes, and one of them wins each round.
         for _ in 1..<(context.run.changesOneKey ? 100 : conflictsBorne) {
             let result = await attempt(in: context, from: plan)
             guard result.failure?.kind == .conflict else { return context.withEarlier(result) }
             // The other client may be the lost call of the previous attempt, which has arrived late.
-            if context.isRetry, let settled = await settled(in: context) { return settled }
+            if context.recovery.isRetry, let settled = await settled(in: context) { return settled }
             plan = nil
         }
         return context.withEarlier(await attempt(in: context, from: nil))
@@ -88,23 +91,22 @@ extension Action {
         var result = StepResult()
         var (isBegun, isDone) = (false, false)
         defer {
-            if isBegun { context.approval?.state?.add(result.effects, hadConflict: result.failure?.kind == .conflict) }
+            if isBegun {
+                context.review.approval?.state?.add(result.effects, hadConflict: result.failure?.kind == .conflict)
+            }
         }
         do throws(StepFailure) {
             let current = if let plan { plan } else { try await self.plan(in: context) }
             result = StepResult(effects: current.effects, outputs: current.outputs, notes: current.notes)
             try context.expectPinned(current.effects)
             // These are checked together, so that a step does not stop halfway. The performer checks all others.
-            try await context.approval?.expect(current, in: context)
+            try await context.review.approval?.expect(current, in: context)
             isBegun = true
-            var acting = context
-            acting.predictedOutputs = PredictedOutputs(current.outputs)
-            acting.isProven = StepFlag()
-            acting.isIdempotent = Self.isIdempotent
-            let outputs = try await act(current.seen, current.prediction, through: Performer(acting))
+            let performer = Performer(context, isIdempotent: Self.isIdempotent, predicting: current.outputs)
+            let outputs = try await act(current.seen, current.prediction, through: performer)
             result.outputs = outputs.known
             isDone = true
-            if !acting.isProven.isSet { result.notes += try await readBack(current.prediction, outputs, context) }
+            if !performer.isProven.isSet { result.notes += try await readBack(current.prediction, outputs, context) }
         } catch {
             result.failure = error
             if !isDone, context.log.breakOff(step: context.step) {
@@ -187,6 +189,7 @@ struct ActionPlan<A: Action>: PlannedAction {
     func carryOut(in context: StepContext, planRests rests: Bool) async -> StepResult {
         // If there is nothing to write, no comparison protects the old observation, so observe again.
         let isCompared = A.has(.comparesBeforeWriting) && prediction.isCompared && !prediction.effects.isEmpty
-        return await action.carryOut(in: context, from: rests && (isCompared || context.followsPlan) ? self : nil)
+        return await action.carryOut(
+            in: context, from: rests && (isCompared || context.execution?.followsPlan == true) ? self : nil)
     }
 }

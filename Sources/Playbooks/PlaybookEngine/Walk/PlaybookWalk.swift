@@ -1,3 +1,4 @@
+import ClusterReading
 import PlaybookLanguage
 import PlaybookRecord
 
@@ -9,7 +10,7 @@ protocol PlaybookWalk: Sendable {
     /// Why a loop cannot start or continue.
     associatedtype LoopProblem: Error
 
-    var setting: RunSetting { get }
+    var configuration: RunConfiguration { get }
     var scope: RunScope { get set }
     /// The status of each step, by id; the latest one if the step runs several times.
     var statuses: [String: StepRecord.Status] { get set }
@@ -22,6 +23,8 @@ protocol PlaybookWalk: Sendable {
     func goesOn(after failure: StepFailure, _ place: inout Placement) -> Bool
     /// Adds a step that is not reached, with all steps inside it.
     mutating func addUnreached(_ step: PlaybookStep, _ place: Placement)
+    /// Why a step is not even considered; nil if it is.
+    func reasonToLeaveOut(_ step: PlaybookStep) -> String?
     /// Adds a step that --only or --skip excludes, with all steps inside it.
     mutating func leaveOut(_ step: PlaybookStep, _ place: Placement, because reason: String)
 
@@ -90,9 +93,9 @@ extension PlaybookWalk {
     }
 
     private mutating func walkStep(_ step: PlaybookStep, _ place: Placement) async -> StepFailure? {
-        if let reason = setting.leftOut[step.number] {
+        if let reason = reasonToLeaveOut(step) {
             leaveOut(step, place, because: reason)
-            for step in step.withInner where setting.assumed.contains(step.number) {
+            for step in step.withInner where configuration.selection.assumed.contains(step.number) {
                 if let id = scope.id(of: step) { statuses[id] = .succeeded }
             }
             return nil

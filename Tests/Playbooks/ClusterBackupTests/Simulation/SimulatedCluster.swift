@@ -1,5 +1,6 @@
 import BackupPlaces
 import ClusterBackup
+import ClusterReading
 import EtcdClient
 import EtcdSnapshot
 import PlaybookEngine

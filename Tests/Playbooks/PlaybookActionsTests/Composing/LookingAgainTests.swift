@@ -1,3 +1,4 @@
+import ClusterReading
 import EtcdClient
 import EtcdSandbox
 import Foundation
@@ -40,7 +41,7 @@ extension OnRealClusters {
                             }
                         } catch { Issue.record(error) }
                     }
-                    planned.setting.operatorPrompt = Pausing(member: member)
+                    planned.setting.host.operatorPrompt = Pausing(member: member)
                     let record = await planned.run()
                     let place: Comment = "\(record.problems)"
                     #expect(record.verdict == .done, place)

@@ -70,7 +70,7 @@ extension OnRealClusters {
                     """
                 var planned = try await session.plan(steps)
                 #expect(hook.calls.isEmpty, "a plan tells nobody")
-                planned.setting.redact = { $0.replacing("hunter22", with: "***") }
+                planned.setting.host.redact = { $0.replacing("hunter22", with: "***") }
                 let record = await planned.run()
                 #expect(record.verdict == .failed)
                 let call = try #require(hook.calls.first)

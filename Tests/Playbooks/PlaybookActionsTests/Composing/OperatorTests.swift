@@ -1,3 +1,4 @@
+import ClusterReading
 import EtcdClient
 import EtcdSandbox
 import PlaybookEngine
@@ -70,7 +71,7 @@ extension OnRealClusters {
             let prompt = SlowOperator(member: other)
             try await OnRealClusters.onCluster(of: .lane) { session in
                 var planned = try await session.plan("- {action: pause, with: {message: all well}}")
-                planned.setting.operatorPrompt = prompt
+                planned.setting.host.operatorPrompt = prompt
                 let record = await planned.run()
                 #expect(record.verdict == .done, "\(record.problems)")
             }

@@ -50,7 +50,7 @@ extension OnRealClusters {
             let record = try await withEtcdClient(configuration) { client in
                 var planned = try await PlaybookSession(client: client).plan(steps)
                 #expect(planned.plan.blocker == nil, "\(planned.record.problems)")
-                planned.setting.lock = RunLockOptions()
+                planned.setting.locking.lock = RunLockOptions()
                 // What one case holds on the first cluster, it cannot give back on the second.
                 planned.setting.playbook.lock.prefix = Literal("\(folder.path)/")
                 planned.setting.log = RunLog { event in
@@ -105,7 +105,7 @@ extension OnRealClusters {
             func run(_ history: RunHistory?) async throws -> RunRecord {
                 try await withEtcdClient(configuration) { client in
                     var planned = try await PlaybookSession(client: client).plan(steps)
-                    planned.setting.lock = RunLockOptions()
+                    planned.setting.locking.lock = RunLockOptions()
                     planned.setting.playbook.lock.prefix = Literal("copied/")
                     planned.setting.journal = history == nil ? journal : journal.lines
                     planned.setting.history = history

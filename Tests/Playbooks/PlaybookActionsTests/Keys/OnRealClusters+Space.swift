@@ -136,7 +136,7 @@ extension OnRealClusters.Space {
             try await OnRealClusters.withSession(cluster) { session in
                 try await session.client.put(PutRequest(key: "kept/key", value: "v"))
                 var planned = try await session.plan("  - {action: delete, with: {prefix: kept/}}\n")
-                planned.setting.lock = RunLockOptions()
+                planned.setting.locking.lock = RunLockOptions()
                 let key = planned.setting.playbook.lock.key
                 // Those servers refuse the transaction only if the file has reached the quota. A refused value that is
                 // smaller than a page proves that.

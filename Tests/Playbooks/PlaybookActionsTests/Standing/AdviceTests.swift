@@ -118,7 +118,7 @@ private struct AdviceTrial {
                 let planned = try await session.plan(steps)
                 var setting = planned.setting
                 setting.journal = JournalOfProcess(lines: journal, process: transport)
-                (setting.history, setting.assumption) = (before, assumption)
+                (setting.history, setting.consent.assumption) = (before, assumption)
                 return before == nil ? await Runner.run(planned.plan, setting) : await Runner.resume(setting)
             }
             transport.onSignal { process.cancel() }

@@ -1,3 +1,4 @@
+import ClusterReading
 import PlaybookActions
 import PlaybookEngine
 import PlaybookLanguage
@@ -46,7 +47,8 @@ struct ChoiceTests {
     func leftOut() async throws {
         try await onQuietCluster { session in
             var planned = try await session.plan("- \(trial("out", "a", ", tags: [x]"))\n- \(trial("out", "b"))")
-            planned.setting.leftOut = StepSelection.leftOut(of: planned.setting.playbook, only: ["x"], skip: [])
+            planned.setting.selection.leftOut = StepSelection.leftOut(
+                of: planned.setting.playbook, only: ["x"], skip: [])
             let plan = await Planner.plan(planned.setting)
             #expect(plan.steps.map(\.record.status) == [.planned, .skipped])
             let record = await Runner.run(plan, planned.setting)
@@ -77,10 +79,10 @@ struct ChoiceTests {
             let refused = await planned.run()
             #expect(refused.verdict == .refused)
             #expect(Trials.marks(in: "ask") == [])
-            planned.setting.isConfirmed = true
+            planned.setting.consent.isConfirmed = true
             #expect(await planned.run().verdict == .done)
-            planned.setting.isConfirmed = false
-            planned.setting.operatorPrompt = Answering(yes: false)
+            planned.setting.consent.isConfirmed = false
+            planned.setting.host.operatorPrompt = Answering(yes: false)
             let declined = await planned.run()
             #expect(declined.verdict == .refused)
             #expect(Trials.marks(in: "ask") == ["a", "b", "a"])

@@ -30,9 +30,11 @@ package func within<Result: Sendable>(
 package final class StepFlag: Sendable {
     private let state = Mutex(false)
 
-    var isSet: Bool { state.withLock { $0 } }
+    package init() {}
 
-    func set() { state.withLock { $0 = true } }
+    package var isSet: Bool { state.withLock { $0 } }
+
+    package func set() { state.withLock { $0 = true } }
 }
 
 private enum Lap<Result: Sendable>: Sendable {

@@ -10,10 +10,10 @@ package struct StepFailure: Error, Sendable, Hashable {
     package var message: String
     /// How to fix it; nil if the message is enough. New advice replaces the remedy, too.
     package var help: String? { didSet { remedy = nil } }
-    var remedy: Remedy?
+    @Indirect package var remedy: Remedy?
     /// What the help advises about the run, and why the run cannot go back.
     package var next: FailureRecord.Next?
-    var cause: FailureRecord.Cause?
+    package var cause: FailureRecord.Cause?
     /// The server's error code, if the server rejected the call.
     package var code: EtcdError.Code?
 
@@ -107,15 +107,18 @@ package struct StepFailure: Error, Sendable, Hashable {
 
 extension StepFailure.Kind {
     /// Whether only `always` sections may run after it: no rescue and no later step.
-    var isLast: Bool { [.refused, .cancelled, .stopped, .locked, .journal].contains(self) }
+    package var isLast: Bool { [.refused, .cancelled, .stopped, .locked, .journal].contains(self) }
 }
 
 extension StepFailure {
+    /// The run was told to stop.
+    package static let stopped = StepFailure(.cancelled, "the run was interrupted")
+
     package init(_ problem: FileProblem) { self.init(.file, "\(problem)") }
 
     /// The failure as a run reports it. From version 2, a store that is away counts like a cluster that is away, so
     /// that a service tries again later.
-    func reported(in version: LanguageVersion) -> StepFailure {
+    package func reported(in version: LanguageVersion) -> StepFailure {
         var failure = self
         if version.has(.storeAway), isOfStore { failure.isOutsideCluster = false }
         return failure

@@ -14,11 +14,6 @@ extension ClusterObserver {
             try await look(tryingReads: tryingReads, quotas: quotas, peers: peers, votes: votes)
         }
     }
-
-    /// Adds the missing links and the speed of the disks, which a run keeps for some seconds.
-    func addLinks(to view: inout ClusterView, remembering log: RunLog) async throws(StepFailure) {
-        do { log.links = try await addLinks(to: &view, known: log.links) } catch { throw StepFailure(error) }
-    }
 }
 
 extension StepFailure {

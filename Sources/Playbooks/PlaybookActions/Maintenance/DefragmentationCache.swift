@@ -1,4 +1,5 @@
-package import ClusterObservation
+import ClusterObservation
+import PlaybookEngine
 import PlaybookRecord
 import SystemTools
 
@@ -6,20 +7,20 @@ import SystemTools
 /// defragmented, and its sizes do not show whether a small value is left in a free page.
 ///
 /// The notes only save work: a member without a note is defragmented.
-package struct RewriteNotes: Sendable {
+struct DefragmentationCache: Sendable {
     private let folder: String
 
     /// - Parameter stateFolder: the folder that also has the journals.
-    package init(in stateFolder: String) { folder = stateFolder + "/defragmented" }
+    init(in stateFolder: String) { folder = stateFolder + "/defragmented" }
 
     /// Whether the member was defragmented since its process started, and after the compaction to this revision.
-    package func has(_ member: MemberView, of view: ClusterView, compactedTo revision: Int64) -> Bool {
+    func has(_ member: MemberView, of view: ClusterView, compactedTo revision: Int64) -> Bool {
         guard let text = Self.text(member, revision) else { return false }
         return readFile(path(member, view), limit: 256) == text
     }
 
     /// Notes a defragmentation that began after the compaction to this revision.
-    package func add(_ member: MemberView, of view: ClusterView, compactedTo revision: Int64) async {
+    func add(_ member: MemberView, of view: ClusterView, compactedTo revision: Int64) async {
         guard let text = Self.text(member, revision),
             let file = try? await AtomicFile.createWithFolder(path(member, view), replacing: true)
         else { return }
@@ -41,5 +42,5 @@ package struct RewriteNotes: Sendable {
 
 extension ClusterReader {
     /// Nil if there is no state folder, or if the cluster is a recorded state.
-    package var rewriteNotes: RewriteNotes? { isRecorded ? nil : context.run.rewriteNotes }
+    var defragmentationCache: DefragmentationCache? { stateDirectory.map(DefragmentationCache.init) }
 }

@@ -1,10 +1,13 @@
+import ClusterObservation
+import ClusterReading
 import EtcdClient
 import PlaybookRecord
 import Synchronization
 
 /// Answers the reads of one step from the model and its base, and notes what makes an answer doubtful. The planner looks
 /// at these notes itself, so an action cannot forget a doubt.
-final class ModelReader: Sendable {
+final class ModelledCluster: ClusterSource {
+    private let base: any ClusterSource
     let model: ClusterModel
     /// Everything that earlier steps change, and what they change in a way that the model does not have for certain.
     let touched: TouchedSubjects
@@ -22,10 +25,12 @@ final class ModelReader: Sendable {
     }
 
     init(
-        _ model: ClusterModel, touched: TouchedSubjects, uncertain: TouchedSubjects, early: LookAhead.Ready? = nil,
+        _ model: ClusterModel, over base: any ClusterSource, touched: TouchedSubjects, uncertain: TouchedSubjects,
+        early: LookAhead.Ready? = nil,
         readLater: @escaping @Sendable () -> [KeyRange]
     ) {
         (self.model, self.touched, self.uncertain, self.readLater) = (model, touched, uncertain, readLater)
+        self.base = base
         self.early = early
     }
 
@@ -45,11 +50,69 @@ final class ModelReader: Sendable {
         if pairs.contains(where: { $0.value == StandIn.value }) { notes.withLock { $0.gaveStandIn = true } }
     }
 
+    func expectLive(for what: String) throws(StepFailure) { try base.expectLive(for: what) }
+
+    // MARK: Members
+
+    func view(quotas: Bool, peers: Bool, votes: Bool) async throws(StepFailure) -> ClusterView {
+        model.view(over: try await base.view(quotas: quotas, peers: peers, votes: votes))
+    }
+
+    func history(in view: ClusterView) async -> KeptHistory? { await base.history(in: view) }
+
+    func hash(of member: MemberView, revision: Int64) async throws(StepFailure) -> HashKVResponse {
+        try await base.hash(of: member, revision: revision)
+    }
+
+    // MARK: Users and roles
+
+    func authIsOn() async throws(StepFailure) -> Bool {
+        model.rules(over: AccessRules(isOn: try await base.authIsOn())).isOn
+    }
+
+    func users() async throws(StepFailure) -> [String] {
+        var rules = AccessRules(isOn: false)
+        for name in try await base.users() { rules.users[name] = [] }
+        return model.rules(over: rules).users.keys.sorted()
+    }
+
+    func roles(ofUser name: String) async throws(StepFailure) -> [String]? {
+        var rules = AccessRules(isOn: false)
+        rules.users[name] = try await base.roles(ofUser: name)
+        return model.rules(over: rules).users[name]
+    }
+
+    func roles() async throws(StepFailure) -> [String] {
+        var rules = AccessRules(isOn: false)
+        for name in try await base.roles() { rules.roles[name] = [] }
+        return model.rules(over: rules).roles.keys.sorted()
+    }
+
+    func permissions(ofRole name: String) async throws(StepFailure) -> [Permission]? {
+        var rules = AccessRules(isOn: false)
+        rules.roles[name] = try await base.permissions(ofRole: name)
+        return model.rules(over: rules).roles[name]
+    }
+
     // MARK: Keys
 
-    func get(_ request: GetRequest, maxBytes: Int?, _ base: ClusterReader) async throws(StepFailure) -> GetResponse {
+    func newestRevision() async throws(StepFailure) -> Int64 { try await base.newestRevision() &+ model.revisions }
+
+    func keeps(revision: Int64) async throws(StepFailure) -> Bool {
+        if model.isComplete {
+            if revision < model.compactedTo ?? 0 { return false }
+            if model.revisions > 0, try await revision > base.newestRevision() { return true }
+        }
+        return try await base.keeps(revision: revision)
+    }
+
+    func comparable(_ found: KeyValue, with value: [UInt8]) -> KeyValue {
+        model.keys.covers(found.key) ? found : base.comparable(found, with: value)
+    }
+
+    func get(_ request: GetRequest, maxBytes: Int?) async throws(StepFailure) -> GetResponse {
         guard request.revision == 0 || StandIn.isRevision(request.revision) else {
-            return try await history(request, maxBytes: maxBytes, base)
+            return try await history(request, maxBytes: maxBytes)
         }
         note(reading: request.range)
         var request = request
@@ -59,7 +122,7 @@ final class ModelReader: Sendable {
         var response =
             if let read = early?.read, read.request == request {
                 isChanged ? ownKey(request, read.response.header) : read.response
-            } else if isChanged, request.isPlain { try await merged(request, maxBytes: maxBytes, base) } else {
+            } else if isChanged, request.isPlain { try await merged(request, maxBytes: maxBytes) } else {
                 try await base.get(request, maxBytes: maxBytes)
             }
         response.header = header(response.header)
@@ -74,7 +137,7 @@ final class ModelReader: Sendable {
 
     /// Earlier steps do not change the past, but they can discard it, or create the revision.
     private func history(
-        _ request: GetRequest, maxBytes: Int?, _ base: ClusterReader
+        _ request: GetRequest, maxBytes: Int?
     ) async throws(StepFailure) -> GetResponse {
         if model.isComplete, request.revision < model.compactedTo ?? 0 {
             doubt("an earlier step compacts the revision that it reads")
@@ -88,7 +151,7 @@ final class ModelReader: Sendable {
     }
 
     private func merged(
-        _ request: GetRequest, maxBytes: Int?, _ base: ClusterReader
+        _ request: GetRequest, maxBytes: Int?
     ) async throws(StepFailure) -> GetResponse {
         let limit = request.countOnly ? 0 : request.limit == 0 ? Int.max : Int(clamping: request.limit)
         let entries = model.keys.entries(in: request.range)
@@ -110,7 +173,7 @@ final class ModelReader: Sendable {
         }
         if header == nil {
             (page.range, page.countOnly) = (.key(request.range.key), true)
-            header = try await base.get(page).header
+            header = try await base.get(page, maxBytes: nil).header
         }
         if request.keysOnly { for index in own.indices { own[index].value = [] } }
         if limit > 0 { pairs = Array((pairs + own).sorted { $0.key.lexicographicallyPrecedes($1.key) }.prefix(limit)) }
@@ -125,7 +188,7 @@ final class ModelReader: Sendable {
     // MARK: Transactions
 
     /// The base evaluates what the model does not change, in as few calls as possible.
-    func evaluate(_ txn: Txn, _ base: ClusterReader, over ranges: [KeyRange]) async throws(StepFailure) -> TxnResponse {
+    func evaluate(_ txn: Txn, over ranges: [KeyRange]) async throws(StepFailure) -> TxnResponse {
         let read = txn.rangesRead
         for range in read { note(reading: range) }
         guard read.contains(where: model.keys.changes) else {
@@ -136,7 +199,7 @@ final class ModelReader: Sendable {
         let untouched = txn.if.filter { !model.keys.changes($0.range) }
         var succeeded = untouched.isEmpty ? true : try await base.evaluate(Txn(if: untouched), over: ranges).succeeded
         for compare in txn.if where succeeded && model.keys.changes(compare.range) {
-            succeeded = try await holds(compare, base)
+            succeeded = try await holds(compare)
         }
         let operations = succeeded ? txn.then : txn.else
         let together = try await base.evaluate(Txn(then: operations.filter(isLeftToBase)), over: ranges)
@@ -146,8 +209,8 @@ final class ModelReader: Sendable {
             case _ where isLeftToBase(operation): responses += answers.popFirst().map { [$0] } ?? []
             case .get(let request) where request.range.isSingleKey && request.isPlain:
                 responses.append(.get(ownKey(request, header(together.header))))
-            case .get(let request): responses.append(.get(try await get(request, maxBytes: nil, base)))
-            case .txn(let inner): responses.append(.txn(try await evaluate(inner, base, over: ranges)))
+            case .get(let request): responses.append(.get(try await get(request, maxBytes: nil)))
+            case .txn(let inner): responses.append(.txn(try await evaluate(inner, over: ranges)))
             case .put, .delete: throw StepFailure(.failed, "a transaction that writes cannot be observed")
             }
         }
@@ -167,11 +230,11 @@ final class ModelReader: Sendable {
         return GetResponse(header: header, keyValues: pairs, more: false, count: pair == nil ? 0 : 1)
     }
 
-    private func holds(_ compare: Compare, _ base: ClusterReader) async throws(StepFailure) -> Bool {
+    private func holds(_ compare: Compare) async throws(StepFailure) -> Bool {
         var request = GetRequest(compare.range)
         request.limit = Self.mostCompared
         if case .value = compare.operand {} else { request.keysOnly = true }
-        let found = try await merged(request, maxBytes: nil, base)
+        let found = try await merged(request, maxBytes: nil)
         if found.more { doubt("it compares more than \(Self.mostCompared) keys that an earlier step changes") }
         var pairs = found.keyValues
         switch compare.operand {
@@ -194,7 +257,17 @@ final class ModelReader: Sendable {
 
     // MARK: Leases
 
-    func lease(_ id: Int64, _ base: ClusterReader) async throws(StepFailure) -> LeaseTimeToLiveResponse {
+    func hasLease(_ id: Int64) async throws(StepFailure) -> Bool {
+        if let seconds = model.leases[id] { return seconds > 0 }
+        return try await base.hasLease(id)
+    }
+
+    func leases() async throws(StepFailure) -> [Int64] {
+        let own = model.leases
+        return try await base.leases().filter { own[$0] == nil } + own.filter { $0.value > 0 }.keys.sorted()
+    }
+
+    func lease(_ id: Int64) async throws(StepFailure) -> LeaseTimeToLiveResponse {
         note(reading: .all)
         var lease: LeaseTimeToLiveResponse
         if let seconds = model.leases[id] {

@@ -1,12 +1,13 @@
-package import BackupPlaces
+import BackupPlaces
+import ClusterBackup
 import EtcdClient
 import EtcdSnapshot
-package import PlaybookEngine
-package import PlaybookRecord
+import PlaybookEngine
+import PlaybookRecord
 
 extension RecordedState {
     /// What a backup shows: all keys, leases, users and roles, but not the state of the members.
-    package init(_ backup: OpenedBackup, taken: Timestamp) async throws(BackupProblem) {
+    init(_ backup: OpenedBackup, taken: Timestamp) async throws(BackupProblem) {
         self = try await backup.read { database throws(SnapshotError) in
             let summary = try database.summarize()
             var state = RecordedState(recorded: taken, revision: summary.revision)

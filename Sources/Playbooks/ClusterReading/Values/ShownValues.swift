@@ -24,7 +24,7 @@ package enum ShownValues: Sendable {
     /// The lines for an effect; nil if its values are not shown.
     ///
     /// - Parameter redact: removes secrets, before one can be divided between lines.
-    func diff(of effect: Effect, _ redact: (String) -> String) -> [String]? {
+    package func diff(of effect: Effect, _ redact: (String) -> String) -> [String]? {
         if case .all = self, let keys = effect.contents.keys, keys.entries.contains(where: { $0.shown.new != nil }) {
             return keys.entries.prefix(ChangedKeys.mostShown).flatMap { entry in
                 let one = Effect(
@@ -68,7 +68,7 @@ extension ShownValues {
     package func hides(_ text: Text) -> Bool { visibility(of: text) != .shown }
 
     /// The same for the item of a loop, in which bytes are the value of a key.
-    func hides(item: Value) -> Bool {
+    package func hides(item: Value) -> Bool {
         switch item {
         case .string(let text): hides(.plain(text))
         case .bytes(let bytes): hides(.stored(bytes))
@@ -79,7 +79,7 @@ extension ShownValues {
     }
 
     /// A reference to a secret, with the arguments of its command unless they may contain a credential.
-    static func words(for reference: SecretReference) -> String {
+    package static func words(for reference: SecretReference) -> String {
         guard case .command(let words) = reference, !all.hides(.command(words)) else { return "\(reference)" }
         return "command \(words.joined(separator: " "))"
     }

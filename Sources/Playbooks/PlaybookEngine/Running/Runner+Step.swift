@@ -1,0 +1,263 @@
+import ClusterObservation
+import ClusterReading
+import EtcdClient
+import PlaybookLanguage
+import PlaybookRecord
+import YAMLSyntax
+
+/// Runs one step, and records how it has ended. ``StepAttempts`` adds the timeout and the retries.
+extension Runner {
+    func reasonToLeaveOut(_ step: PlaybookStep) -> String? {
+        configuration.selection.leftOut[step.number] ?? locking.reasonToLeave(step)
+    }
+
+    /// Runs an action, or uses the result that it had before the run was interrupted.
+    mutating func visitAction(_ step: PlaybookStep, _ place: Placement) async -> StepFailure? {
+        let path = place.path(of: step)
+        do throws(StepFailure) {
+            if let done = try course.expect(\.step, at: path) {
+                rememberCheck(step, done.record, place, isRecalled: true)
+                if done.record.status == .succeeded {
+                    savedPlan.visited[step.number, default: []].insert(done.record.item)
+                }
+                acceptAnswer(to: step, done.outputs.compactMapValues(\.value), place)
+                return await recall(done, of: step, place)
+            }
+        } catch {
+            return lose(step, place, error)
+        }
+        let record = if let done = finished(step, place) { done } else { await carryOut(step, place) }
+        rememberCheck(step, record, place, isRecalled: false)
+        acceptAnswer(to: step, outputs, place)
+        records.put(record, at: path)
+        return conclude(step, record, place)
+    }
+
+    private mutating func carryOut(_ step: PlaybookStep, _ place: Placement) async -> StepRecord {
+        var record = start(step, place)
+        let start = ContinuousClock.now
+        let before = course.earlierAttempt(at: place.path(of: step))
+        configuration.log.recall(before, step: step.number)
+        if !before.calls.isEmpty { savedPlan.visited[step.number, default: []].insert(record.item) }
+        do throws(StepFailure) {
+            // Inside a loop, later iterations still come to the earlier steps of its block.
+            if !place.comesAlways { try await expectResults(before: place.outerLoop ?? step.number) }
+            // A step in which the run was interrupted has passed its conditions.
+            if before.calls.isEmpty, let reason = try await reasonToSkip(step, place) {
+                skip(step, because: reason, in: &record)
+            } else {
+                let result = await result(of: step, place)
+                let changes =
+                    configuration.catalog.action(named: step.action)?.changesCluster == true
+                    && !(result.failure?.code == .authFailed && hasRevokedLogin(of: step))
+                recordResult(
+                    step.expectedError.map { $0.judge(result, changes: changes) } ?? result, of: step, in: &record)
+            }
+        } catch {
+            fail(step, error, in: &record)
+        }
+        record.seconds = start.duration(to: .now) / .seconds(1)
+        return record
+    }
+
+    /// Creates the record of a step that starts.
+    mutating func start(_ step: PlaybookStep, _ place: Placement) -> StepRecord {
+        outputs = [:]
+        var record = StepRecord(step, place)
+        record.started = .now()
+        let title = record.title + (record.item.map { " [\($0)]" } ?? "")
+        configuration.log.report(
+            .stepStarted(number: record.number, count: configuration.survey.count, title: title, action: record.action))
+        configuration.log.restart(step.number)
+        locking.announce(step)
+        return record
+    }
+
+    /// Records that a step does not run.
+    mutating func skip(_ step: PlaybookStep, because reason: String, in record: inout StepRecord) {
+        record.status = .skipped
+        record.error = FailureRecord(kind: "skipped", message: reason)
+        scope.record(step, status: .skipped, outputs: [:])
+    }
+
+    /// Records that a step failed before it started.
+    mutating func fail(_ step: PlaybookStep, _ failure: StepFailure, in record: inout StepRecord) {
+        record.status = StepRecord.Status(failure)
+        record.error = FailureRecord(failure)
+        scope.record(step, status: record.status, outputs: [:])
+    }
+
+    /// Records how a step ended.
+    ///
+    /// - Returns: why the following steps must not run; nil if they may.
+    mutating func conclude(_ step: PlaybookStep, _ record: StepRecord, _ place: Placement) -> StepFailure? {
+        keep(record, of: step, at: place.path(of: step), step.group == nil ? outputs : [:])
+        return judge(step, record)
+    }
+
+    /// Returns why the steps after this one must not run; nil if they may.
+    mutating func judge(_ step: PlaybookStep, _ record: StepRecord) -> StepFailure? {
+        if let id = scope.id(of: step) { statuses[id] = record.status }
+        let hasWaited = configuration.catalog.action(named: step.action)?.has(.waitsForOthers) == true
+        if record.changed || record.status == .unknown || hasWaited { seenAt = nil }
+        configuration.log.addWarnings(record.notes, step: record.number)
+        configuration.log.report(.stepEnded(record))
+        guard record.status != .skipped, let error = record.error else { return nil }
+        let kind = StepFailure.Kind(rawValue: error.kind) ?? .failed
+        if kind == .unknown || record.isOpen { outcome.worst = .unknown }
+        guard !step.goesOn(after: record) else {
+            outcome.worst = outcome.worst == .unknown ? .unknown : .failed
+            return nil
+        }
+        // The message of a group already names the step that failed.
+        guard step.group == nil else { return StepFailure(kind, error.message, advisedAs: StepFailure(error)) }
+        let item = record.item.map { " [\($0)]" } ?? ""
+        return StepFailure(
+            kind, "step \(record.number), \"\(record.title)\"\(item): \(error.message)", advisedAs: StepFailure(error))
+    }
+
+    /// - Parameter earlierReadRevision: the revision at which the step read before the run was interrupted, if it only
+    ///   reads again.
+    mutating func result(
+        of step: PlaybookStep, _ place: Placement, earlierReadRevision: Int64? = nil
+    ) async -> StepResult {
+        var context: StepContext
+        let keeper: LeaseKeeper?
+        do throws(StepFailure) {
+            context = try await self.context(of: step, place)
+            keeper = try self.keeper(of: step)
+        } catch { return StepResult(failure: error) }
+        context.recovery.before.readRevision = earlierReadRevision
+        if var execution = context.execution {
+            execution.leases = place.leases + (keeper.map { [$0] } ?? [])
+            execution.followsPlan = predictions.checks.contains(step.number) && !configuration.log.hasChanged
+            if step.retry != nil || place.retryOfUnknown != nil {
+                execution.calls = StepCalls(context.recovery.before.calls)
+            }
+            context.phase = .run(execution)
+        }
+        let plan = predictions.reusable(for: step, place)
+        if place.isCleanedUp, earlierReadRevision == nil, !context.recovery.before.calls.isEmpty {
+            context.recovery.unlessComplete = .cleanedUp
+        }
+        let access = await access(for: step, context)
+        let attempts = StepAttempts(
+            step: step, catalog: configuration.catalog, context: context, blockTime: place.time,
+            blockRetry: place.retryOfUnknown, spent: self.plan.waitedForCluster[step.number] ?? .zero)
+        let run: @Sendable () async -> StepResult = { await attempts.run(from: plan).judged(by: access) }
+        guard let keeper, let client = configuration.client else { return await run() }
+        return await keeper.whileRenewing(client) { () async -> StepResult in
+            if let loss = keeper.loss { return StepResult(failure: loss) }
+            var result = await run()
+            result.failure = result.failure ?? keeper.loss
+            return result
+        }
+    }
+
+    /// The context of a step, including its calls from the interrupted run.
+    mutating func context(of step: PlaybookStep, _ place: Placement) async throws(StepFailure) -> StepContext {
+        guard let client = configuration.client else {
+            throw StepFailure(.configuration, "this playbook needs a cluster")
+        }
+        var context = StepContext(
+            run: configuration, step: step.number, scope: scope.names(of: step),
+            client: try await self.client(of: step, client),
+            overview: client, clusterID: plan.view?.id)
+        let uses = configuration.uses(of: step)
+        context.demand = ReadDemand(
+            showsValues: step.showsValues, usesValues: uses.values, usesKeys: uses.keys,
+            need: configuration.survey.needs[step.number] ?? .members, expectsError: step.expectedError != nil,
+            mostChangedKeys: configuration.consent.approval?.saved?.review == nil ? 0 : ChangedKeys.mostBound)
+
+        var review = StepReview(
+            approval: configuration.consent.approval, severity: configuration.severity(at: place),
+            followsFailure: place.isAnotherAttempt || place.isConditional || place.comesAlways)
+        if isOnCourse, !review.followsFailure {
+            review.approval?.turn = (StepRecord(step, place).item, place.hasFixedItems)
+        }
+        context.review = review
+
+        let path = place.path(of: step)
+        let before = course.earlierAttempt(at: path)
+        context.recovery = StepRecovery(before: before, assumption: configuration.consent.assumption)
+        let begun = before.calls.flatMap { $0.intent.effects.map { Effect($0) } }
+        let pinned = predictions.pinnedMembers(of: step, place) ?? pinnedBefore(step, place)
+        context.phase = .run(
+            StepExecution(
+                path: path, title: step.title, action: step.action, earlierSteps: records.all, journal: course.journal,
+                lock: locking.lock, end: end(at: place), pinned: pinned.merging(begun.pinnedMembers) { $1 },
+                checks: try await checksToRepeat(before: step, place)))
+        return context
+    }
+
+    mutating func recordResult(_ result: StepResult, of step: PlaybookStep, in record: inout StepRecord) {
+        let log = configuration.log.log(of: record.number)
+        record.guards = log.guards
+        record.changed = log.changed
+        record.notes = result.notes + log.notes
+        let severity = Severity(version: configuration.scope.version, isInLoop: record.iteration != nil)
+        record.effects = log.effects(with: result.effects).flatMap { log.records(of: $0, kind: severity.kind(of: $0)) }
+        record.error = result.failure.map { FailureRecord($0.reported(in: configuration.scope.version)) }
+        record.status = result.failure.map { StepRecord.Status($0) } ?? .succeeded
+        outputs = result.outputs
+        if result.failure == nil, step.expectedError == nil { outputs.merge(log.totals) { $1 } }
+        if log.changed, outputs["changed"] != nil { outputs["changed"] = .bool(true) }
+        record.outputs = RecordedOutput.list(outputs, showingValues: step.showsValues)
+        scope.record(step, status: record.status, outputs: outputs)
+    }
+
+    /// Adds the records of a step that is not reached, and of all steps inside it.
+    mutating func addUnreached(_ step: PlaybookStep, _ place: Placement) {
+        for (step, place) in step.placed(place) {
+            forgo(step)
+            let path = place.path(of: step)
+            let before = course.takeUnreached(path)
+            for record in before { records.put(record, at: path) }
+            guard before.isEmpty else { continue }
+            let planned = predictions.all(of: step, place)
+            if planned.isEmpty { records.put(keep(StepRecord(step, place), of: step, at: path), at: path) }
+            for planned in planned {
+                records.put(keep(unreached(planned), of: step, at: planned.path), at: planned.path)
+            }
+        }
+    }
+
+    /// Makes the status of a step that is not reached visible to `rescue` and `always` sections.
+    mutating func forgo(_ step: PlaybookStep) {
+        scope.record(step, status: .notReached, outputs: [:])
+        if let id = scope.id(of: step) { statuses[id] = .notReached }
+    }
+
+    /// The record of a step that is not reached: without the predictions of the plan, once the run has started.
+    private func unreached(_ planned: PlannedStep) -> StepRecord {
+        var record = planned.record
+        record.changed = false
+        // Whoever confirms a rebuild needs to see what its plan has found on the hosts.
+        if outcome.hasBegun || !configuration.survey.replacesCluster { record.outputs = [] }
+        for index in record.effects.indices where record.effects[index].outcome == .planned {
+            record.effects[index].outcome = .notReached
+        }
+        if outcome.hasBegun, record.status == .undetermined { record.error = nil }
+        if outcome.hasBegun || (record.status != .failed && record.status != .refused) { record.status = .notReached }
+        return record
+    }
+}
+
+extension PlaybookStep {
+    /// Whether the run continues after a failure of the step because of its `on-failure`.
+    func goesOn(after record: StepRecord) -> Bool {
+        guard onFailure == .continue, record.status != .skipped, let error = record.error else { return false }
+        return StepFailure.Kind(rawValue: error.kind)?.isLast != true
+    }
+}
+
+extension StepRecord.Status {
+    init(_ failure: StepFailure) {
+        self =
+            switch failure.kind {
+            case .refused: .refused
+            case .unknown: .unknown
+            default: .failed
+            }
+    }
+}
