@@ -1,13 +1,11 @@
 package import BackupPlaces
 import ObjectStorage
-package import PlaybookRecord
 import Synchronization
 
 /// A place whose files are in memory.
 package final class MemoryPlace: Place {
     private struct State {
         var files: [String: (bytes: [UInt8], metadata: [String: String])] = [:]
-        var dates: [String: Timestamp] = [:]
         var isAway = false
         var deniesReading = false
         var areFilesClosed = false
@@ -32,9 +30,6 @@ package final class MemoryPlace: Place {
 
     /// Calls `body` whenever a file was written or deleted.
     package func afterEachWrite(_ body: @escaping @Sendable () -> Void) { state.withLock { $0.afterWrite = body } }
-
-    /// Sets the time at which a file was written.
-    package func setDate(of name: String, to date: Timestamp) { state.withLock { $0.dates[name] = date } }
 
     /// From now on, it is full with so many more bytes.
     package func leaveRoom(_ bytes: Int) { state.withLock { $0.capacity = $0.size + bytes } }
@@ -87,7 +82,6 @@ package final class MemoryPlace: Place {
         try expectReadable()
         guard let file = try asking({ $0.files[name] }) else { return nil }
         var facts = StoredFacts(bytes: Int64(file.bytes.count), modified: nil)
-        if let date = state.withLock(\.dates)[name] { facts.modified = date }
         facts.metadata = file.metadata
         return facts
     }

@@ -163,7 +163,11 @@ extension Places {
     /// What one backup is.
     package func identity(of backup: BackupAddress) async throws(BackupProblem) -> BackupIdentity {
         let path = path(of: backup)
-        if let path, let plain = await FileThread.shared.run({ try? BackupIdentity(path: path) }) { return plain }
+        if let path, var plain = await FileThread.shared.run({ try? BackupIdentity(path: path) }) {
+            plain.complete(
+                with: await FileThread.shared.run { BackupNotes(attachedTo: path) ?? BackupNotes(endOf: path) })
+            return plain
+        }
         let facts = try await facts(of: backup)
         let notes = path == nil ? BackupNotes(facts?.metadata ?? [:]) : await notesInHeader(of: backup)
         return Self.identity(of: backup, facts, notes)
@@ -183,7 +187,7 @@ extension Places {
             name: String(backup.name.split(separator: "/").last ?? ""), modified: (facts?.modified ?? now).milliseconds,
             now: now.milliseconds)
         identity.marks = notes?.marks ?? []
-        identity.permanentKeys = notes?.permanentKeys
+        identity.complete(with: notes)
         return identity
     }
 

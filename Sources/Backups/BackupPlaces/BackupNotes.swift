@@ -1,5 +1,5 @@
 import Digests
-import EtcdSnapshot
+package import EtcdSnapshot
 import SystemTools
 
 /// What a backup says about itself where its content cannot be read: in the header of an encrypted file, in the
@@ -13,6 +13,8 @@ package struct BackupNotes: Sendable, Equatable {
     package var marks: Set<UInt64>
     /// How many keys without a lease the cluster had just before the snapshot; nil if they were not counted.
     package var permanentKeys: Int64?
+    /// See `BackupIdentity.requested`.
+    package var requested: Int64?
 
     package init(members: Set<UInt64>, revision: Int64, marks: Set<UInt64> = [], permanentKeys: Int64? = nil) {
         self.permanentKeys = permanentKeys
@@ -30,6 +32,7 @@ package struct BackupNotes: Sendable, Equatable {
             members: Set(members.compactMap(\.self)), revision: revision,
             marks: Set(fields["etcd-marks"]?.split(separator: ",").compactMap { UInt64($0, radix: 16) } ?? []),
             permanentKeys: fields["etcd-permanent-keys"].flatMap { Int64($0) }.flatMap { $0 < 0 ? nil : $0 })
+        requested = fields["etcd-requested"].flatMap { Int64($0) }
     }
 
     var fields: [String: String] {
@@ -37,6 +40,7 @@ package struct BackupNotes: Sendable, Equatable {
         var fields = lists.mapValues { $0.sorted().map { String($0, radix: 16) }.joined(separator: ",") }
         fields["etcd-revision"] = "\(revision)"
         fields["etcd-permanent-keys"] = permanentKeys.map { "\($0)" }
+        fields["etcd-requested"] = requested.map { "\($0)" }
         return fields
     }
 
@@ -55,7 +59,7 @@ package struct BackupNotes: Sendable, Equatable {
 /// of all bytes before them, so that a corrupt file has no notes, and does not take the place of a good backup.
 extension BackupNotes {
     private static let magic: [UInt8] = [0x5E, 0x2A, 0x4D, 0x18]
-    /// Version 2 has added the number of permanent keys.
+    /// Version 2 has added `permanentKeys` and `requested`.
     private static let version = 2
 
     private static func heading(_ sum: CRC32C, version: Int = version) -> String {
@@ -81,5 +85,40 @@ extension BackupNotes {
         }
         guard (1...Self.version).contains(where: { text.hasPrefix(Self.heading(sum, version: $0)) }) else { return nil }
         self.init(words: text.split(separator: " ").map(String.init))
+    }
+}
+
+/// A plain snapshot has no room for notes, so they are in an extended attribute, as long as the file keeps that.
+extension BackupNotes {
+    private static let attribute = ExtendedAttribute("user.etcd-playbook.notes")
+
+    /// This call blocks.
+    func attach(to path: String) {
+        if let heading = Self.heading(of: path) {
+            Self.attribute.write(heading + words.joined(separator: " "), to: path)
+        }
+    }
+
+    /// Nil if the file has no such attribute; blocks.
+    init?(attachedTo path: String) {
+        guard let text = Self.attribute.read(from: path), let heading = Self.heading(of: path), text.hasPrefix(heading)
+        else { return nil }
+        self.init(words: text.split(separator: " ").map(String.init))
+    }
+
+    /// An attribute stays when its file is overwritten, so it names the file's last bytes, which are a checksum.
+    private static func heading(of path: String) -> String? {
+        guard let size = FileFacts(path)?.bytes, size >= 8,
+            let end = try? OpenFile(path).read(from: Int(size) - 8, count: 8)
+        else { return nil }
+        return "etcd-playbook-notes=2 end=\(end.hexadecimal) "
+    }
+}
+
+extension BackupIdentity {
+    /// Adds what only the notes of a backup know.
+    package mutating func complete(with notes: BackupNotes?) {
+        permanentKeys = notes?.permanentKeys
+        requested = notes?.requested
     }
 }

@@ -161,12 +161,16 @@ package struct BackupSeries: Sendable {
 
     private static func warning(about deletion: MassDeletion) -> String {
         "\(StepNote.warning)most keys were deleted since the last backup: \(deletion.words). Retention keeps both "
-            + "files. If that was a mistake, restore the keys from the first file with undelete --from"
+            + "files. \(repair(of: deletion))"
     }
 
     private static func note(about deletion: MassDeletion) -> String {
-        "retention keeps two files because of a mass deletion: \(deletion.words). If you do not need the first file, "
-            + "delete it yourself"
+        "retention keeps two files because of a mass deletion: \(deletion.words). \(repair(of: deletion)). "
+            + "Otherwise, you can delete the first file"
+    }
+
+    private static func repair(of deletion: MassDeletion) -> String {
+        "If that was a mistake, restore the keys with undelete --prefix PREFIX --from \(CommandWords.quoted(deletion.before))"
     }
 
     private static func notes(_ others: [(count: Int, reason: String)]) -> [String] {

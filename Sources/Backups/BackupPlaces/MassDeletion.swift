@@ -13,10 +13,10 @@ package struct MassDeletion: Sendable {
     /// Both backups with their numbers of keys.
     package let words: String
 
-    /// Nil unless more than half of the keys are gone: at least ten, or all of them.
+    /// Nil unless more than half of the keys are gone: at least ten, or three if none is left.
     package init?(from before: (path: String, keys: Int64), to after: (path: String, keys: Int64)) {
         let lost = before.keys - after.keys
-        guard lost > after.keys, lost >= 10 || after.keys == 0 else { return nil }
+        guard lost > after.keys, lost >= (after.keys == 0 ? 3 : 10) else { return nil }
         self.before = before.path
         self.after = after.path
         words =
@@ -40,12 +40,9 @@ package struct KeyCounts {
     package mutating func count(in backup: BackupIdentity) async -> Int64? {
         if let count = backup.permanentKeys { return count }
         if let count = known[backup.path] { return count }
-        guard let path = places.path(of: BackupAddress(backup.path)) else { return nil }
-        var count = await FileThread.shared.run { Self.remembered(at: path) ?? BackupNotes(endOf: path)?.permanentKeys }
-        if count == nil, bytesLeft > 0 {
-            bytesLeft -= FileFacts(path)?.bytes ?? 0
-            count = await BlockingThread.run { try? EtcdDatabase(path: path).permanentKeys() }
-        }
+        guard let path = places.path(of: BackupAddress(backup.path)), bytesLeft > 0 else { return nil }
+        bytesLeft -= FileFacts(path)?.bytes ?? 0
+        let count = await BlockingThread.run { try? EtcdDatabase(path: path).permanentKeys() }
         known[backup.path] = .some(count)
         return count
     }
@@ -75,31 +72,5 @@ package struct KeyCounts {
             if let keys = await count(in: backup) { return (backup, keys) }
         }
         return nil
-    }
-
-    // MARK: Plain snapshots, which have no room for notes
-
-    private static let attribute = ExtendedAttribute("user.etcd-playbook.permanent-keys")
-
-    /// Saves later runs the work of reading this file.
-    static func remember(_ count: Int64, at path: String) async {
-        await FileThread.shared.run {
-            if let heading = heading(of: path) { attribute.write(heading + "\(count)", to: path) }
-        }
-    }
-
-    private static func remembered(at path: String) -> Int64? {
-        guard let text = attribute.read(from: path), let heading = heading(of: path), text.hasPrefix(heading) else {
-            return nil
-        }
-        return UInt32(text.dropFirst(heading.count)).map(Int64.init)
-    }
-
-    /// An attribute stays when its file is overwritten, so it names the file's last bytes, which are a checksum.
-    private static func heading(of path: String) -> String? {
-        guard let size = FileFacts(path)?.bytes, size >= 8,
-            let end = try? OpenFile(path).read(from: Int(size) - 8, count: 8)
-        else { return nil }
-        return "version=1 end=\(end.reduce(UInt64(0)) { $0 << 8 | UInt64($1) }) count="
     }
 }

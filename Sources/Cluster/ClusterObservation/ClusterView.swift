@@ -154,6 +154,16 @@ package struct ClusterView: Sendable, Equatable {
         return view
     }
 
+    /// The cluster as if the CORRUPT alarm named only this member.
+    package func blaming(_ member: UInt64) -> ClusterView {
+        var view = self
+        view.alarms = alarms.filter { $0.name != .corrupt } + [AlarmView(.corrupt, member: member)]
+        for index in members.indices where members[index].id != member {
+            view.members[index].status?.errors.removeAll { AlarmView(reported: $0)?.name == .corrupt }
+        }
+        return view
+    }
+
     package func hasAlarm(_ name: AlarmView.Name, _ member: UInt64? = nil) -> Bool {
         alarms.contains { $0.name == name && (member == nil || $0.member == member) }
     }

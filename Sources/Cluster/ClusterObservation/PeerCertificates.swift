@@ -27,9 +27,16 @@ package struct PeerCertificates: Sendable {
     /// One port of each member whose certificate others verify. A member has one certificate for all its peer URLs.
     package fileprivate(set) var ports: [Port] = []
     /// The members with TLS whose peer URLs this host cannot reach.
-    package fileprivate(set) var unread: [MemberView] = []
+    fileprivate var unread: [MemberView] = []
 
     package init() {}
+
+    /// Says whose certificates are unknown.
+    package var notes: [String] {
+        guard !unread.isEmpty else { return [] }
+        let names = HumanValue.list(unread.map(\.shortName).sorted())
+        return ["the peer certificate of \(names) was not checked, because it cannot be read from this host"]
+    }
 
     /// Why the others would reject a new connection with this member; nil if they would not, or if that is unknown.
     package func problem(of member: MemberView) -> String? {
@@ -56,7 +63,7 @@ package struct PeerCertificates: Sendable {
 
     /// What to do about a peer certificate that fails.
     package static let renewal =
-        "renew the files of --peer-cert-file and --peer-key-file on that member's host. etcd reads them without a restart"
+        "renew the files of --peer-cert-file and --peer-key-file on each affected host. etcd reads them without a restart"
 }
 
 extension ClusterView {

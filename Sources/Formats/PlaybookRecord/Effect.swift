@@ -10,6 +10,8 @@ package struct Effect: Sendable, Hashable, Codable {
     package var certainty: Certainty
     /// The risks that the playbook accepts for this effect; guards check them.
     package var overrides: Set<RiskOverride>
+    /// Whether it removes a member whose hash differs from that of a majority under a CORRUPT alarm. It is not stored.
+    package var removesDivergent = false
     /// The value that is written, if the plan knows it; only saved plans keep it.
     package var value: ValueDigest?
     /// The values of a key before and after; no journal keeps them.

@@ -132,11 +132,15 @@ extension StepFailure {
                         help: "check the network and any load balancer. A member that starts without a quorum is "
                             + "silent too, so run the command below on its host", command: ["diagnose"]))
             }
-            return StepFailure(
+            var failure = StepFailure(
                 .unreachable, "no member responds: \(details)",
                 help: "check that etcd is running. Check the network, and the certificates "
                     + "if you use https. Endpoints need the client port (2379 by default), not the peer port"
-            ).explained(by: unreached(errors))
+            )
+            failure.isOfCertificates = errors.allSatisfy {
+                $0.isAboutServerCertificate || $0.suspectedSetting == .clientCertificate
+            }
+            return failure.explained(by: unreached(errors))
         }
         return StepFailure(
             .unreachable, "members respond, but no password login completes: \(details)",

@@ -22,6 +22,9 @@ package struct StepFailure: Error, Sendable, Hashable {
     /// Whether that service is the store of a backup.
     package var isOfStore = false
 
+    /// Whether every endpoint listens, and a certificate prevents the connection.
+    package var isOfCertificates = false
+
     /// Whether it depends on something that is known only at run time, so that a plan cannot be certain.
     package var isOpen = false
 

@@ -20,11 +20,11 @@ struct RetentionYearTests {
             let places = Places { [place] _ in place }
             newest = "etcd-\(start.stamp).db"
             let address = BackupAddress("s3://backups/\(newest)")
-            let own = BackupNotes(members: [7], revision: revision, permanentKeys: keys)
+            var own = BackupNotes(members: [7], revision: revision, permanentKeys: keys)
+            own.requested = now.milliseconds
             let series = try #require(BackupSeries(address))
             let surplus = try await series.surplus(keeping: Retention(newest: keep), beside: own, places)
             try await places.write(address, replacing: false, notes: own) { _ async throws(BackupProblem) in }
-            place.setDate(of: newest, to: now)
             for file in surplus.files { try await places.delete(file.address) }
             notes += surplus.notes
         }

@@ -32,7 +32,7 @@ struct EtcdctlTests {
 
     @Test("Pasting the next commands ends with a cluster that takes writes, or with a task for a person", .needs(.v35))
     func randomPasting() async throws {
-        try await EtcdctlTrial.run("pasting \(EtcdctlTrial.seed) \(Repetitions.first(3, of: 0..<45).count)")
+        try await EtcdctlTrial.run("pasting \(EtcdctlTrial.seed) \(Repetitions.first(3, of: 0..<50).count)")
     }
 
     @Test("A connection flag reaches the same cluster in each position, once or twice", .needs(.v35))
@@ -49,7 +49,7 @@ struct EtcdctlTests {
         "A job does not end with a problem that it hides", .needs(.v35),
         arguments: [
             "remaining_alarm", "outlived_corruption", "living_leases", "retention", "forgotten_peers", "late_cluster",
-            "writing_webhook",
+            "writing_webhook", "overlaps",
         ])
     func endings(name: String) async throws { try await EtcdctlTrial.run(name) }
 

@@ -175,6 +175,9 @@ def forgotten_peers():
         assert cluster.log.read_text().count("rejected connection on peer") == rejections
         assert b"warning" not in cluster.tool("do", "check-certificates", says="peer certificates")
 
+        for flag, file in ("--cacert", "other.pem"), ("--cert", "expired.pem"):
+            cluster.tool("do", "wait-for", "until=cluster.healthy", flag, file, "--key", "key.pem", code=69)
+
         rolling = "do", "restart", "--yes", "--", "touch", "restarted-{name}"
         for kind, says in ("untrusted", "no other member trusts"), ("expired", "expired on 2021"):
             cluster.install(1, "peer", kind)

@@ -29,7 +29,7 @@ def remaining_alarm():
         assert "NOSPACE alarm is still active" in warnings(cluster, *defragment)
         assert not takes_writes(cluster)
         assert "still active" not in warnings(cluster, "do", "delete", "key=a", "--yes")
-        cluster.tool(*defragment, says="etcd-playbook run space-recovery")
+        cluster.tool(*defragment, says="next: etcd-playbook do alarm-disarm alarm=NOSPACE")
         assert "still active" not in warnings(cluster, "do", "alarm-disarm", "--yes")
         assert takes_writes(cluster)
 
@@ -68,6 +68,16 @@ def outlived_corruption():
         cluster.raise_alarm("CORRUPT", unknown_member)
         cluster.tool("do", "alarm-disarm", "--yes", code=3, says="members hold different data")
         assert b"CORRUPT" in cluster.ctl("alarm", "list")
+        removal = "do", "member-remove", "member=m0", "even-if-healthy=true", "--confirm", "member-remove"
+        cluster.tool(*removal, code=3, says="differs from the majority")
+
+        # Members that the alarm names do not outvote the others.
+        overwrite_on_disk(cluster, 1, b"the right value", b"the wrong value")
+        for member in cluster.read("member", "list")["members"]:
+            if member["name"] != "m0":
+                cluster.raise_alarm("CORRUPT", member["ID"])
+        cluster.tool("do", "snapshot", "to=safety.db")
+        assert b"the right value" in (cluster.folder / "safety.db").read_bytes()
 
     # The last member has nobody to compare with.
     with Cluster() as cluster:
@@ -94,6 +104,14 @@ def living_leases():
         cluster.ctl("lease", "revoke", f"{ended:x}")
         cluster.tool("undelete", "/session", "--yes", says="will never expire: /session")
         assert stored("/session") == (b"s", 0)
+
+        # A heartbeat whose owner has restarted keeps its new lease.
+        earlier = cluster.read("lease", "grant", "600")["ID"]
+        cluster.ctl("put", "/beat", "1", f"--lease={earlier:x}")
+        cluster.ctl("lease", "revoke", f"{earlier:x}")
+        cluster.ctl("put", "/beat", "2", f"--lease={living:x}")
+        cluster.tool("undelete", "/beat", "--overwrite", "--yes")
+        assert stored("/beat") == (b"1", living)
 
         cluster.ctl("put", "/other/config", "green")
         cluster.ctl("put", "/other/leader", "a", f"--lease={living:x}")

@@ -22,7 +22,7 @@ from endings import living_leases, outlived_corruption, remaining_alarm
 from launcher import ETCDCTL, eventually, free_port, kill
 from link import careless, handover, risks
 from pasting import pasting
-from retention import retention
+from retention import overlaps, retention
 from script_form import lease_errors, scripts, single, unlocked
 from twins import twins
 from verdicts import advice, backups, pods, runs
@@ -243,7 +243,7 @@ TRIALS = {
         keys, empty, watch, members, shortcuts, single, unlocked, lease_errors, twins, scripts, access, certificates,
         runs, backups, advice, pods, other_causes, positions, one_cluster, inputs, contexts, silence, handover, risks,
         careless, remaining_alarm, outlived_corruption, living_leases, pasting, retention, forgotten_peers,
-        late_cluster, writing_webhook,
+        late_cluster, writing_webhook, overlaps,
     )
 }
 for chosen in sys.argv[1:2] or TRIALS:

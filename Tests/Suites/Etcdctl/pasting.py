@@ -12,7 +12,10 @@ from launcher import ETCDCTL, eventually, free_port, kill
 from world import TOOL, Cluster
 
 # Each seed has one of these. From the second round on, it also has one of the others, in turn.
-FAULTS = ["corrupt-unnamed", "nospace", "certificate", "corrupt", "learner", "stale", "down", "unstarted", "accused"]
+FAULTS = [
+    "corrupt-unnamed", "nospace", "misnamed", "certificate", "corrupt", "learner", "stale", "down", "unstarted",
+    "accused",
+]
 OTHERS = ["nospace", "learner", "unstarted", "down"]
 # What only a person can repair, with the words that must ask for it.
 TASKS = {
@@ -54,13 +57,15 @@ def damage(cluster, faults, chance):
     cluster.ctl("put", "a", RIGHT.decode())
     if faults & {"learner", "unstarted"}:
         add_learner(cluster, starts="learner" in faults)
-    if faults & {"corrupt", "corrupt-unnamed"}:
+    if faults & {"corrupt", "corrupt-unnamed", "misnamed"}:
         database = cluster.folder / f"m{victim}/member/snap/db"
         eventually("the value is on disk", lambda: RIGHT in database.read_bytes())
         overwrite_on_disk(cluster, victim, RIGHT, WRONG)
         if chance.random() < 0.5:
             eventually("it leads", lambda: cluster.run(ETCDCTL, "move-leader", f"{named:x}").returncode == 0)
     alarms = {"nospace": named, "corrupt": named, "accused": named, "corrupt-unnamed": 0, "stale": 1}
+    # A corrupt leader accuses a good member.
+    alarms["misnamed"] = member_id(cluster, f"m{3 - victim - other}")
     for fault, member in alarms.items():
         if fault in faults:
             cluster.raise_alarm("NOSPACE" if fault == "nospace" else "CORRUPT", member)
@@ -118,7 +123,7 @@ def follow_advice(cluster, faults, words, victim):
         assert WRONG not in backup.read_bytes(), "a safety snapshot has come from the corrupt member"
 
 
-def pasting(first=0, seeds=45):
+def pasting(first=0, seeds=50):
     for seed in range(first, first + seeds):
         chance = random.Random(seed)
         faults = {FAULTS[seed % len(FAULTS)]}

@@ -1,10 +1,11 @@
 """What backups, restores and rehearsals do after most keys are gone."""
 
 import json
+import os
 import shutil
 import time
 
-from launcher import ETCD
+from launcher import ETCD, kill
 from world import Cluster
 
 RECIPIENT = "age1rpc8clehpy43aa9zsakqlwfmr3l824u509e39838kytqhe8vnyastmftag"
@@ -67,3 +68,30 @@ def retention():
         for files in now:
             files[0].unlink()
         assert {len(files) for files in night(cluster)[1]} == {2}
+
+
+def overlaps():
+    """A run that was overtaken is no loss. A loss stays one, also if a copy has given its files new dates."""
+    with Cluster() as cluster:
+
+        def back_up(folder, stamp=None, writes=1):
+            for _ in range(writes):
+                cluster.ctl("put", "a", "1")
+            time.sleep(1)
+            name = f"{folder}/{time.strftime('%Y%m%dT%H%M%SZ', time.gmtime(stamp))}.db"
+            cluster.tool("do", "snapshot", f"to={name}", "keep=1")
+            return sorted(file.name for file in cluster.folder.glob(f"{folder}/*"))
+
+        start = time.time()
+        back_up("own", writes=8)
+        assert len(back_up("own", start)) == 2
+        before = back_up("own")
+        assert len(before) == (1 if os.listxattr(cluster.folder / "own" / before[-1]) else 3), before
+
+        kill(cluster.members[0])
+        shutil.rmtree(cluster.folder / "m0")
+        cluster.start(0)
+        cluster.wait()
+        back_up("own", writes=8)
+        shutil.copytree(cluster.folder / "own", cluster.folder / "copy", copy_function=shutil.copyfile)
+        assert before[-1] in back_up("copy", writes=8)

@@ -22,6 +22,8 @@ def late_cluster():
         write(cluster, "patient.yaml", "{action: check-health, retry: {attempts: 20, backoff: 200ms}}", PUT)
         cluster.tool(*wait, "timeout=1s", code=69)
         cluster.tool(*wait, "--max-duration", "1s", code=69)
+        write(cluster, "slow.yaml", "{action: check-health, retry: {attempts: 9, backoff: 1m}}")
+        cluster.tool("run", "slow.yaml", "--max-duration", "1s", code=69)
         cluster.tool("run", "brief.yaml", code=69)
         cluster.tool("plan", "patient.yaml", code=69)
 

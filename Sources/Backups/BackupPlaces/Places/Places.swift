@@ -116,8 +116,10 @@ package final class Places: Sendable {
         do throws(Failure) {
             let value = try await fill(writer)
             let bytes = try await Failure.wrapping { () async throws(BackupProblem) in try await writer.commit() }
-            if let count = notes?.permanentKeys, let path = path(of: address) {
-                await KeyCounts.remember(count, at: path)
+            if let notes, notes.requested != nil, !encoding.compresses, encoding.recipients.isEmpty,
+                let path = path(of: address)
+            {
+                await FileThread.shared.run { notes.attach(to: path) }
             }
             return (value, bytes)
         } catch {

@@ -16,8 +16,8 @@ package struct BackupIdentity: Sendable, Hashable {
     package var named: Int64?
     /// When the backup was taken, as far as its name and the date of the file tell, in milliseconds since 1970.
     package var taken: Int64
-    /// The date of the file, in milliseconds since 1970.
-    private let modified: Int64
+    /// When its run asked for the snapshot, in milliseconds since 1970; nil if that was not recorded.
+    package var requested: Int64?
     /// How many of its keys have no lease; nil if that was not recorded.
     package var permanentKeys: Int64?
 
@@ -54,7 +54,6 @@ package struct BackupIdentity: Sendable, Hashable {
         self.path = path
         self.members = members
         self.revision = revision
-        self.modified = modified
         // Without a time zone, a name can be some hours ahead.
         let time = TimeInName(name).flatMap { $0.milliseconds <= now + ($0.isUTC ? Self.minute : Self.day) ? $0 : nil }
         named = time?.milliseconds
@@ -102,15 +101,12 @@ package struct BackupIdentity: Sendable, Hashable {
 
     /// Whether this backup has newer data than one with a later name, only because its run took longer.
     private func wasOvertaken(by later: BackupIdentity) -> Bool {
-        guard let start = named, let laterStart = later.named, revision > later.revision else { return false }
-        let wasRunning = modified >= laterStart
-        // A copy has a late date too, and must not hide a loss of data.
-        let mayBeCopy = modified > start + Self.longestRun
+        // The date of the file does not count: a copy has a late date too, and must not hide a loss of data.
+        guard let requested, let laterStart = later.named, revision > later.revision else { return false }
         let hasStartedOver = later.revision < revision / 2
-        return wasRunning && !mayBeCopy && !hasStartedOver
+        return requested >= laterStart && !hasStartedOver
     }
 
-    private static let longestRun = 60 * minute
     private static let minute: Int64 = 60_000
     private static let day: Int64 = 86_400_000
 }

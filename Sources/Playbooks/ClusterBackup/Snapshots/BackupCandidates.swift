@@ -127,7 +127,7 @@ struct BackupCandidates {
         let address = BackupAddress(backup.path)
         if let notes = await source.reader.places.notesInHeader(of: address) {
             (own[index].members, own[index].revision, own[index].marks) = (notes.members, notes.revision, notes.marks)
-            own[index].permanentKeys = notes.permanentKeys
+            own[index].complete(with: notes)
             return
         }
         do throws(BackupProblem) {

@@ -147,10 +147,7 @@ struct CheckCertificates: Action, ReadsFiles {
     /// - Parameter end: until when the certificates must be valid, in milliseconds since 1970.
     /// - Returns: the notes about them.
     private func checkPeers(_ seen: Observation, until end: Int64) throws(StepFailure) -> [String] {
-        let unread = HumanValue.list(seen.peers.unread.map(\.shortName).sorted())
-        let notes =
-            seen.peers.unread.isEmpty
-            ? [] : ["the peer certificate of \(unread) is unknown: this host gets none at the peer URL"]
+        let notes = seen.peers.notes
         let problems = seen.peers.ports.compactMap { port -> String? in
             if let problem = seen.peers.problem(of: port.member) { return problem }
             guard port.certificate.expires.milliseconds < end else { return nil }

@@ -21,7 +21,11 @@ struct Divergence {
             guard let response = try? await cluster.hash(of: member, revision: 0) else { return nil }
             return MemberHash(member, response.header.revision, response)
         }.compactMap(\.self)
-        guard let agreed = hashes.first(where: { hashes.count(where: $0.isOfSameData) >= view.quorum }) else {
+        // A corrupt leader accuses a good member. But members can also be damaged in the same way, so a majority counts
+        // only with a member that the alarm does not name.
+        let accused = view.corruptMembers.map(\.hexID)
+        let witnesses = hashes.filter { !accused.contains($0.id ?? "") }
+        guard let agreed = witnesses.first(where: { hashes.count(where: $0.isOfSameData) >= view.quorum }) else {
             return nil
         }
         let ids = hashes.filter { !agreed.isOfSameData(as: $0) }.map(\.id)
@@ -31,17 +35,12 @@ struct Divergence {
         self.view = view
     }
 
-    /// The failure of a check, with the command that replaces the member if no guard would refuse that.
+    /// The failure of a check, with the command that replaces the member.
     var failure: StepFailure {
         let names = HumanValue.list(members.map(\.shortName))
         let member = members[0]
         var remedy = Remedy.replace(member, in: view)
         remedy.help?.append(". To keep its data for an analysis, first save a snapshot with from=\(member.shortName)")
-        if members.count > 1 || view.corruptMembers.contains(where: { $0.id != member.id }) {
-            remedy = Remedy(
-                help: "stop etcd on \(names), disarm the alarm with allow-corrupt, and then replace \(names) with the "
-                    + "playbook replace-member")
-        }
         remedy.meaning = "A majority agrees, and the data of \(names) differs."
         return StepFailure(.failed, "members hold different data: \(hashes.map(\.inWords).joined(separator: "; "))")
             .advising(remedy)
@@ -54,7 +53,7 @@ extension Remedy {
         let down = view.voters.filter { !$0.isServing && $0.id != member.id }
         guard down.isEmpty else { return .repairOnHost(down.map(\.shortName)) }
         // The playbook would take a healthy member for the replacement, and cannot add a second learner.
-        guard !member.isHealthy, view.learners.isEmpty else {
+        guard !member.isHealthy, view.learners.isEmpty, view.corruptMembers.count <= 1 else {
             return Remedy(
                 help: "remove \(member.shortName), and add it again later with an empty data directory",
                 command: RepairCommand.removeMember.words + ["member=id:\(member.hexID)", "disarm-corrupt=true"])

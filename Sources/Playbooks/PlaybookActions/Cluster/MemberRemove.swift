@@ -24,8 +24,8 @@ struct MemberRemove: Action {
         enough, because a frozen member keeps it. If none of them can tell, for example because their /metrics \
         cannot be read, the step is refused unless even-if-unproven: true is set.
 
-        Under a CORRUPT alarm, the member that the alarm names can be removed, and so can a member whose hash differs \
-        from the hash of a majority. etcd keeps the alarm afterwards; see disarm-corrupt.
+        Under a CORRUPT alarm, the step compares the members' hashes. It removes a member that differs from a \
+        majority, or else the member that the alarm names. etcd keeps the alarm afterwards; see disarm-corrupt.
         """
     static let examples = [
         ActionExample(
@@ -45,7 +45,7 @@ struct MemberRemove: Action {
 
     @Argument("Succeed if the cluster has no such member, because an earlier run removed it.")
     var evenIfMissing = false
-    @Argument("Then disarm a CORRUPT alarm that names no other member, if the remaining members have equal hashes.")
+    @Argument("Then disarm the CORRUPT alarm that this member has caused, if the remaining members have equal hashes.")
     var disarmCorrupt = false
 
     enum Condition: String, PlaybookEnum {
@@ -62,8 +62,7 @@ struct MemberRemove: Action {
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> ClusterView {
         var view = try await cluster.namedView()
-        guard view.corruptMembers.isEmpty else { return view }
-        // The hashes show what etcd has not said.
+        // The alarm can name no member, or the wrong one.
         let divergent = await Divergence(in: view, cluster)?.members.map(\.id) ?? []
         for index in view.members.indices {
             view.members[index].isDivergent = divergent.contains(view.members[index].id)
@@ -81,7 +80,8 @@ struct MemberRemove: Action {
     private func outlivedAlarms(in seen: ClusterView) -> [(member: UInt64, effect: Effect)] {
         var after = seen
         if case .one(let target) = seen.find(member) { after.members.removeAll { $0.id == target.id } }
-        guard disarmCorrupt, after.corruptMembers.isEmpty else { return [] }
+        let removesCause = seen.members.count(where: \.isDivergent) > after.members.count(where: \.isDivergent)
+        guard disarmCorrupt, removesCause || after.corruptMembers.isEmpty else { return [] }
         return after.alarms.filter { $0.name == .corrupt }.map { ($0.member, AlarmDisarm.effect(on: $0, after)) }
     }
 
@@ -94,6 +94,14 @@ struct MemberRemove: Action {
                 outputs: outputs, notes: ["no member matches \(member.text): nothing to remove"], restsOn: [])
         }
         let target = try expected(in: seen)
+        if let other = seen.members.first(where: \.isDivergent), !target.isDivergent, !target.isLearner,
+            target.isReachable
+        {
+            throw StepFailure(
+                .refused, "the data of \(other.reference) differs from the majority, not that of \(target.reference)"
+            )
+            .advising(.replace(other, in: seen))
+        }
         // An earlier run may have replaced the member by one with the same name or URL.
         if evenIfMissing, !evenIfHealthy, onlyIf != .learner, target.isHealthy, !seen.hasAlarm(.corrupt, target.id) {
             throw .notTheFailedOne(target.reference)
@@ -108,12 +116,13 @@ struct MemberRemove: Action {
         {
             throw .healthyLearner(target.reference)
         }
-        let effect = Effect(
+        var effect = Effect(
             "remove", .memberRemove(target.reference), before: description(of: target),
-            overrides: overrides.union(target.isDivergent ? [.removalOfHealthy] : []),
+            overrides: overrides,
             contents: .init(
                 terms: ["learner=\(target.isLearner)", "healthy=\(target.isHealthy)"],
                 facts: ["\(target.isLearner)", "\(target.isHealthy)"]))
+        effect.removesDivergent = target.isDivergent
         return Prediction(effects: [effect], outputs: outputs, restsOn: [])
     }
 

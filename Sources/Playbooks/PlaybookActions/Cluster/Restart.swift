@@ -243,7 +243,7 @@ struct Restart: Action {
 
     /// Refuses to take away a member whose old connections are all that keeps it in the cluster.
     ///
-    /// - Returns: the warnings about restarts that may be the repair.
+    /// - Returns: the warnings about restarts that may be the repair, and what is unknown.
     private func expectToRejoin(
         _ targets: [MemberView], _ view: ClusterView, _ cluster: ClusterReader
     ) async throws(StepFailure) -> [String] {
@@ -265,7 +265,7 @@ struct Restart: Action {
             }
             warnings.append("\(StepNote.warning)unless the certificate is renewed, \(message)")
         }
-        return warnings
+        return warnings + peers.notes
     }
 
     /// Refuses if nothing would show that the member was restarted.

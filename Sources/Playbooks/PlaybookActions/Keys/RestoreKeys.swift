@@ -62,7 +62,8 @@ struct RestoreKeys: Action, ReadsFiles {
         [EarlierKeys] = []
     @Argument("What to do with a key that exists with another value.") var existing = ExistingKeys.keep
     @Argument("Attach each key to its original lease, or to a new lease with the same TTL.") var leases = false
-    @Argument("Attach each key to its original lease if that lease still exists.") var livingLeases = false
+    @Argument("Attach each key to its original lease if that lease still exists, or else to its current one.")
+    var livingLeases = false
     @ArgumentGroup var place: OldBackupArguments
 
     static let constraints: [FieldConstraint] = [
@@ -154,7 +155,15 @@ struct RestoreKeys: Action, ReadsFiles {
             }
         }
         let living = Set(found.compactMap(\.self))
-        return had.filter { living.contains($0.value) }
+        var attached = had.filter { living.contains($0.value) }
+        guard existing == .overwrite else { return attached }
+        // A heartbeat whose owner has a new lease by now must still end with that owner.
+        let others = had.keys.filter { attached[$0] == nil }
+        for start in stride(from: 0, to: others.count, by: 100) {
+            let current = try await cluster.pairs(of: Array(others[start...].prefix(100)))
+            for case let pair? in current where pair.lease != 0 { attached[pair.key] = pair.lease }
+        }
+        return attached
     }
 
     private func compare(

@@ -11,7 +11,8 @@ extension ClusterReader {
     func permanentKeys(in view: ClusterView) async -> Int64? {
         guard !isRecorded, view.hasQuorum, !view.hasAlarm(.corrupt) else { return nil }
         // A backup matters more than its count.
-        let (count, _) = await within(.seconds(30)) { try? await self.base.countPermanentKeys() }
+        let limit = min(.seconds(10), timeLeft.map { $0 / 10 } ?? .seconds(10))
+        let (count, _) = await within(limit) { try? await self.base.countPermanentKeys() }
         return count.flatMap(\.self)
     }
 
@@ -20,7 +21,10 @@ extension ClusterReader {
         all.countOnly = true
         for _ in 0..<3 {
             let before = try await get(all).count
-            let leased = try await concurrently(leases(), atMost: 32) { id async throws(StepFailure) in
+            let leases = try await leases()
+            // Each lease costs the leader a call.
+            guard leases.count <= 10_000 else { return nil }
+            let leased = try await concurrently(leases, atMost: 32) { id async throws(StepFailure) in
                 Int64(try await self.lease(id).keys.count)
             }
             let after = try await get(all).count

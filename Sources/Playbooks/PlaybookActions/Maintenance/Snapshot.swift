@@ -25,7 +25,7 @@ struct Snapshot: Action {
         cluster. It also keeps a snapshot with an early timestamp but a high revision, which means that the clock was \
         wrong, and the last snapshot from before the cluster lost its data. It recognises such a loss by a later \
         snapshot with a lower revision, and keeps both until you delete the first. If more than half of the keys \
-        without a lease disappear between two snapshots (at least ten, or all), it keeps those two as well, for the \
+        without a lease disappear between two snapshots, it keeps those two as well, for the \
         last three such mass deletions. The step reports these extra snapshots. \
         If the destination is full, it deletes the snapshots that it would not keep even without the new snapshot.
 
@@ -134,7 +134,10 @@ struct Snapshot: Action {
             let saved = await savedBefore(cluster, places)
             if saved == nil { try await places.check(address, replacing: replaces(cluster)) }
             let keys = await permanentKeys(in: view, cluster)
-            let old = await outdated(view, keys, places)
+            var old = await outdated(view, keys, places)
+            if keys == nil, !old.files.isEmpty, !cluster.isRecorded {
+                old.notes.append("the cluster's keys could not be counted, so retention may miss a mass deletion")
+            }
             return Observation(
                 sources: sources, outdated: old.files, remaining: old.notes,
                 // The size of a compressed file is not known.
@@ -251,8 +254,10 @@ struct Snapshot: Action {
                 let revisions = seen.sources.compactMap { $0.status?.revision }
                 let (source, saved) = try await performer.perform(effect, seen: revisions.min() ?? 0) { client in
                     try await SnapshotSources.askingEach(seen.sources, performer.note) { source, endpoint in
+                        var notes = seen.notes
+                        if BackupSeries(address) != nil { notes.requested = Timestamp.now().milliseconds }
                         let download = SnapshotDownload(
-                            to: address, in: seen.places, replaces: replaces, as: encoding, notes: seen.notes)
+                            to: address, in: seen.places, replaces: replaces, as: encoding, notes: notes)
                         return (
                             source,
                             try await download.run(client, endpoint, source: "\(source.reference)", performer.progress)

@@ -344,7 +344,7 @@ package final class ClusterReader: KeyReader {
         until condition: BareExpression, interval: Duration,
         _ seen: (ClusterView?) async throws(StepFailure) -> Void = { _ throws(StepFailure) in }
     ) async throws(StepFailure) -> PlaybookDuration {
-        let start = ContinuousClock.now
+        let start = ContinuousClock.now - (context.execution?.waitedForCluster ?? .zero)
         while true {
             let view = try await viewIfReachable(quotas: condition.mentionsQuota)
             // A cancelled observation looks like an unavailable cluster.
@@ -365,6 +365,7 @@ package final class ClusterReader: KeyReader {
 
     /// What a condition waits for, in words; nil if it is true already.
     package func words(ofMissing condition: BareExpression) async throws(StepFailure) -> String? {
+        if context.execution?.waitedForCluster ?? .zero > .zero { return "a member to respond" }
         guard let view = try await viewIfReachable(quotas: condition.mentionsQuota) else {
             return "a member to respond"
         }
@@ -408,6 +409,9 @@ package final class ClusterReader: KeyReader {
     }
 
     // MARK: Waiting
+
+    /// How much of the step's timeout is left; nil if it has none.
+    package var timeLeft: Duration? { context.deadline.map { ContinuousClock.now.duration(to: $0) } }
 
     /// Reports what the step waits for.
     package func wait(for what: String) { context.log.report(.waiting(step: context.step, what)) }

@@ -15,6 +15,7 @@ extension Guard {
         GuardVerdict.Ruling, String
     ) {
         let overrides = effect.overrides
+        let view = view.corrected(by: effect)
         return switch self {
         case .sourceAnswers(let member): Self.sourceAnswers(member, view)
         case .leaderAndQuorum: Self.leaderAndQuorum(view)
@@ -309,6 +310,14 @@ extension Guard {
 
 extension ClusterView {
     package func find(_ reference: MemberReference) -> MemberView? { members.first { $0.hexID == reference.id } }
+
+    /// The hashes that a step has compared count for more than the name in an alarm.
+    func corrected(by effect: Effect) -> ClusterView {
+        guard effect.removesDivergent, case .memberRemove(let reference) = effect.change, let member = find(reference)
+        else { return self }
+        return blaming(member.id)
+    }
+
     /// The cluster whose voters count for a change. A member whose certificate fails still votes, and that is enough
     /// for a change that takes no member away from the clients.
     func counted(for effect: Effect) -> ClusterView {

@@ -31,17 +31,20 @@ struct FirstContact {
 
     /// Pauses after an observation that has found no cluster to plan on. Returns whether to observe again.
     mutating func pause(after failure: StepFailure) async -> Bool {
-        guard [.unreachable, .timedOut].contains(failure.kind), configuration.host.end?.overdue == nil else {
+        guard [.unreachable, .timedOut].contains(failure.kind), !failure.isOfCertificates,
+            configuration.host.end?.overdue == nil
+        else {
             return false
         }
         attempts += 1
         let hasPatience = retry.map { attempts < $0.attempts.value } ?? timeout.map { spent < $0 } ?? true
         guard hasPatience else { return false }
         if attempts == 1 {
-            configuration.log.report(.remark(step: step, "Waiting for the cluster: \(failure.message)"))
+            configuration.log.report(.remark(step: step, "Waiting for the cluster to respond."))
         }
         // The next observation reports a signal.
-        try? await Task.sleep(for: retry?.pause(after: attempts).duration ?? .milliseconds(500), clock: .continuous)
+        let pause = retry?.pause(after: attempts).duration ?? .milliseconds(500)
+        try? await Task.sleep(for: min(pause, configuration.host.end?.left ?? pause), clock: .continuous)
         return true
     }
 

@@ -32,7 +32,7 @@ package struct PlanSimulation: Sendable {
         case .memberStart(let name, _): start(name)
         case .memberUpdate(let member, let urls): update(member, urls)
         case .memberPromote(let member): promote(member)
-        case .memberRemove(let member): remove(member)
+        case .memberRemove(let member): remove(member, effect)
         case .defragment(let member, _, _), .restart(let member, _, _): occupy(member, effect)
         case .alarm(let name, let member): disarm(name, member)
         case .leader(let member): lead(member)
@@ -90,7 +90,8 @@ package struct PlanSimulation: Sendable {
         return recordMoment("\(member) has become a voter")
     }
 
-    private mutating func remove(_ member: MemberReference) -> String? {
+    private mutating func remove(_ member: MemberReference, _ effect: Effect) -> String? {
+        view.members = view.corrected(by: effect).members
         guard let index = view.members.firstIndex(where: { $0.hexID == member.id }) else { return nil }
         let target = view.members.remove(at: index)
         guard !target.isLearner else { return nil }

@@ -91,7 +91,13 @@ package struct Planner: PlaybookWalk {
             let obstacle = plan.failure ?? (configuration.playbook.steps.contains(where: changesCluster) ? unled : nil)
             guard let obstacle, await contact?.pause(after: obstacle) == true else { break }
         }
-        if let contact { plan.waitedForCluster[contact.step] = contact.spent }
+        if let contact {
+            plan.waitedForCluster[contact.step] = contact.spent
+            if contact.spent > .zero, plan.failure?.kind == .unreachable {
+                plan.failure?.remedy?.meaning =
+                    "The run has waited for \(HumanValue.duration(contact.spent / .seconds(1)))."
+            }
+        }
         view = plan.view
         if plan.failure == nil {
             configuration.consent.approval?.state?.begin(at: view?.revision ?? 0)

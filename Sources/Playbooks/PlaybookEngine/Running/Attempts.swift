@@ -11,8 +11,6 @@ struct StepAttempts: Sendable {
     var blockTime: BlockTime?
     /// The retry of a group around the step that follows an unknown outcome; nil if there is none.
     var blockRetry: StepRetry?
-    /// How much of the step's timeout was used up before the cluster responded at all.
-    var spent = Duration.zero
 
     /// - Parameter plan: the plan of the step, if it is still valid. Later attempts plan again.
     func run(from plan: (any PlannedAction)?) async -> StepResult {
@@ -74,6 +72,8 @@ struct StepAttempts: Sendable {
         from plan: (any PlannedAction)?, _ own: PlaybookDuration?, _ context: StepContext
     ) async -> StepResult {
         let left = blockTime?.left
+        // A cluster that responds at the last moment still gets a fair attempt.
+        let spent = context.execution?.waitedForCluster ?? .zero
         let limits = [own.map { max($0.duration - spent, min($0.duration, .seconds(5))) }, left].compactMap { $0 }
         var timed = context
         timed.cut = StepFlag()

@@ -39,18 +39,37 @@ struct ClosingCheck {
             if judged(view).members.contains(where: { $0.isStarted && !$0.isReachable && $0.peerReport == nil }) {
                 view = try await observer.observe(peers: true)
             }
+            if view.hasAlarm(.noSpace), !view.knowsQuotas {
+                view = try await observer.observe(quotas: true, peers: true)
+            }
             // The removal of a leader is followed by an election.
             let end = ContinuousClock.now + .seconds(15)
             while isElecting(view), ContinuousClock.now < end {
                 try? await Task.sleep(for: .milliseconds(200))
                 view = try await observer.observe(peers: true)
             }
-            return HealthRecord(judged(view)).problem(advising: advice)
+            return HealthRecord(judged(view)).problem(
+                advising: advice ?? adviceOnNewVoter(in: view) ?? adviceOnRoom(in: view))
         } catch {
             guard error.kind != .cancelled else { return nil }
             let message = "the health of the cluster after the run is unknown: \(error.message)"
             return FailureRecord(StepFailure(.unknown, message, help: "check the cluster").then("health"))
         }
+    }
+
+    /// `health` would offer to remove a voter that has not started, and so undo the run that has just added it.
+    private func adviceOnNewVoter(in view: ClusterView) -> Remedy? {
+        guard view.voters.contains(where: { !$0.isStarted && start.member($0.id) == nil }) else { return nil }
+        return Remedy(help: "start the new member now: it already counts towards the quorum")
+    }
+
+    /// `health` would offer to block each member again, although the run has made enough room.
+    private func adviceOnRoom(in view: ClusterView) -> Remedy? {
+        let hasRoom = view.members.allSatisfy { $0.isHealthy && $0.quotaShare ?? 1 < 0.8 }
+        guard hasRoom, !view.alarms.isEmpty, view.alarms.allSatisfy({ $0.name == .noSpace }) else { return nil }
+        return Remedy(
+            help: "every database has room again, so clear the alarm",
+            command: RepairCommand.disarmAlarm.words + ["alarm=NOSPACE"])
     }
 
     private func isElecting(_ view: ClusterView) -> Bool {

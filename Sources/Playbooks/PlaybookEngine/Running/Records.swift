@@ -115,7 +115,8 @@ extension HealthRecord {
         }
         if hidden > 0, view.hasQuorum {
             let count = "\(hidden) of \(view.members.count) members"
-            warnings.append("\(count) cannot be reached from here; the cluster serves reads and writes")
+            let state = view.alarms.isEmpty ? "serves reads and writes" : "has a quorum"
+            warnings.append("\(count) cannot be reached from here; the cluster \(state)")
         }
         if !view.hasQuorum { warnings.append(view.helpWithoutQuorum) }
         if view.hasLostQuorum { quorumLost = true }

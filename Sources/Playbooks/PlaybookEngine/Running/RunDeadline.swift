@@ -36,6 +36,8 @@ package struct RunDeadline: Sendable {
             .stopped, "stopped at a safe point: \(reason)", help: "continue with etcd-playbook resume", next: .resume)
     }
 
+    var left: Duration { max(.zero, ContinuousClock.now.duration(to: moment)) }
+
     /// The earlier deadline.
     func sooner(_ other: RunDeadline?) -> RunDeadline {
         guard let other, other.moment < moment else { return self }

@@ -129,6 +129,7 @@ extension Runner {
         } catch { return StepResult(failure: error) }
         context.recovery.before.readRevision = earlierReadRevision
         if var execution = context.execution {
+            execution.waitedForCluster = self.plan.waitedForCluster[step.number] ?? .zero
             execution.leases = place.leases + (keeper.map { [$0] } ?? [])
             execution.followsPlan = predictions.checks.contains(step.number) && !configuration.log.hasChanged
             if step.retry != nil || place.retryOfUnknown != nil {
@@ -143,7 +144,7 @@ extension Runner {
         let access = await access(for: step, context)
         let attempts = StepAttempts(
             step: step, catalog: configuration.catalog, context: context, blockTime: place.time,
-            blockRetry: place.retryOfUnknown, spent: self.plan.waitedForCluster[step.number] ?? .zero)
+            blockRetry: place.retryOfUnknown)
         let run: @Sendable () async -> StepResult = { await attempts.run(from: plan).judged(by: access) }
         guard let keeper, let client = configuration.client else { return await run() }
         return await keeper.whileRenewing(client) { () async -> StepResult in

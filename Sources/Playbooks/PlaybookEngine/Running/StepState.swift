@@ -60,6 +60,8 @@ struct StepExecution {
     /// The checks that the interrupted run made since its last change. They are made again before an instruction to the
     /// operator.
     let checks: [StepAttempts]
+    /// How much of the step's timeout was used up before the cluster responded at all.
+    var waitedForCluster = Duration.zero
     /// The leases that the step needs.
     var leases: [LeaseKeeper] = []
     /// Whether the step is an instant check that the plan has made a moment ago.

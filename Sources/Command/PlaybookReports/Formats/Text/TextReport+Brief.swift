@@ -14,7 +14,8 @@ extension TextReport {
         addWarnings()
         // The record has the cluster before the step, which may have been the repair.
         let mayRepair = record.steps.contains { $0.changed && !["put", "delete", "txn"].contains($0.action) }
-        if plan == nil, !mayRepair, record.remaining == nil, let cluster = record.cluster {
+        let hasWaited = record.steps[0].output("waited") != nil
+        if plan == nil, !mayRepair, !hasWaited, record.remaining == nil, let cluster = record.cluster {
             for problem in cluster.members.filter({ !$0.worksOutOfReach }).problems {
                 page.prose(problem.label + problem.text, head: "warning: ", tone: .doubtfulHead)
             }
