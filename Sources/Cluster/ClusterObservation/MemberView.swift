@@ -106,12 +106,12 @@ package struct MemberView: Sendable, Equatable {
         guard status.leader != 0, answersReads != false else { return false }
         return status.errors.allSatisfy(AlarmView.isOne)
     }
-    /// The member serves requests, and no CORRUPT alarm names it. Each member also reports the alarms of the others.
+    /// Whether it reports a CORRUPT alarm that names no member.
+    package var mayBeCorrupt: Bool { status?.errors.contains(where: AlarmView.unnamedCorruption.isTold) == true }
+    /// The member serves requests, and no CORRUPT alarm may mean it. Each member also reports the alarms of the others.
     package var isHealthy: Bool {
         isServing && status?.errors.contains { AlarmView(.corrupt, member: id).isTold(by: $0) } != true && !mayBeCorrupt
     }
-    /// Whether it reports a CORRUPT alarm that names no member.
-    package var mayBeCorrupt: Bool { status?.errors.contains(where: AlarmView.unnamedCorruption.isTold) == true }
     /// The member is healthy, or it does not respond to this host while other members keep hearing from it.
     package var takesPart: Bool { isHealthy || !isReachable && peerReport == .heard }
 

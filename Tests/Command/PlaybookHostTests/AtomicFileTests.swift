@@ -13,7 +13,7 @@ import Testing
         ((try? FileManager.default.contentsOfDirectory(atPath: folder.path)) ?? []).sorted()
     }
 
-    @Test("F27: a file appears whole, for its owner alone from the first moment on, and only at the end")
+    @Test("a file appears whole, for its owner alone from the first moment on, and only at the end")
     func whole() async throws {
         let path = folder.file("report")
         let file = try await AtomicFile.create(path, replacing: true)
@@ -53,7 +53,7 @@ import Testing
         #expect(names == ["report"])
     }
 
-    @Test("F26: an existing file is replaced only where that was asked for, also when it comes in between")
+    @Test("an existing file is replaced only where that was asked for, also when it comes in between")
     func existing() async throws {
         let path = folder.file("report")
         let late = try await AtomicFile.create(path, replacing: false)
@@ -68,7 +68,7 @@ import Testing
         #expect(names == ["report"])
     }
 
-    @Test("F26: links, folders, pipes, devices and names that are none are refused, and nothing of them is touched")
+    @Test("links, folders, pipes, devices and names that are none are refused, and nothing of them is touched")
     func irregular() async throws {
         let target = folder.file("target")
         try "kept".write(toFile: target, atomically: true, encoding: .utf8)
@@ -85,7 +85,7 @@ import Testing
         #expect(names == before)
     }
 
-    @Test("F26: a name as long as the file system takes is written too")
+    @Test("a name as long as the file system takes is written too")
     func longName() async throws {
         let path = folder.file(String(repeating: "n", count: 255))
         let file = try await AtomicFile.create(path, replacing: true)

@@ -76,7 +76,7 @@ import YAMLSyntax
         for task in 0..<4 { #expect(steps.filter { $0 / 100 == task } == (0..<60).map { task * 100 + $0 }) }
     }
 
-    @Test("F27: it is for its owner alone, in a folder for its owner alone, and is there with its first line")
+    @Test("it is for its owner alone, in a folder for its owner alone, and is there with its first line")
     func modes() async throws {
         let file = try await JournalFile.create("run", in: state, redactor)
         #expect(!FileManager.default.fileExists(atPath: path))

@@ -12,7 +12,7 @@ import Testing
 extension OnRealClusters {
     @Suite("The order of a rolling defragmentation", .cluster(.three))
     struct DefragmentOrder {
-        @Test("F3: A leader that changes in the middle re-orders what is left: the new one comes last")
+        @Test("A leader that changes in the middle re-orders what is left: the new one comes last")
         func leaderChange() async throws {
             try await OnRealClusters.onCluster(of: .lane) { session in
                 let planned = try await session.plan(

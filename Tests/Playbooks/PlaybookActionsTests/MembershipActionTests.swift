@@ -8,7 +8,7 @@ import Testing
 extension OnRealClusters {
     @Suite("Membership", .startsProcesses, .serialized)
     struct MembershipActionTests {
-        @Test("F28: a member that is lost for good is replaced, and no other")
+        @Test("a member that is lost for good is replaced, and no other")
         func replacement() async throws {
             try await withEtcdCluster(.three(.lane)) { cluster in
                 await cluster.members[2].kill()
@@ -135,7 +135,7 @@ extension OnRealClusters {
             }
         }
 
-        @Test("F28: removing a healthy member, or the last majority, is refused with nothing changed")
+        @Test("removing a healthy member, or the last majority, is refused with nothing changed")
         func refusals() async throws {
             try await withEtcdCluster(.three(.lane)) { cluster in
                 let healthy = try await Rig.run("- action: member-remove\n  with: {member: \"name:m3\"}", on: cluster)
@@ -152,7 +152,7 @@ extension OnRealClusters {
             }
         }
 
-        @Test("F28: a name that means another member than in the plan changes nothing")
+        @Test("a name that means another member than in the plan changes nothing")
         func pinned() async throws {
             try await withEtcdCluster(.three(.lane)) { cluster in
                 await cluster.members[2].kill()
@@ -244,7 +244,7 @@ extension OnRealClusters {
             }
         }
 
-        @Test("F4: out of space is recovered from: compact, defragment, disarm")
+        @Test("out of space is recovered from: compact, defragment, disarm")
         func spaceRecovery() async throws {
             var options = ClusterOptions.three(.lane)
             options.quotaBackendBytes = 4 << 20

@@ -6,7 +6,7 @@ import PlaybookRecord
 import TestSupport
 import Testing
 
-@Suite("F31: Clusters that tell nonsense of themselves")
+@Suite("Clusters that tell nonsense of themselves")
 struct GarbageClusterTests {
     @Test(
         "They are seen, judged and simulated without harm, or told to be unreachable",

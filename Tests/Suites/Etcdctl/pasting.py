@@ -112,6 +112,8 @@ def follow_advice(cluster, faults, words, victim):
         assert code or takes_writes(cluster) or "rejects writes" in text, "a success hides that writes fail"
         assert not words or words[:2] != ["do", "member-promote"] or "timeout=10m" in words
     tasks = [TASKS[fault] for fault in faults & TASKS.keys()]
+    if faults == {"misnamed", "learner"}:
+        tasks = ["run alarm-disarm with allow-corrupt"]
     if tasks:
         assert any(task in text for task in tasks), "the last command gives no task"
     else:

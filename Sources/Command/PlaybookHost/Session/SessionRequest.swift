@@ -16,9 +16,9 @@ package struct SessionRequest: Sendable {
     /// The name that replaces `{context}` in those settings that the playbook uses as paths.
     package var contextInPaths: String?
     /// The saved plan to run; nil to make a new one.
-    package var saved: SavedPlan?
+    @Indirect package var saved: SavedPlan?
     /// The run to resume; nil for a new one.
-    package var history: RunHistory?
+    @Indirect package var history: RunHistory?
     /// The playbook as it was when that run began; nil to read it from `path`.
     package var original: PlaybookCopy?
     /// The texts of the playbooks that ship with this release.
@@ -28,7 +28,7 @@ package struct SessionRequest: Sendable {
     /// The URLs of webhooks that the journal of that run omits.
     var webhooks: [String] = []
     /// The values of the connection flags.
-    package var flags = ConnectionSettings()
+    @Indirect package var flags = ConnectionSettings()
     /// `--cluster FILE`.
     package var clusterFile: String?
     /// The context whose cluster is used if the playbook does not name one.
@@ -44,7 +44,7 @@ package struct SessionRequest: Sendable {
     /// Whether neither a cluster nor secrets may be used.
     package var isOffline = false
     /// What an offline plan reads instead of the cluster; nil for nothing.
-    package var recorded: (path: String, state: RecordedState)?
+    @Indirect package var recorded: (path: String, state: RecordedState)?
     /// Whether the plan shows all values of keys, and not only those that are written in the playbook.
     package var showsValues = false
     /// The folder in which the runs on several clusters claim their stamps and files; nil for a single run.
@@ -56,7 +56,7 @@ package struct SessionRequest: Sendable {
     /// The key of a command that changes nothing else.
     package var onlyKey: [UInt8]?
     /// The copy of the cluster to run on; nil for the cluster itself.
-    package var rehearsal: Rehearsal?
+    @Indirect package var rehearsal: Rehearsal?
 
     package init(path: String) { self.path = path }
 

@@ -2,6 +2,7 @@ import BackupPlaces
 package import ClusterBackup
 import ClusterReading
 import EtcdSnapshot
+import PlaybookActions
 package import PlaybookEngine
 package import PlaybookHost
 import PlaybookRecord

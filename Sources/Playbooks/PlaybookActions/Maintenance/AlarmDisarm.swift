@@ -20,7 +20,7 @@ struct AlarmDisarm: Action {
 
         CORRUPT is disarmed before other alarms, and needs allow-corrupt: true. There is one exception, because etcd \
         keeps the alarm after the corrupt member is removed: if the alarm names no current member, the step compares \
-        the members' hashes, and disarms it if they are equal. That needs at least two voters, and no learner.
+        the members' hashes, and disarms it if they are equal. That needs at least two voters, and no started learner.
         """
     static let examples = [
         ActionExample(
@@ -89,7 +89,14 @@ struct AlarmDisarm: Action {
             let remedy = FailureRecord(error).remedy
             return Self.unproven(error.message, help: remedy?.help ?? error.help, next: remedy?.command)
         }
-        guard let learner = view.learners.first else { return nil }
+        guard let learner = view.learners.first(where: \.isStarted) else { return nil }
+        // No learner can be removed while the alarm names a voter.
+        guard view.corruptMembers.isEmpty else {
+            return Self.unproven(
+                "the hash of a learner is not compared",
+                help: "the voters have equal data, so run alarm-disarm with allow-corrupt. Then remove the learner "
+                    + "\(learner.shortName), which may have copied corrupt data")
+        }
         let removal = ["member=id:\(learner.hexID)", "only-if=learner", "disarm-corrupt=true"]
         return Self.unproven(
             "the hash of a learner is not compared", help: "remove the learner first",

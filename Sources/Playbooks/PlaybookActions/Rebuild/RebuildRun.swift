@@ -12,8 +12,8 @@ import SystemTools
 /// The course of a rebuild. No host is switched before all hosts have the new data, so an interrupted run either begins
 /// again or only finishes the switch.
 struct RebuildRun: Sendable {
-    let step: Rebuild
-    let seen: Rebuild.Observation
+    @Indirect var step: Rebuild
+    @Indirect var seen: Rebuild.Observation
     let performer: Performer
     private var inspection: RebuildInspection { RebuildInspection(step: step, seen: seen, reader: performer.reader) }
     var limit: Duration { step.memberTimeout.duration }

@@ -169,8 +169,9 @@ package struct Approval: Sendable {
 extension RunSetting {
     /// Makes the run stop at an irreversible change that was not announced, even in an unknown step of a saved plan.
     package mutating func forbidIrreversibleChanges() {
-        consent.approval = consent.approval ?? Approval(unconfirmed: identity.name)
-        consent.approval?.unconfirmed = identity.name
+        var approval = consent.approval ?? Approval(unconfirmed: identity.name)
+        approval.unconfirmed = identity.name
+        consent.approval = approval
     }
 }
 

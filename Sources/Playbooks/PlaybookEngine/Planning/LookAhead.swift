@@ -4,7 +4,7 @@ import PlaybookLanguage
 import PlaybookRecord
 import SystemTools
 
-/// Reads the keys of the next writes concurrently, so that a plan of a thousand puts costs a few round trips instead of a
+/// Reads the keys of the next writes together, so that a plan of a thousand puts costs a few round trips instead of a
 /// thousand. Each step is still planned in its turn, on the model.
 struct LookAhead: Sendable {
     /// What was prepared for a step.
@@ -77,9 +77,22 @@ extension Planner {
     /// A read that fails is made again by its step, which reports the failure.
     private mutating func read(_ reads: Reads, for step: PlaybookStep) async {
         guard reads.count > 1, let cluster = try? ClusterReader(context(of: step)) else { return }
-        let responses = await concurrently(reads.map(\.request)) { try? await cluster.get($0) }
+        let responses = await Self.responses(to: reads.map(\.request), cluster)
         for ((turn, request), response) in zip(reads, responses) {
             ahead.ready[turn]?.read = response.map { (request, $0) }
+        }
+    }
+
+    /// Many reads share one transaction. The server rejects it as a whole if it is too large, or if one key is denied.
+    private static func responses(to requests: [GetRequest], _ cluster: ClusterReader) async -> [GetResponse?] {
+        guard requests.count > LookAhead.window / 2,
+            let together = try? await cluster.evaluate(Txn(then: requests.map { .get($0) }))
+        else { return await concurrently(requests) { try? await cluster.get($0) } }
+        return together.responses.map { response in
+            guard case .get(var read) = response else { return nil }
+            // The responses inside a transaction do not name their cluster.
+            read.header = together.header
+            return read
         }
     }
 }

@@ -78,10 +78,13 @@ package final class Performer: Sendable {
             let client = finishing(effects, try await locked(effects))
             let answer = try await keepingLock(during: effects) { try await call(client) }
             let made = made(answer)
-            for effect in effects where !made.contains(effect) { conclude(effect, .notReached, since: start) }
+            // A batch has over a hundred effects, and nearly always makes them all.
+            let isAsPredicted = made == effects
+            let missed = isAsPredicted ? [] : effects.filter { !made.contains($0) }
+            let unpredicted = isAsPredicted ? [] : made.filter { !effects.contains($0) }
+            for effect in missed { conclude(effect, .notReached, since: start) }
             for effect in made { conclude(effect, .done, since: start) }
-            let all = effects + made.filter { !effects.contains($0) }
-            await writeOutcome(all, since: start) { made.contains($0) ? .done : .notReached }
+            await writeOutcome(effects + unpredicted, since: start) { missed.contains($0) ? .notReached : .done }
             // A restart invalidates the test of the peer connections.
             if made.contains(where: \.change.isRestart) { context.log.links = nil }
             await lock?.restore(after: made)

@@ -5,7 +5,7 @@ package import PlaybookRecord
 
 /// The inputs of a plan or run, which its host fills in. The engine freezes them as a ``RunConfiguration``.
 package struct RunSetting: Sendable {
-    package var playbook: Playbook
+    @Indirect package var playbook: Playbook
     package var identity: PlaybookIdentity
     package let catalog: Catalog
     /// The playbook's names with their types; inputs have values, and `readFile` reads the files of `{file: …}`.
@@ -18,12 +18,12 @@ package struct RunSetting: Sendable {
     /// The journal of the run; nil to keep none.
     package var journal: (any Journal)?
     /// What an interrupted run has done; nil for a new run.
-    package var history: RunHistory?
-    package var cluster = Cluster()
+    @Indirect package var history: RunHistory?
+    @Indirect package var cluster = Cluster()
     package var host: Host
-    package var reporting = Reporting()
+    @Indirect package var reporting = Reporting()
     package var selection = Selection()
-    package var consent = Consent()
+    @Indirect package var consent = Consent()
     package var locking = Locking()
     let survey: PlaybookSurvey
 

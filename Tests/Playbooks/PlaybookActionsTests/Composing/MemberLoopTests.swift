@@ -31,7 +31,7 @@ extension OnRealClusters {
             #expect(Set(marks).count == 3 && marks.last == leader)
         }
 
-        @Test("F3: The order is found anew before each: leadership that moves meanwhile is followed")
+        @Test("The order is found anew before each: leadership that moves meanwhile is followed")
         func movingLeader() async throws {
             let cluster = try TestCluster.of(.lane)
             let leader = try await cluster.leader().name

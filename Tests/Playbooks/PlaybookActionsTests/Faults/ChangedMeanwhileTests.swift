@@ -35,7 +35,7 @@ extension OnRealClusters {
             }
         }
 
-        @Test("F32: An alarm that is raised between two members stops the run before the next")
+        @Test("An alarm that is raised between two members stops the run before the next")
         func corrupt() async throws {
             try await withEtcdCluster(.three(.lane)) { cluster in
                 let record = try await run(
@@ -51,7 +51,7 @@ extension OnRealClusters {
         }
 
         @Test(
-            "F32, F4: NOSPACE that is raised between two writes is a definite failure of the second, which is sent once"
+            "NOSPACE that is raised between two writes is a definite failure of the second, which is sent once"
         )
         func noSpace() async throws {
             try await withEtcdCluster(.one) { cluster in
@@ -68,7 +68,7 @@ extension OnRealClusters {
             }
         }
 
-        @Test("F10, F32: Authentication that somebody turns on meanwhile ends a run without a login, in clear words")
+        @Test("Authentication that somebody turns on meanwhile ends a run without a login, in clear words")
         func authenticationOn() async throws {
             try await withEtcdCluster(.one) { cluster in
                 let record = try await run(Self.puts, on: cluster, meddling: Self.enable) { event in
@@ -82,7 +82,7 @@ extension OnRealClusters {
             }
         }
 
-        @Test("F10: A run with a login goes on when somebody turns authentication on")
+        @Test("A run with a login goes on when somebody turns authentication on")
         func authenticationOnWithLogin() async throws {
             try await withEtcdCluster(.one) { cluster in
                 let record = try await run(Self.puts, on: cluster, as: "root", meddling: Self.enable) { event in
@@ -93,7 +93,7 @@ extension OnRealClusters {
             }
         }
 
-        @Test("F32: A permission that is taken away meanwhile is a definite failure, and nothing is written")
+        @Test("A permission that is taken away meanwhile is a definite failure, and nothing is written")
         func permissionGone() async throws {
             try await withEtcdCluster(.one) { cluster in
                 try Meddler(

@@ -14,7 +14,7 @@ extension OnRealClusters {
         ), .serialized)
     struct ExpiredTokens {
         @Test(
-            "F9: Whatever comes behind a long wait logs in again",
+            "Whatever comes behind a long wait logs in again",
             arguments: [
                 (EtcdRelease.lane, "defragment, with: {allow-downtime: true}"),
                 (.v35, "put, with: {key: behind, value: x}"),

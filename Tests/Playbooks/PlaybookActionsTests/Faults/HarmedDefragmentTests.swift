@@ -31,7 +31,7 @@ extension OnRealClusters {
             }
         }
 
-        @Test("F1: A member that is killed while it rewrites its database ends the step, and no other is touched")
+        @Test("A member that is killed while it rewrites its database ends the step, and no other is touched")
         func killed() async throws {
             try await onThree { cluster in
                 try await cluster.fill(keys: 600, valueBytes: 100_000)
@@ -69,7 +69,7 @@ extension OnRealClusters {
         }
 
         @Test(
-            "F2: A member that stands still while it is defragmented is unknown, and stays the last one until it answers"
+            "A member that stands still while it is defragmented is unknown, and stays the last one until it answers"
         )
         func stopped() async throws {
             try await onThree { cluster in
@@ -120,7 +120,7 @@ extension OnRealClusters {
             }
         }
 
-        @Test("F2: With keep-alive a member that stands still is told long before its time is over")
+        @Test("With keep-alive a member that stands still is told long before its time is over")
         func keepAlive() async throws {
             try await onThree { cluster in
                 let log = Harm.beforeOccupying(cluster) { try $0.pause() }
@@ -136,7 +136,7 @@ extension OnRealClusters {
             }
         }
 
-        @Test("F3: The leader comes last, whoever leads by then", arguments: [0, 1])
+        @Test("The leader comes last, whoever leads by then", arguments: [0, 1])
         func leaderLast(membersBefore: Int) async throws {
             try await onThree { cluster in
                 let followers = try await cluster.followers().map(\.name)
@@ -169,7 +169,7 @@ extension OnRealClusters {
             }
         }
 
-        @Test("F3: A leader that is killed between two members stops the run, and running it again does the rest")
+        @Test("A leader that is killed between two members stops the run, and running it again does the rest")
         func leaderKilled() async throws {
             try await onThree { cluster in
                 let leader = try await cluster.leader()
@@ -187,7 +187,7 @@ extension OnRealClusters {
             }
         }
 
-        @Test("F3: Leadership that goes elsewhere at the last moment is handed over by whoever has it then")
+        @Test("Leadership that goes elsewhere at the last moment is handed over by whoever has it then")
         func moveLeader() async throws {
             try await onThree { cluster in
                 let followers = try await cluster.followers().map(\.name)

@@ -9,7 +9,7 @@ extension OnRealClusters {
     /// Removals and additions where they could cost the quorum, or the way to the cluster.
     @Suite("Membership at its edges", .startsProcesses, .serialized)
     struct HarmedMembership {
-        @Test("F28: The leader is removed with consent, the run goes on under the next, and its id means nobody then")
+        @Test("The leader is removed with consent, the run goes on under the next, and its id means nobody then")
         func leader() async throws {
             try await withEtcdCluster(.three(.lane)) { cluster in
                 let leader = try await cluster.leader()
@@ -31,7 +31,7 @@ extension OnRealClusters {
             }
         }
 
-        @Test("F28: Where the member behind the run's only endpoint is removed, the run reaches the others")
+        @Test("Where the member behind the run's only endpoint is removed, the run reaches the others")
         func onlyEndpoint() async throws {
             try await withEtcdCluster(.three(.lane)) { cluster in
                 let member = try await cluster.followers()[0]
@@ -52,7 +52,7 @@ extension OnRealClusters {
             }
         }
 
-        @Test("F28: Nothing is added while a member is down, and nobody healthy goes while another has not started")
+        @Test("Nothing is added while a member is down, and nobody healthy goes while another has not started")
         func notSound() async throws {
             try await withEtcdCluster(.three(.lane)) { cluster in
                 try await withEtcdClient(cluster.clientConfiguration) { client in

@@ -33,7 +33,7 @@ extension OnRealClusters {
             }
         }
 
-        @Test("F5: A stream that is cut anywhere, up to its last bytes, leaves no file", arguments: ProxyCut.allCases)
+        @Test("A stream that is cut anywhere, up to its last bytes, leaves no file", arguments: ProxyCut.allCases)
         func cut(how: ProxyCut) async throws {
             try await onOne { cluster, proxy, configuration in
                 let before = proxy.traffic.bytesToClient
@@ -66,7 +66,7 @@ extension OnRealClusters {
             }
         }
 
-        @Test("F5: A server that is killed while it sends leaves no file, and another attempt begins anew")
+        @Test("A server that is killed while it sends leaves no file, and another attempt begins anew")
         func killed() async throws {
             try await onOne { cluster, proxy, configuration in
                 // More than lies in the buffers on the way: what has left the server arrives though it is dead.
@@ -142,7 +142,7 @@ extension OnRealClusters {
         }
 
         @Test(
-            "F33: A file that only looks like the snapshot of a run that was cut off is not taken for it, and stays",
+            "A file that only looks like the snapshot of a run that was cut off is not taken for it, and stays",
             arguments: [
                 "head -c 4096 s.db > t; mv t s.db", "head -c -1 s.db > t; mv t s.db", "echo >> s.db", ": > s.db",
                 "printf x | dd of=s.db bs=1 seek=5000 conv=notrunc status=none", "head -c -32 s.db > t; mv t s.db",

@@ -27,7 +27,7 @@ extension OnRealClusters {
                 refusal: "guard removable"),
         ]
 
-        @Test("F32: A member that dies behind the plan stops the change that counted on it", arguments: cases)
+        @Test("A member that dies behind the plan stops the change that counted on it", arguments: cases)
         func dies(known: Case) async throws {
             try await withEtcdCluster(.three(.lane)) { cluster in
                 let followers = try await cluster.followers()
@@ -50,7 +50,7 @@ extension OnRealClusters {
             }
         }
 
-        @Test("F32: A member that dies between two defragmentations keeps the second from being begun")
+        @Test("A member that dies between two defragmentations keeps the second from being begun")
         func between() async throws {
             try await withEtcdCluster(.three(.lane)) { cluster in
                 let leader = try await cluster.leader()

@@ -13,7 +13,7 @@ extension OnRealClusters {
     @Suite("Another cluster behind the same address", .cluster(.one, on: [.lane, .v35]), .serialized)
     struct OtherCluster {
         @Test(
-            "F29: Neither is anything read for the run from another cluster, nor anything changed in it",
+            "Neither is anything read for the run from another cluster, nor anything changed in it",
             arguments: [
                 "put\n  with: {key: moved/key, value: ours}",
                 "put\n  with: {key: moved/there, value: ours, always: true}",
@@ -67,7 +67,7 @@ extension OnRealClusters {
             #expect(after == before)
         }
 
-        @Test("F29: The checks that begin a run without changes report the cluster of the plan")
+        @Test("The checks that begin a run without changes report the cluster of the plan")
         func leadingChecks() async throws {
             let (first, second) = (try TestCluster.of(.lane), try TestCluster.of(.v35))
             let proxy = try FaultProxy(to: first.endpoints[0])
@@ -87,7 +87,7 @@ extension OnRealClusters {
             for step in record.steps { #expect("\(step.outputs)".contains(id), "\(step.outputs)") }
         }
 
-        @Test("F29: A write that a copy of the cluster has taken is told, and resuming makes it where it was meant")
+        @Test("A write that a copy of the cluster has taken is told, and resuming makes it where it was meant")
         func copy() async throws {
             let (first, second) = (try TestCluster.of(.v35), try TestCluster.of(.lane))
             let proxy = try FaultProxy(to: first.endpoints[0])

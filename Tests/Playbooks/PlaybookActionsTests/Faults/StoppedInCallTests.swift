@@ -45,7 +45,7 @@ extension OnRealClusters {
         }
 
         @Test(
-            "F13: What is under way is waited for, and nothing else begins",
+            "What is under way is waited for, and nothing else begins",
             arguments: [
                 "- {action: put, with: {key: a, value: b}}", "- {action: delete, with: {key: k}}",
                 "- {action: compact, with: {keep-revisions: 1}}",
@@ -71,7 +71,7 @@ extension OnRealClusters {
             #expect(record.verdict == .unknown, "\(record.problems)")
         }
 
-        @Test("F13: A snapshot is not waited for")
+        @Test("A snapshot is not waited for")
         func snapshot() async throws {
             let folder = try TemporaryFolder(prefix: "snapshots")
             let path = folder.file("s.db")

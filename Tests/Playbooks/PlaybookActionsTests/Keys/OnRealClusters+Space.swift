@@ -74,7 +74,7 @@ extension OnRealClusters.Space {
         }
     }
 
-    @Test("F32: A compaction by somebody else in between is no failure")
+    @Test("A compaction by somebody else in between is no failure")
     func compactedMeanwhile() async throws {
         try await onFresh(.lane) { session in
             for number in 0..<9 { try await session.client.put(PutRequest(key: "k", value: "\(number)")) }
@@ -101,7 +101,7 @@ extension OnRealClusters.Space {
         }
     }
 
-    @Test("F4: A full database is a definite failure of put and txn")
+    @Test("A full database is a definite failure of put and txn")
     func noSpace() async throws {
         var options = ClusterOptions.one
         options.etcd = EtcdRelease.lane.binary
@@ -121,7 +121,7 @@ extension OnRealClusters.Space {
         }
     }
 
-    @Test("F4: Without space, too, a deletion comes only while the lock is held")
+    @Test("Without space, too, a deletion comes only while the lock is held")
     func deletionBehindLostLock() async throws { try await deletionBehindLostLock(on: .lane) }
 
     // Before 3.5.7, a server without space refuses the transaction that compares the lock. A plain deletion follows.

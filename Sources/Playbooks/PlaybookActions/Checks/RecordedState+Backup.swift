@@ -1,13 +1,13 @@
-import BackupPlaces
-import ClusterBackup
+package import BackupPlaces
+package import ClusterBackup
 import EtcdClient
 import EtcdSnapshot
-import PlaybookEngine
-import PlaybookRecord
+package import PlaybookEngine
+package import PlaybookRecord
 
 extension RecordedState {
     /// What a backup shows: all keys, leases, users and roles, but not the state of the members.
-    init(_ backup: OpenedBackup, taken: Timestamp) async throws(BackupProblem) {
+    package init(_ backup: OpenedBackup, taken: Timestamp) async throws(BackupProblem) {
         self = try await backup.read { database throws(SnapshotError) in
             let summary = try database.summarize()
             var state = RecordedState(recorded: taken, revision: summary.revision)
