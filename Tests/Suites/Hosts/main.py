@@ -185,6 +185,28 @@ def restart():
 
 
 @trial
+def expired_peers():
+    """The peer certificates expire while their connections last."""
+    restart = block("members.md", "do restart --dry-run").replace("--dry-run ", "")
+    renew = "cat /etc/etcd/member.pem >/etc/etcd/peer.pem"
+    each(f"{renew}; echo ETCD_PEER_CERT_FILE=/etc/etcd/peer.pem >>/etc/default/etcd")
+    try:
+        on("op", restart)
+        before = each(STARTS)
+        each("cd /opt/pki/old\n"
+             "openssl req -new -key /etc/etcd/member.key -subj /CN=peer |\n"
+             "openssl x509 -req -CA ca.pem -CAkey ca.key -days -1 -out /etc/etcd/peer.pem")
+        expect(on("op", "etcd-playbook health"), "not checked: the peer certificates")
+        expect(on("op", "etcd-playbook do check-certificates", 1), "peer certificate", "expired")
+        expect(on("op", restart, 3), "could not rejoin")
+        assert each(STARTS) == before
+    finally:
+        each(f"{renew}; sed -i /peer.pem/d /etc/default/etcd")
+    with writer():
+        on("op", restart)
+
+
+@trial
 def rejected_key():
     """Debian's sshd also offers passwords, so ssh tries these before it gives up."""
     before = each(STARTS)
@@ -286,6 +308,8 @@ def forwarded_port():
     try:
         eventually("op", f"{tool} do put key=/forwarded value=yes")
         expect(on("op", f"{tool} do check-health"), "could not be checked directly")
+        expect(on("op", f"{tool} do check-certificates"), "peer certificates")
+        assert "the cluster is not healthy" not in on("op", f"{tool} do compact keep-revisions=1 --confirm compact")
         expect(on("op", f"{tool} do defragment min-reclaim=0B", 3), "this host cannot reach", "one forwarded port per")
     finally:
         on("op", "ip rule delete table 7; ip link delete void; systemctl stop forward")

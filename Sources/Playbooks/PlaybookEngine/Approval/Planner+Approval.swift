@@ -132,9 +132,9 @@ extension Planner {
             return nil
         }
         guard !place.comesAlways else { return .beforeRun }
-        guard othersActed != nil else { return planned.record.status == .planned ? .always : .beforeRun }
+        guard external.latest != nil else { return planned.record.status == .planned ? .always : .beforeRun }
         // The playbook may ask what others have done meanwhile: with a condition, or with the comparisons of a txn.
-        return hasOpenChanges || ready.outputs["succeeded"] != nil ? .beforeRun : .ifStepRuns
+        return changes.areOpen || ready.outputs["succeeded"] != nil ? .beforeRun : .ifStepRuns
     }
 
     func review() async -> SavedPlan.Review {

@@ -13,7 +13,7 @@ extension Planner {
         let possible = possibleEffects(of: ready, step, place, hasDoubt: !uncertainties.isEmpty)
         let doubt = uncertainties.first ?? (possible.isEmpty ? nil : "the block may fail partway through")
         var outputs = possible.isEmpty ? knownOutputs(of: ready, action) : [:]
-        let followsChanges = touched.step(touching: action.reads(in: view)) != nil
+        let followsChanges = changes.touched.step(touching: action.reads(in: view)) != nil
         (planned.record.status, planned.record.doubt) = (doubt == nil ? .planned : .may, doubt)
         planned.record.notes = notes(around: step) + ready.notes
         let further = doubt == nil ? [] : effectsAfterUnknownStep(of: ready, besides: ready.effects + possible)
@@ -29,7 +29,7 @@ extension Planner {
         if configuration.reporting.isSaved, let content = ready.content, openValue == nil, !writesSource(of: ready) {
             planned.review.source = content.text
         }
-        if writesSource(of: ready) { hasOpenChanges = true }
+        if writesSource(of: ready) { changes.areOpen = true }
         await describeKeys(of: ready.effects, in: &planned)
         if configuration.catalog.action(named: step.action)?.has(.findsKeysToDelete) == true {
             // Several keys that the playbook does not name are as hard to bring back as a range.
@@ -63,12 +63,12 @@ extension Planner {
 
     /// The predicted outputs that the run will have, too.
     private func knownOutputs(of ready: any PlannedAction, _ action: any Action) -> [String: Value] {
-        let moves = [lock, touched].contains { $0.step(touching: [.revision]) != nil }
+        let moves = [changes.ofLock, changes.touched].contains { $0.step(touching: [.revision]) != nil }
         let changesCluster = type(of: action).changesCluster
         let estimated = action.reads(in: view).filter {
             !$0.isInModel && !$0.isFile && ($0 != .revision || changesCluster)
         }
-        let isEstimate = model.isComplete && touched.step(touching: estimated) != nil
+        let isEstimate = model.isComplete && changes.touched.step(touching: estimated) != nil
         return ready.outputs.filter { name, value in
             if case .integer(let number) = value, StandIn.isRevision(number), !model.keys.isEmpty { return false }
             return !(moves && (action as? any HasMomentaryOutputs)?.outputsOfTheMoment.contains(name) == true)
@@ -90,10 +90,10 @@ extension Planner {
             isKnown: { value in !ofRun.contains { value.firstRange(of: $0.utf8) != nil } })
         planned.isInModel = isComplete && planned.record.status == .planned
         for effect in ready.effects + possible {
-            touched.add(effect.change, by: step.title)
-            if !planned.isInModel { uncertain.add(effect.change, by: step.title) }
+            changes.touched.add(effect.change, by: step.title)
+            if !planned.isInModel { changes.uncertain.add(effect.change, by: step.title) }
         }
-        if let view = modelledView, touched.step(touching: [.members, .alarms]) != nil { scope.update(view) }
+        if let view = modelledView, changes.touched.step(touching: [.members, .alarms]) != nil { scope.update(view) }
     }
 
     /// The members and alarms after the steps so far.
@@ -143,7 +143,7 @@ extension Planner {
             planned.record.guards.append(verdict)
             guard verdict.ruling == .refuses, refusal == nil else { continue }
             let again =
-                (waitedFor ?? mayHaveAddedVoter).map { "after \"\($0)\"" }
+                (external.waitedFor ?? changes.mayHaveAddedVoter).map { "after \"\($0)\"" }
                 ?? (place.isConditional ? "before the step" : nil)
             if let again {
                 planned.record.notes.append(
@@ -160,8 +160,8 @@ extension Planner {
             simulation.restoreMargin(of: before)
         }
         if let lost, refusal == nil, !place.isConditional {
-            if let mayHaveAddedVoter {
-                planned.record.notes.append("not counting the voter that \"\(mayHaveAddedVoter)\" may add: \(lost)")
+            if let adding = changes.mayHaveAddedVoter {
+                planned.record.notes.append("not counting the voter that \"\(adding)\" may add: \(lost)")
             } else {
                 refusal = StepFailure(.refused, lost)
             }

@@ -49,11 +49,11 @@ extension Planner {
         await planBlock(of: group, inBlock)
         let known = (scope, uncertainSteps)
         let unsure = ids(inBlockOf: step, planned[start...])
-        let beforeRescue = group.rescue.isEmpty ? nil : (touched, uncertain)
+        let beforeRescue = group.rescue.isEmpty ? nil : (changes.touched, changes.uncertain)
         let mayFail = planned[start...].contains(where: \.mayFail)
         await planRescue(of: step, group, place)
         // If nothing in the block is expected to fail, `always` is planned for a run without the rescue.
-        if !group.rescueContinues, !mayFail, let beforeRescue { uncertain = beforeRescue.1 }
+        if !group.rescueContinues, !mayFail, let beforeRescue { changes.uncertain = beforeRescue.1 }
         scope = known.0
         forget(unsure, of: step)
         var inAlways = place.inside(step, .always)
@@ -78,12 +78,12 @@ extension Planner {
         }
         // Results that others may still change are passed as unknown values.
         let known = certainScope
-        let caller = (uncertainSteps: uncertainSteps, answers: answers)
+        let caller = (uncertainSteps: uncertainSteps, answers: external.answers)
         uncertainSteps = [:]
-        answers = []
+        external.answers = []
         _ = await walkBlock(of: group, place, from: known)
         uncertainSteps = caller.uncertainSteps
-        answers = caller.answers
+        external.answers = caller.answers
     }
 
     /// The ids of the steps in a block that may fail or not be reached.
@@ -115,11 +115,11 @@ extension Planner {
     private mutating func forgetRescue(
         _ before: (TouchedSubjects, TouchedSubjects), keeping always: ArraySlice<PlannedStep>
     ) {
-        (touched, uncertain) = before
+        (changes.touched, changes.uncertain) = before
         for planned in always {
             for effect in planned.record.effects {
-                touched.add(effect.change, by: planned.step.title)
-                if !planned.isInModel { uncertain.add(effect.change, by: planned.step.title) }
+                changes.touched.add(effect.change, by: planned.step.title)
+                if !planned.isInModel { changes.uncertain.add(effect.change, by: planned.step.title) }
             }
             if planned.mayChangeAnything || waitsForOthers(planned.step) { addUnknown(by: planned.step.title) }
         }

@@ -22,13 +22,15 @@ extension Planner {
             if values.isEmpty, case .unknown = LoopItems.bind(loop.node, in: certainScope.current) {
                 throw .unlikely("its items are chosen during the run, because \(othersMayAnswer)")
             }
-            if values.isEmpty, loop.node.mentionsCluster, let earlier = uncertain.step(touching: Self.clusterState) {
+            if values.isEmpty, loop.node.mentionsCluster,
+                let earlier = changes.uncertain.step(touching: Self.clusterState)
+            {
                 throw .unlikely("its items are chosen during the run, after step \"\(earlier)\"")
             }
-            if estimatedItems == nil, step.withPassedValues(loop.node).readsTheRun,
-                let earlier = touched.step(touching: [.storage, .revision])
+            if loops.estimated == nil, step.withPassedValues(loop.node).readsTheRun,
+                let earlier = changes.touched.step(touching: [.storage, .revision])
             {
-                estimatedItems = (loop, earlier)
+                loops.estimated = (loop, earlier)
             }
             return LoopRest(values, of: step)
         case .bound(.members(let choice)):
@@ -47,11 +49,12 @@ extension Planner {
                 let which = members.isEmpty ? "its members are" : "further members may be"
                 let outcome = StepOutcome.unlikely("\(which) chosen during the run, after step \"\(earlier)\"")
                 guard !members.isEmpty else { throw outcome }
-                openLoops.append((step, place, outcome))
+                loops.open.append((step, place, outcome))
             }
             // The model has the members. Who leads only decides their order.
             let isExact = model.isComplete && choice.where == nil
-            let earlier = isExact ? uncertain.step(touching: [.memberList]) : touched.step(touching: choice.reads)
+            let earlier =
+                isExact ? changes.uncertain.step(touching: [.memberList]) : changes.touched.step(touching: choice.reads)
             if !members.isEmpty, let earlier {
                 place.uncertainties.append(
                     "step \"\(earlier)\" changes state that determines which members this step selects")
@@ -69,8 +72,8 @@ extension Planner {
         guard let condition = choice.where?.condition, earlierRun == nil,
             chosen.count < (try? choice.named(in: view).count) ?? 0
         else { return nil }
-        if condition.mentionsSizes { return touched.step(touching: [.storage, .revision]) }
-        return chosen.isEmpty ? uncertain.step(touching: [.members]) : nil
+        if condition.mentionsSizes { return changes.touched.step(touching: [.storage, .revision]) }
+        return chosen.isEmpty ? changes.uncertain.step(touching: [.members]) : nil
     }
 
     mutating func next(
@@ -102,14 +105,14 @@ extension Planner {
     }
 
     mutating func leave(_ loop: StepLoop, outside: RunScope, _ results: LoopResults) {
-        if openLoops.last?.step.loop?.node.range == loop.node.range, let open = openLoops.popLast() {
+        if loops.open.last?.step.loop?.node.range == loop.node.range, let open = loops.open.popLast() {
             addAll(open.step, open.place, open.outcome)
         }
         leaveScope(of: loop, for: outside)
     }
 
     private mutating func leaveScope(of loop: StepLoop, for outside: RunScope) {
-        if estimatedItems?.loop.node.range == loop.node.range { estimatedItems = nil }
+        if loops.estimated?.loop.node.range == loop.node.range { loops.estimated = nil }
         scope.leave(loop, outside: outside, results: nil)
     }
 

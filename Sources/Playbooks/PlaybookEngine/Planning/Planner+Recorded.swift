@@ -27,14 +27,15 @@ extension Planner {
                 || configuration.scope.version.has(.droppedAccessRule) && type.has(.canDropAccessRules)
             if planned.mayDestroyAnything { planned.record.notes.append("may make irreversible changes") }
         }
-        for file in action.filesRead where !filesOfSteps.contains(.file(file)) {
+        for file in action.filesRead where !changes.unpredictedFiles.contains(.file(file)) {
             do throws(StepOutcome) { planned.record.notes.append(try await note(on: file, action, planned.step)) } catch
             {
                 let outcome = error.whereItRuns(planned.uncertainties ?? [])
                 (planned.record.status, planned.record.error) = (outcome.status, outcome.failure)
             }
         }
-        filesOfSteps.formUnion(Set(action.reads.filter(\.isFile)).subtracting(action.filesRead.map(Subject.file)))
+        changes.unpredictedFiles.formUnion(
+            Set(action.reads.filter(\.isFile)).subtracting(action.filesRead.map(Subject.file)))
     }
 
     private func note(on file: String, _ action: any Action, _ step: PlaybookStep) async throws(StepOutcome) -> String {

@@ -17,7 +17,7 @@ extension Planner {
             guard configuration.history?.header.sources == nil,
                 configuration.catalog.action(named: step.action)?.has(.comparesBeforeWriting) == true
             else { return false }
-            uncertain.add(.keysWritten(KeyText([0]), end: KeyText([0])), by: step.title)
+            changes.uncertain.add(.keysWritten(KeyText([0]), end: KeyText([0])), by: step.title)
             return true
         }
         let status = done.record.status

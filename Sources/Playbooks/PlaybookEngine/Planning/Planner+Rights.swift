@@ -93,7 +93,7 @@ extension Planner {
         if configuration.reporting.isOnlyPlanned, case .failure(let failure) = outcome {
             return await shown(failure, of: action, step)
         }
-        guard step.login == nil, touched.step(touching: [.auth]) == nil, case .success(let ready) = outcome,
+        guard step.login == nil, changes.touched.step(touching: [.auth]) == nil, case .success(let ready) = outcome,
             !ready.effects.isEmpty, let rights = await rights(in: step)
         else { return outcome }
         let lock = configuration.playbook.lock.key

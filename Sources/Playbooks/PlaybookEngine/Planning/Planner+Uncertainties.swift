@@ -9,8 +9,8 @@ extension Planner {
     /// Why the step may do something else in the run than on the model.
     func doubts(about found: Found, of action: any Action, _ step: PlaybookStep, _ open: OpenValues) -> [String] {
         let reads = found.reads(of: action, in: view)
-        let earlier = model.isComplete ? stepCausingDoubt(found, reads, action) : touched.step(touching: reads)
-        let seesLock = type(of: action).has(.seesLock) && lock.step(touching: reads) != nil
+        let earlier = model.isComplete ? stepCausingDoubt(found, reads, action) : changes.touched.step(touching: reads)
+        let seesLock = type(of: action).has(.seesLock) && changes.ofLock.step(touching: reads) != nil
         let reasons: [String?] = [
             earlier.map(ModelledCluster.dependence), found.causeOfFailure == nil ? found.doubt : nil,
             seesLock ? "it reads a range that contains the run lock" : nil, argumentsMayDiffer(step),
@@ -32,7 +32,7 @@ extension Planner {
             if changesCluster { exact += reads.filter { [.members, .alarms, .compaction].contains($0) } }
             estimated = ready.restsOn ?? estimated.filter { changesCluster || $0.isFile || $0 == .v2Data }
         }
-        return uncertain.step(touching: exact) ?? touched.step(touching: estimated)
+        return changes.uncertain.step(touching: exact) ?? changes.touched.step(touching: estimated)
     }
 
     /// A step does nothing if the cluster has its value already, and a plan cannot compare one that it does not know.
@@ -51,11 +51,11 @@ extension Planner {
 
     /// Why the arguments may have other values when the step runs.
     func argumentsMayDiffer(_ step: PlaybookStep) -> String? {
-        if step.arguments.mentionsCluster, let known = touched.step(touching: Self.clusterState) {
+        if step.arguments.mentionsCluster, let known = changes.touched.step(touching: Self.clusterState) {
             return "step \"\(known)\" changes the cluster state that its arguments use"
         }
-        if let estimatedItems, step.arguments.mayMentionSizes {
-            return "step \"\(estimatedItems.step)\" changes the sizes that its arguments use"
+        if let estimated = loops.estimated, step.arguments.mayMentionSizes {
+            return "step \"\(estimated.step)\" changes the sizes that its arguments use"
         }
         return writer(of: step).map { "step \"\($0)\" writes a file that it uses" }
     }
@@ -65,12 +65,16 @@ extension Planner {
         let step = planned.step
         let isMarked = configuration.catalog.action(named: step.action)?.has(.letsOthersAct) == true
         if waitsForOthers(step) {
-            touched.addUnknown(by: step.title)
-            if isMarked { uncertain.addUnknownMembers(by: step.title) } else { uncertain.addUnknown(by: step.title) }
+            changes.touched.addUnknown(by: step.title)
+            if isMarked {
+                changes.uncertain.addUnknownMembers(by: step.title)
+            } else {
+                changes.uncertain.addUnknown(by: step.title)
+            }
         }
         guard planned.record.status != .skipped, isMarked || waitsForOthers(step) else { return }
-        othersActed = (step.title, touched)
-        if waitsForOthers(step) { hasAwaitedOthers = true }
+        external.latest = (step.title, changes.touched)
+        if waitsForOthers(step) { external.wasAwaited = true }
     }
 
     /// The rule of doubt: after a step that awaits others, keys, leases, users and roles may be different, except those
@@ -78,15 +82,15 @@ extension Planner {
     /// playbook has changed before it: its receiver may react to these changes.
     func othersMayChange(_ subjects: [Subject]) -> Bool {
         let facts = subjects.filter { $0.isInModel && $0 != .memberList }
-        guard let before = othersActed?.touched, !facts.isEmpty else { return false }
-        guard hasAwaitedOthers else { return before.step(touching: facts.filter { $0.keyRange != nil }) != nil }
-        return before.step(touching: facts) != nil || touched.step(touching: facts) == nil
+        guard let before = external.latest?.touched, !facts.isEmpty else { return false }
+        guard external.wasAwaited else { return before.step(touching: facts.filter { $0.keyRange != nil }) != nil }
+        return before.step(touching: facts) != nil || changes.touched.step(touching: facts) == nil
     }
 
-    var othersMayAnswer: String { "other clients may act during step \"\(othersActed?.step ?? "")\"" }
+    var othersMayAnswer: String { "other clients may act during step \"\(external.latest?.step ?? "")\"" }
 
     /// The scope without the results that others may change. What is false even here is false for certain.
-    var certainScope: RunScope { answers.reduce(into: scope) { $0.reset($1) } }
+    var certainScope: RunScope { external.answers.reduce(into: scope) { $0.reset($1) } }
 
     /// Notes whether others may change what a step reads.
     ///
@@ -94,14 +98,14 @@ extension Planner {
     mutating func noteReads(of action: any Action, in step: PlaybookStep, _ found: Found) async -> [String] {
         // A prompt before a change only asks for permission.
         if step.question != nil, !changesCluster(step) {
-            othersActed = (step.title, touched)
-            hasAwaitedOthers = true
+            external.latest = (step.title, changes.touched)
+            external.wasAwaited = true
         }
-        guard othersActed != nil else { return [] }
+        guard external.latest != nil else { return [] }
         let isOpen = othersMayChange(found.reads(of: action, in: view))
-        if isOpen, let id = step.id { answers.insert(id) }
+        if isOpen, let id = step.id { external.answers.insert(id) }
         guard case .failure(let failure) = found.outcome, failure.kind == .failed else { return [] }
-        guard !isOpen, !answers.isEmpty else { return isOpen ? [othersMayAnswer] : [] }
+        guard !isOpen, !external.answers.isEmpty else { return isOpen ? [othersMayAnswer] : [] }
         var certain = self
         certain.scope = certainScope
         guard let (action, _) = try? certain.bindOpen(step),
@@ -120,10 +124,10 @@ extension Planner {
     ) -> [Effect] {
         // A cleanup also runs if only a part of its block has, and the model has all of it.
         let isCleanUp = model.isComplete && (place.comesAlways || place.isConditional)
-        guard earlierRun == nil, !touched.isEmpty, hasDoubt || isCleanUp else { return [] }
+        guard earlierRun == nil, !changes.touched.isEmpty, hasDoubt || isCleanUp else { return [] }
         let earlier = EarlierSteps { subject in
             let isExact = model.isComplete && subject.isInModel && !isCleanUp
-            return (isExact ? uncertain : touched).step(touching: [subject]) != nil
+            return (isExact ? changes.uncertain : changes.touched).step(touching: [subject]) != nil
                 || subject.keyRange.flatMap(model.gap) != nil
         }
         let possible = ready.possibleEffects(after: earlier)
@@ -183,9 +187,9 @@ extension Planner {
 
     /// The earlier step that writes, or may write, a file that the arguments read.
     func writer(of step: PlaybookStep) -> String? {
-        guard touched.stepWritingFiles != nil else { return nil }
+        guard changes.touched.stepWritingFiles != nil else { return nil }
         return step.arguments.namedFiles.lazy.compactMap { name in
-            if let name { touched.step(touching: [.file(name)]) } else { touched.stepWritingFiles }
+            if let name { changes.touched.step(touching: [.file(name)]) } else { changes.touched.stepWritingFiles }
         }.first
     }
 
@@ -194,7 +198,7 @@ extension Planner {
     func expectSpace(
         _ outcome: Result<any PlannedAction, StepFailure>
     ) -> Result<any PlannedAction, StepFailure> {
-        guard let view, !view.alarms.isEmpty, touched.step(touching: [.alarms]) == nil,
+        guard let view, !view.alarms.isEmpty, changes.touched.step(touching: [.alarms]) == nil,
             case .success(let ready) = outcome
         else { return outcome }
         if view.hasAlarm(.noSpace), ready.effects.contains(where: \.takesSpace) { return .failure(.noSpace) }
@@ -282,7 +286,7 @@ extension Planner {
         guard let require = step.require else { return uncertainties }
         switch require.evaluate(in: scope.current) {
         case .value(.bool(false))
-        where model.isComplete ? !mayChange(require) && !mayBeAnswered(require) : touched.isEmpty:
+        where model.isComplete ? !mayChange(require) && !mayBeAnswered(require) : changes.touched.isEmpty:
             throw .failed("requirement not met: \(require.source)")
         case .value(.bool(false)): uncertainties.append("the requirement \"\(require.source)\" is currently false")
         case .unknown: uncertainties.append("it fails unless \"\(require.source)\"")
@@ -294,17 +298,23 @@ extension Planner {
     }
 
     private func mayBeAnswered(_ condition: BareExpression) -> Bool {
-        if !answers.isEmpty, case .unknown = condition.evaluate(in: certainScope.current) { true } else { false }
+        if !external.answers.isEmpty, case .unknown = condition.evaluate(in: certainScope.current) {
+            true
+        } else {
+            false
+        }
     }
 
     /// Whether an earlier step may change the result of a condition.
     private func mayChange(_ condition: BareExpression) -> Bool {
-        if estimatedItems != nil, condition.mentionsSizes { return true }
+        if loops.estimated != nil, condition.mentionsSizes { return true }
         // Many single writes change the sizes, too.
-        if condition.mentionsCluster, !model.isComplete || condition.mentionsSizes { return !touched.isEmpty }
-        if condition.mentionsCluster { return touched.step(touching: Self.clusterState) != nil }
+        if condition.mentionsCluster, !model.isComplete || condition.mentionsSizes { return !changes.touched.isEmpty }
+        if condition.mentionsCluster { return changes.touched.step(touching: Self.clusterState) != nil }
         guard condition.mentionsMember else { return false }
-        guard case .value(.string(let id)) = scope.current.lookUp(["member", "id"]) else { return !touched.isEmpty }
-        return touched.step(touching: [.memberStorage(id), .members, .leader]) != nil
+        guard case .value(.string(let id)) = scope.current.lookUp(["member", "id"]) else {
+            return !changes.touched.isEmpty
+        }
+        return changes.touched.step(touching: [.memberStorage(id), .members, .leader]) != nil
     }
 }

@@ -21,7 +21,7 @@ extension Planner {
             earlier.contains(where: { configuration.catalog.action(named: $0.step.action)?.sendsMessage == true })
         else { return plan }
 
-        planner.hasAwaitedOthers = true
+        planner.external.wasAwaited = true
         let hopeful = await planner.plan()
         guard hopeful.failure == nil,
             !hopeful.steps.contains(where: { $0.path == check.path && $0.certainFailure != nil })

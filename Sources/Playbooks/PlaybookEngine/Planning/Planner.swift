@@ -12,18 +12,11 @@ package struct Planner: PlaybookWalk {
     var scope: RunScope
     var simulation: PlanSimulation?
     var model: ClusterModel
-    /// Everything that the steps so far change or may change.
-    var touched = TouchedSubjects()
-    /// The part of it that the model does not have for certain.
-    var uncertain = TouchedSubjects()
-    /// What acquiring the run lock changes; empty if the run takes no lock.
-    let lock: TouchedSubjects
+    var changes: PlannedChanges
+    var external = ExternalActivity()
+    var loops = UncertainLoops()
     /// What an interrupted run has done; nil for a new run.
     let earlierRun: Course?
-    /// The step that waits for others, if any: the current health says nothing about later steps.
-    private(set) var waitedFor: String?
-    /// The step that may add a voter, if any: the cluster may have more voters than the simulation.
-    private(set) var mayHaveAddedVoter: String?
     var statuses: [String: StepRecord.Status] = [:]
     /// Why steps may not succeed although the run continues, by step id. Steps that need one of them may not run.
     var uncertainSteps: [String: Set<String>] = [:]
@@ -33,32 +26,18 @@ package struct Planner: PlaybookWalk {
     var comparison = PlanComparison()
     /// How many single keys the plan is bound to so far, if it is saved.
     var boundKeys = 0
-    /// The latest step during which others may act, and what the run has changed until then.
-    var othersActed: (step: String, touched: TouchedSubjects)?
-    /// Whether a step has awaited others, and has not only sent them a message.
-    var hasAwaitedOthers = false
-    /// The loop whose items have estimated sizes, and the earlier step that changes these sizes.
-    var estimatedItems: (loop: StepLoop, step: String)?
-    /// The ids of the steps that have read something which others may have changed by then.
-    var answers: Set<String> = []
-    /// Whether the plan does not know if, or how, an earlier step changes the cluster.
-    var hasOpenChanges = false
-    /// The loops that may select further members in the run, the innermost last.
-    var openLoops: [(step: PlaybookStep, place: Placement, outcome: StepOutcome)] = []
     var hasNamedFlagForValues = false
     /// What the user may change; nil until the first step with changes.
     var rights: UserRights?
     /// The steps planned so far, in the order of the run.
     var planned: [PlannedStep] = []
-    /// The files that steps may write, if the plan cannot predict these steps.
-    var filesOfSteps: Set<Subject> = []
     var ahead = LookAhead()
 
     init(_ configuration: RunConfiguration) {
         self.configuration = configuration
         model = ClusterModel(
             isComplete: configuration.history != nil || configuration.consent.approval?.saved?.savedPlan != 1)
-        lock = configuration.touchedByLock
+        changes = PlannedChanges(ofLock: configuration.touchedByLock)
         earlierRun = configuration.history.map { Course($0, configuration.playbook) }
         var names = configuration.scope
         if let read = names.readFile {
@@ -192,7 +171,7 @@ package struct Planner: PlaybookWalk {
         var bound: (any Action)?
         do throws(StepOutcome) {
             if let unled, changesCluster(step) { throw StepOutcome(unled) }
-            if configuration.survey.replacesCluster, let waitedFor {
+            if configuration.survey.replacesCluster, let waitedFor = external.waitedFor {
                 throw StepOutcome.undetermined("it follows \"\(waitedFor)\"")
             }
             let before = earlierRun?.earlierAttempt(at: place.path(of: step)) ?? EarlierAttempt()
@@ -206,7 +185,7 @@ package struct Planner: PlaybookWalk {
             bound = action
             planned.refusalInVersion2 = refusalInVersion2(of: step)
             if try await isOver(action, step, before) {
-                if waitsForOthers(step) { waitedFor = step.title }
+                if waitsForOthers(step) { external.waitedFor = step.title }
                 return addUnknown(by: step.title)
             }
             var found = try await predicted(action, step, before, on: model, early)
@@ -217,7 +196,7 @@ package struct Planner: PlaybookWalk {
             if step.login != nil { found.outcome = await judgeLogin(found.outcome, of: action, step, &uncertainties) }
             let reads = found.reads(of: action, in: view)
             uncertainties += found.assumed + doubts(about: found, of: action, step, open)
-            let writer = touched.step(touching: reads.filter(\.isFile)) ?? writer(of: step)
+            let writer = changes.touched.step(touching: reads.filter(\.isFile)) ?? writer(of: step)
             planned.mayFindOtherFile = writer != nil && changesCluster(step)
             if !recordExpectedFailure(found.outcome, in: &planned, uncertainties) {
                 let ready = try settled(found.outcome, uncertainties + excuse)
@@ -227,7 +206,7 @@ package struct Planner: PlaybookWalk {
                 // A run can reuse only an observation of the cluster itself.
                 let isFixed =
                     uncertainties.isEmpty && step.login == nil && !step.passedArguments.readsTheRun
-                    && touched.step(touching: reads) == nil
+                    && changes.touched.step(touching: reads) == nil
                 planned.isCertain = isFixed && !place.isRepeated
                 planned.isCertainIteration = isFixed && place.iteration != nil && place.hasFixedItems
                 await record(ready, of: action, in: &planned, uncertainties, place)
@@ -240,17 +219,17 @@ package struct Planner: PlaybookWalk {
             if error.lacksCluster, let bound { await addIntent(of: bound, to: &planned) }
         }
         if let bound { planned.record.notes += composedSecrets(of: bound, step) }
-        if waitsForOthers(step) { waitedFor = step.title }
+        if waitsForOthers(step) { external.waitedFor = step.title }
         letOthersAct(during: planned)
         // If a retry succeeds, another client has changed something.
-        if planned.succeedsOnlyLater { uncertain.addUnknown(by: step.title) }
+        if planned.succeedsOnlyLater { changes.uncertain.addUnknown(by: step.title) }
         finish(planned)
     }
 
     /// Adds a step after which anything may have changed.
     mutating func addUnknown(by step: String) {
-        touched.addUnknown(by: step)
-        uncertain.addUnknown(by: step)
+        changes.touched.addUnknown(by: step)
+        changes.uncertain.addUnknown(by: step)
     }
 
     /// Records why a step has no predicted effects.
@@ -274,19 +253,19 @@ package struct Planner: PlaybookWalk {
     mutating func finish(_ planned: PlannedStep) {
         let step = planned.step
         if planned.mayChangeAnything, planned.isUnlikely, changesOnlyMembers(step) {
-            touched.addUnknownMembers(by: step.title)
-            uncertain.addUnknownMembers(by: step.title)
+            changes.touched.addUnknownMembers(by: step.title)
+            changes.uncertain.addUnknownMembers(by: step.title)
         } else if planned.mayChangeAnything || planned.mayFindOtherFile {
             addUnknown(by: step.title)
-            hasOpenChanges = hasOpenChanges || planned.mayChangeAnything
+            changes.areOpen = changes.areOpen || planned.mayChangeAnything
         } else if planned.uncertainties?.isEmpty == false, !planned.isConditional, changesCluster(step) {
-            hasOpenChanges = hasOpenChanges || !changesOnlyMembers(step)
+            changes.areOpen = changes.areOpen || !changesOnlyMembers(step)
         }
         if planned.mayChangeAnything {
             let mayAddVoter = step.withInner.contains {
                 configuration.catalog.action(named: $0.action)?.has(.mayAddVoter) == true
             }
-            if mayAddVoter { mayHaveAddedVoter = step.title }
+            if mayAddVoter { changes.mayHaveAddedVoter = step.title }
         }
         if let id = scope.id(of: step) {
             statuses[id] = planned.record.status
@@ -313,10 +292,10 @@ package struct Planner: PlaybookWalk {
             throw .undetermined(Self.uses(names))
         case .invalid(let findings)?:
             let failure = StepFailure(findings)
-            if let writer = touched.stepWritingFiles, step.arguments.namesAFile {
+            if let writer = changes.touched.stepWritingFiles, step.arguments.namesAFile {
                 throw .checkedLater("step \"\(writer)\" writes a file first")
             }
-            if !answers.isEmpty,
+            if !external.answers.isEmpty,
                 case .unknown? = configuration.catalog.bind(step.action, step.arguments, in: certainScope.current)
             {
                 throw .checkedLater(othersMayAnswer)
@@ -356,7 +335,9 @@ package struct Planner: PlaybookWalk {
     func modelContext(of step: PlaybookStep) throws(StepOutcome) -> StepContext {
         let context = try context(of: step)
         return context.seeing(
-            ModelledCluster(model, over: context.baseSource, touched: touched, uncertain: uncertain) { [] })
+            ModelledCluster(model, over: context.baseSource, touched: changes.touched, uncertain: changes.uncertain) {
+                []
+            })
     }
 
     func predicted(
@@ -367,7 +348,7 @@ package struct Planner: PlaybookWalk {
         context.recovery.before = before
         context.deadline = (try? step.timeout?.length(in: scope.current)).map { .now + $0.duration }
         let reader = ModelledCluster(
-            model, over: context.baseSource, touched: touched, uncertain: uncertain, early: early,
+            model, over: context.baseSource, touched: changes.touched, uncertain: changes.uncertain, early: early,
             readLater: keysRead(after: step))
         context = context.seeing(reader)
         var found: Found
@@ -416,10 +397,12 @@ package struct Planner: PlaybookWalk {
                     ? .checkedLater(Self.uses([]))
                     : .undetermined(error.message, help: error.kind == .denied ? error.help : nil)
             }
-            let reasons = uncertainties + (waitedFor.map { ["step \"\($0)\" waits for an external event first"] } ?? [])
+            let reasons =
+                uncertainties + (external.waitedFor.map { ["step \"\($0)\" waits for an external event first"] } ?? [])
             let mayBeMended =
                 error.kind == .file
-                ? touched.stepWritingFiles != nil : [.failed, .refused, .conflict, .denied].contains(error.kind)
+                ? changes.touched.stepWritingFiles != nil
+                : [.failed, .refused, .conflict, .denied].contains(error.kind)
             guard mayBeMended, !reasons.isEmpty else { throw StepOutcome(error) }
             throw .checkedLater(reasons[0])
         }

@@ -81,13 +81,16 @@ extension Planner {
         case .bound(let id):
             if let ending = stepEnding(id) {
                 let problem = "step \"\(ending)\" revokes lease \(id.text), which should be kept alive"
-                throw uncertain.step(touching: [.lease(id.text)]) == nil ? .failed(problem) : .undetermined(problem)
+                throw changes.uncertain.step(touching: [.lease(id.text)]) == nil
+                    ? .failed(problem) : .undetermined(problem)
             }
-            if StandIn.isID(id.id), model.leases[id.id] == 0, uncertain.step(touching: [.leases]) == nil {
+            if StandIn.isID(id.id), model.leases[id.id] == 0, changes.uncertain.step(touching: [.leases]) == nil {
                 throw .failed("an earlier step revokes the lease that should be kept alive")
             }
             guard model.leases[id.id] == nil else { return }
-            guard let client = configuration.client, touched.step(touching: [.lease(id.text)]) == nil else { return }
+            guard let client = configuration.client, changes.touched.step(touching: [.lease(id.text)]) == nil else {
+                return
+            }
             let left: Int64
             do throws(EtcdError) { left = try await client.leaseTimeToLive(id.id).ttl } catch {
                 throw StepOutcome(StepFailure(reading: error))

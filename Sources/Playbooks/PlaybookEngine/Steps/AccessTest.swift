@@ -13,7 +13,7 @@ extension Planner {
         let unknown = "it runs as another user, and the plan cannot tell whether that user has the permission"
         // Older saved plans have the effects of such a step.
         guard configuration.consent.approval?.saved?.savedPlan ?? .max > 2, case .success(let ready) = outcome,
-            uncertain.step(touching: [.auth]) == nil,
+            changes.uncertain.step(touching: [.auth]) == nil,
             let login = scope.login(of: step)?.value,
             case let user = login.username,
             let rules = try? await rules(of: user, ClusterReader(modelContext(of: step)))
