@@ -32,7 +32,7 @@ package struct BackupNotes: Sendable, Equatable {
             members: Set(members.compactMap(\.self)), revision: revision,
             marks: Set(fields["etcd-marks"]?.split(separator: ",").compactMap { UInt64($0, radix: 16) } ?? []),
             permanentKeys: fields["etcd-permanent-keys"].flatMap { Int64($0) }.flatMap { $0 < 0 ? nil : $0 })
-        requested = fields["etcd-requested"].flatMap { Int64($0) }
+        requested = fields["etcd-requested"].flatMap { Int64($0) }.flatMap { $0 < 0 ? nil : $0 }
     }
 
     var fields: [String: String] {

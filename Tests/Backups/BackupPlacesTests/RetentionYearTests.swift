@@ -30,6 +30,18 @@ struct RetentionYearTests {
         }
     }
 
+    @Test("Names in a local time that is behind do not make a loss look like overlapping runs")
+    func localTime() async throws {
+        var year = Year(keep: 1)
+        let first = try #require(Timestamp(stamp: "20250101T020000Z"))
+        for (hour, revision) in [29, 21, 22, 40].enumerated() {
+            year.revision = Int64(revision)
+            let start = first.adding(.seconds(hour * 3_600))
+            try await year.backUp(start: start, now: start.adding(.seconds(8 * 3_600)))
+        }
+        #expect(year.place.names.first == "etcd-20250101T020000Z.db")
+    }
+
     @Test("The last backup before each recent loss exists, and a year without a loss keeps no more", arguments: 0..<8)
     func year(seed: UInt64) async throws {
         var random = SeededGenerator(seed: seed)

@@ -197,7 +197,7 @@ def forgotten_peers():
             cluster.renew(number)
 
         (cluster.folder / "ca.conf").write_text(CONFIGURATION.replace(", clientAuth", ""))
-        cluster.openssl("ca -batch -notext -config ca.conf -cert ca.pem -keyfile ca.key -in request -out s.pem -days 99")
+        cluster.openssl("ca -batch -config ca.conf -cert ca.pem -keyfile ca.key -in request -out s.pem -days 99")
         cluster.install(2, "client", "s")
         for line in "health", "do check-certificates":
             cluster.tool(*line.split(), says="the server certificate of m2 lacks the key usage clientAuth")

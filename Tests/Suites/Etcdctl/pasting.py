@@ -109,6 +109,12 @@ def follow_advice(cluster, faults, words, victim):
         offered = re.search(r"^ *next: etcd-playbook (.*)", text, re.MULTILINE)
         words = offered and shlex.split(offered[1])
         text = " ".join(text.split())
+        if f"but the hashes point to m{victim}" in text:
+            # The evidence allows two answers, so the operator has to choose.
+            assert not words
+            removal = ["do", "member-remove", f"member=m{victim}", "disarm-corrupt=true"]
+            cluster.tool(*removal, "--confirm", "member-remove", code=3)
+            words = [*removal, "even-if-healthy=true"]
         assert code or takes_writes(cluster) or "rejects writes" in text, "a success hides that writes fail"
         assert not words or words[:2] != ["do", "member-promote"] or "timeout=10m" in words
     tasks = [TASKS[fault] for fault in faults & TASKS.keys()]

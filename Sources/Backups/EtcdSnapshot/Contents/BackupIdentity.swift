@@ -102,9 +102,12 @@ package struct BackupIdentity: Sendable, Hashable {
     /// Whether this backup has newer data than one with a later name, only because its run took longer.
     private func wasOvertaken(by later: BackupIdentity) -> Bool {
         // The date of the file does not count: a copy has a late date too, and must not hide a loss of data.
-        guard let requested, let laterStart = later.named, revision > later.revision else { return false }
+        guard let requested, let laterRequest = later.requested, let laterStart = later.named, revision > later.revision
+        else { return false }
         let hasStartedOver = later.revision < revision / 2
-        return requested >= laterStart && !hasStartedOver
+        // A name can be in local time. A run reads its revision some seconds before it asks for the snapshot.
+        let wasStillRunning = requested >= laterStart && requested >= laterRequest - 15_000
+        return wasStillRunning && !hasStartedOver
     }
 
     private static let minute: Int64 = 60_000

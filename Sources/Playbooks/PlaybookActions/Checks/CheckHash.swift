@@ -88,7 +88,7 @@ struct CheckHash: Action, HasMomentaryOutputs {
         if view.hasAlarm(.corrupt), let down = view.voters.first(where: { !$0.isReachable && !$0.isPlanned }) {
             let isAccused = view.hasAlarm(.corrupt, down.id)
             throw Self.unread(down).explained(
-                by: isAccused ? .replace(down, in: view) : .repairOnHost([down.shortName]))
+                by: isAccused ? .replace([down], in: view) : .repairOnHost([down.shortName]))
         }
         // Members cache the hash of a compacted revision as it was before the compaction, until they restart. The
         // latest revision, requested as 0, is always calculated again.

@@ -38,9 +38,11 @@ struct Divergence {
     /// The failure of a check, with the command that replaces the member.
     var failure: StepFailure {
         let names = HumanValue.list(members.map(\.shortName))
-        let member = members[0]
-        var remedy = Remedy.replace(member, in: view)
-        remedy.help?.append(". To keep its data for an analysis, first save a snapshot with from=\(member.shortName)")
+        var remedy = Remedy.replace(members, in: view)
+        if remedy.command != nil {
+            remedy.help?.append(
+                ". To keep its data for an analysis, first save a snapshot with from=\(members[0].shortName)")
+        }
         remedy.meaning = "A majority agrees, and the data of \(names) differs."
         return StepFailure(.failed, "members hold different data: \(hashes.map(\.inWords).joined(separator: "; "))")
             .advising(remedy)
@@ -48,12 +50,22 @@ struct Divergence {
 }
 
 extension Remedy {
-    /// The way to get rid of a corrupt member, and of its alarm.
-    static func replace(_ member: MemberView, in view: ClusterView) -> Remedy {
+    /// The way to get rid of the first of these corrupt members, and then of the alarm.
+    static func replace(_ corrupt: [MemberView], in view: ClusterView) -> Remedy {
+        let member = corrupt[0]
         let down = view.voters.filter { !$0.isServing && $0.id != member.id }
         guard down.isEmpty else { return .repairOnHost(down.map(\.shortName)) }
+        guard !view.accusesOthers(than: corrupt) else {
+            let accused = HumanValue.list(view.corruptMembers.map(\.shortName))
+            return Remedy(
+                help:
+                    "the alarm names \(accused), but the hashes point to \(member.shortName). Usually a corrupt leader has "
+                    + "accused a good member; rarely, a majority has the same damage. Save a snapshot of each with "
+                    + "from=NAME, and compare them with diff. Then remove the wrong one with member-remove, and set "
+                    + "even-if-healthy and disarm-corrupt")
+        }
         // The playbook would take a healthy member for the replacement, and cannot add a second learner.
-        guard !member.isHealthy, view.learners.isEmpty, view.corruptMembers.count <= 1 else {
+        guard !member.isHealthy, view.learners.isEmpty, corrupt.count == 1 else {
             return Remedy(
                 help: "remove \(member.shortName), and add it again later with an empty data directory",
                 command: RepairCommand.removeMember.words + ["member=id:\(member.hexID)", "disarm-corrupt=true"])
@@ -62,6 +74,13 @@ extension Remedy {
         return Remedy(
             help: "replace \(member.shortName); the run tells you when to start it with an empty data directory",
             command: ["run", "replace-member"] + inputs.flatMap { ["--set", $0] })
+    }
+}
+
+extension ClusterView {
+    /// Whether the CORRUPT alarm names a member that is not among these.
+    func accusesOthers(than suspects: [MemberView]) -> Bool {
+        corruptMembers.contains { accused in !suspects.contains { $0.id == accused.id } }
     }
 }
 

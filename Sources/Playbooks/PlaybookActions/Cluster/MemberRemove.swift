@@ -25,7 +25,8 @@ struct MemberRemove: Action {
         cannot be read, the step is refused unless even-if-unproven: true is set.
 
         Under a CORRUPT alarm, the step compares the members' hashes. It removes a member that differs from a \
-        majority, or else the member that the alarm names. etcd keeps the alarm afterwards; see disarm-corrupt.
+        majority, or else the member that the alarm names. If those are different members, either removal needs \
+        even-if-healthy: true. etcd keeps the alarm afterwards; see disarm-corrupt.
         """
     static let examples = [
         ActionExample(
@@ -81,7 +82,8 @@ struct MemberRemove: Action {
         var after = seen
         if case .one(let target) = seen.find(member) { after.members.removeAll { $0.id == target.id } }
         let removesCause = seen.members.count(where: \.isDivergent) > after.members.count(where: \.isDivergent)
-        guard disarmCorrupt, removesCause || after.corruptMembers.isEmpty else { return [] }
+        guard disarmCorrupt, !after.members.contains(where: \.isDivergent), removesCause || after.corruptMembers.isEmpty
+        else { return [] }
         return after.alarms.filter { $0.name == .corrupt }.map { ($0.member, AlarmDisarm.effect(on: $0, after)) }
     }
 
@@ -94,14 +96,7 @@ struct MemberRemove: Action {
                 outputs: outputs, notes: ["no member matches \(member.text): nothing to remove"], restsOn: [])
         }
         let target = try expected(in: seen)
-        if let other = seen.members.first(where: \.isDivergent), !target.isDivergent, !target.isLearner,
-            target.isReachable
-        {
-            throw StepFailure(
-                .refused, "the data of \(other.reference) differs from the majority, not that of \(target.reference)"
-            )
-            .advising(.replace(other, in: seen))
-        }
+        try expectCorrupt(target, in: seen)
         // An earlier run may have replaced the member by one with the same name or URL.
         if evenIfMissing, !evenIfHealthy, onlyIf != .learner, target.isHealthy, !seen.hasAlarm(.corrupt, target.id) {
             throw .notTheFailedOne(target.reference)
@@ -126,12 +121,29 @@ struct MemberRemove: Action {
         return Prediction(effects: [effect], outputs: outputs, restsOn: [])
     }
 
+    /// Refuses to remove a running voter under a CORRUPT alarm if the evidence points to another one.
+    private func expectCorrupt(_ target: MemberView, in seen: ClusterView) throws(StepFailure) {
+        let divergent = seen.members.filter(\.isDivergent)
+        guard !divergent.isEmpty, !target.isLearner, target.isReachable else { return }
+        let isSuspect = target.isDivergent || seen.hasAlarm(.corrupt, target.id)
+        if isSuspect, evenIfHealthy || !seen.accusesOthers(than: divergent) { return }
+        let names = HumanValue.list(divergent.map(\.shortName))
+        throw StepFailure(
+            .refused, "\(target.reference) may have the right data; the data of \(names) differs from the majority"
+        )
+        .advising(.replace(divergent, in: seen))
+    }
+
     func act(
         _ seen: ClusterView, _ prediction: Prediction<Outputs>, through performer: Performer
     ) async throws(StepFailure) -> Outputs {
         if let effect = prediction.effects.first, case .memberRemove = effect.change {
             let target = try seen.require(member)
             _ = try await performer.changeMembers(effect) { client in try await client.memberRemove(target.id) }
+            var after = seen
+            after.members.removeAll { $0.id == target.id }
+            let others = after.members.filter(\.isDivergent)
+            if target.isDivergent, !others.isEmpty { performer.advise(.replace(others, in: after)) }
         }
         try await disarm(outlivedAlarms(in: seen), performer)
         return prediction.outputs

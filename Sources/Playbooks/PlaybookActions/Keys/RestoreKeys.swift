@@ -200,8 +200,8 @@ struct RestoreKeys: Action, ReadsFiles {
         prediction.effects = grants + prediction.effects
         for lease in seen.missingLeases { prediction.edits.add(.grant(lease: lease.id, seconds: lease.timeToLive)) }
         if seen.withLease > 0 {
-            let fate = leases ? "is restored too" : "still exists; the key expires with that lease"
-            prediction.notes.append("\(KeyWords.count(Int64(seen.withLease))) had a lease, which \(fate)")
+            let fate = leases ? "had a lease, which is restored too" : "will expire with a lease that still exists"
+            prediction.notes.append("\(KeyWords.count(Int64(seen.withLease))) \(fate)")
         }
         if !seen.permanent.isEmpty { prediction.notes.append(note(onPermanent: seen.permanent)) }
         return prediction

@@ -91,7 +91,14 @@ package struct PlanSimulation: Sendable {
     }
 
     private mutating func remove(_ member: MemberReference, _ effect: Effect) -> String? {
+        // The others count as sound for this removal. For later steps, they report the alarm until it is disarmed.
+        let before = view
         view.members = view.corrected(by: effect).members
+        defer {
+            for (index, other) in view.members.enumerated() {
+                view.members[index].status?.errors = before.member(other.id)?.status?.errors ?? []
+            }
+        }
         guard let index = view.members.firstIndex(where: { $0.hexID == member.id }) else { return nil }
         let target = view.members.remove(at: index)
         guard !target.isLearner else { return nil }
