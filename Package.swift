@@ -50,7 +50,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [String]>> = [
             "PlaybookRecord", "PlaybookLanguage", "EtcdClient", "SystemTools", "Digests",
         ],
         "PlaybookEngine": [
-            "ClusterReading", "ClusterObservation", "KubernetesPods", "KubernetesObjects", "PlaybookRecord",
+            "ClusterReading", "ClusterObservation", "KubernetesPods", "PlaybookRecord",
             "PlaybookLanguage", "EtcdClient", "YAMLSyntax", "SystemTools", "Digests",
         ],
         "ClusterReading": [

@@ -15,7 +15,7 @@ layer=$(tar -xOf "$image" manifest.json | python3 -c 'import json, sys; print(js
 tar -xOf "$image" "$layer" | tar -xz -C "$root" --numeric-owner
 chmod 755 "$root"
 mkdir -p "$root"/{proc,backups}
-cp -r "$stored"/{backup.db.zst.age,age.key,place} "$root/backups"
+cp -r "$stored"/{backup.db.zst.age,place} Tests/StoredFiles/age.key "$root/backups"
 chown -R 10001:10001 "$root/backups"
 
 inside() {

@@ -70,6 +70,14 @@ def retention():
         assert {len(files) for files in night(cluster)[1]} == {2}
 
 
+def has_attributes(folder):
+    try:
+        os.setxattr(folder, "user.probe", b"1")
+    except OSError:
+        return False
+    return True
+
+
 def overlaps():
     """A run that was overtaken is no loss. A loss stays one, also if a copy has given its files new dates."""
     with Cluster() as cluster:
@@ -86,7 +94,7 @@ def overlaps():
         back_up("own", writes=8)
         assert len(back_up("own", start)) == 2
         before = back_up("own")
-        assert len(before) == (1 if os.listxattr(cluster.folder / "own" / before[-1]) else 3), before
+        assert len(before) == (1 if has_attributes(cluster.folder) else 3), before
 
         kill(cluster.members[0])
         shutil.rmtree(cluster.folder / "m0")
