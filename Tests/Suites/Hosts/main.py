@@ -353,7 +353,7 @@ def lost_quorum():
     each("systemctl stop etcd")
     expect(on("m1", "etcd-playbook snapshot restore /var/lib/etcd/default --data-dir elsewhere"),
            "reads its data from /var/lib/etcd/default")
-    on("m1", block("quorum-lost.md", "snapshot restore") + "systemctl start etcd")
+    on("m1", block("recovery.md", "$DATA-old") + "systemctl start etcd")
     on("op", "etcd-playbook init add-member")
     for number in 2, 3:
         on(f"m{number}", "rm -r /var/lib/etcd/default")
