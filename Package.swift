@@ -184,7 +184,10 @@ let tests: KeyValuePairs<String, [String]> = [
         "PlaybookRecord", "PlaybookLanguage", "ClusterBackup", "BackupPlaces", "KubernetesObjects", "YAMLSyntax",
         "EtcdV2Client", "EtcdClient", "EtcdSandbox", "SystemTools", "TestSupport", "SwiftProtobuf",
     ],
-    "PlaybookReportsTests": ["PlaybookReports", "PlaybookRecord", "PlaybookLanguage", "YAMLSyntax", "TestSupport"],
+    "PlaybookReportsTests": [
+        "PlaybookReports", "PlaybookActions", "PlaybookEngine", "PlaybookRecord", "PlaybookLanguage", "YAMLSyntax",
+        "TestSupport",
+    ],
     "PlaybookHostTests": [
         "PlaybookHost", "PlaybookActions", "PlaybookEngine", "ClusterReading", "ClusterObservation", "PlaybookRecord",
         "PlaybookLanguage",

@@ -343,7 +343,8 @@ extension RunRecord {
             guard !step.changed, !step.effects.contains(where: { $0.outcome == .done }) else { return false }
             guard step.started != nil, step.status != .skipped else { return true }
             // A step that has failed may still have acted, as a webhook whose response is lost.
-            return step.action == "snapshot" || Catalog.all.action(named: step.action)?.has(.check) != false
+            guard let action = Catalog.all.action(named: step.action) else { return true }
+            return action.has(.check) || action.presentation.has(.savesSnapshot)
         }
     }
 

@@ -32,7 +32,7 @@ extension RehearsalRecord {
         differences = Self.texts(made, without: planned, "changed, but not in the plan")
         // Steps after a failure make no changes.
         guard run.verdict == .done else { return }
-        if let rebuild = run.steps.first(where: { $0.action == "rebuild" && $0.changed }) {
+        if let rebuild = run.steps.first(where: { $0.presentation.has(.recoversOnHosts) && $0.changed }) {
             recoverySeconds = rebuild.seconds
         }
         let certain = Self.effects(plan) { $0.certainty == .will }

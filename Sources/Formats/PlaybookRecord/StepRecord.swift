@@ -9,6 +9,8 @@ package struct StepRecord: Sendable {
     /// The title of the step: its `name`, otherwise its id, otherwise its action.
     package var title: String
     package var action: String
+    /// How reports show the step. No file keeps it: a record that is read back needs `Catalog.addingPresentations`.
+    package var presentation = ActionPresentation.standard
     /// The number of the group around the step; nil at the top level.
     package var parent: Int?
     /// The section of that group.
@@ -173,7 +175,7 @@ extension StepRecord: Codable {
     private enum Key: String, CodingKey {
         case number, id, title, action, parent, section, iteration, item, file, place, status, changed, effects,
             outputs,
-            guards, notes, doubt, error, started, seconds
+            guards, notes, doubt, error, started, seconds, presentation
     }
 
     /// The outputs are an object, `{"reclaimed": 4096}`.
@@ -196,6 +198,7 @@ extension StepRecord: Codable {
         try object.encode(effects, forKey: .effects)
         if encoder.userInfo.isCopy {
             try object.encode(outputs, forKey: .outputs)
+            try object.encode(Exact(wrappedValue: presentation), forKey: .presentation)
         } else {
             let fields = outputs.map { ($0.name, $0.value) }
             try object.encode(Dictionary(fields, uniquingKeysWith: { first, _ in first }), forKey: .outputs)
@@ -224,6 +227,9 @@ extension StepRecord: Codable {
             guards: try object.decode([GuardVerdict].self, forKey: .guards),
             notes: try object.decode([String].self, forKey: .notes),
             error: try object.decodeIfPresent(FailureRecord.self, forKey: .error))
+        if decoder.userInfo.isCopy {
+            presentation = try object.decode(ActionPresentation.self, forKey: .presentation)
+        }
         doubt = try object.decodeIfPresent(String.self, forKey: .doubt)
         parent = try object.decodeIfPresent(Int.self, forKey: .parent)
         section = try object.decodeIfPresent(Section.self, forKey: .section)

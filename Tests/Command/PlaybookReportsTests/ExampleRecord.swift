@@ -1,3 +1,5 @@
+import PlaybookActions
+import PlaybookEngine
 import PlaybookRecord
 import YAMLSyntax
 
@@ -26,7 +28,7 @@ enum ExampleRecord {
         record.error = FailureRecord(
             kind: "failed", message: "step 3, \"assert\": version >= 3.6: \(condition) is false (\(compared))",
             help: "upgrade the members")
-        return record
+        return Catalog.all.addingPresentations(to: record)
     }
 
     private static let condition = "cluster.version == \"3.6.0\""

@@ -1,3 +1,5 @@
+import PlaybookActions
+import PlaybookEngine
 import PlaybookLanguage
 import PlaybookRecord
 import YAMLSyntax
@@ -43,6 +45,7 @@ enum SampleRecords {
         var step = StepRecord(
             number: number, id: nil, title: title, action: action, place: SourcePosition(line: 10 + number, column: 5),
             status: status)
+        step.presentation = Catalog.all.presentation(of: action)
         step.seconds = 0.012
         return step
     }

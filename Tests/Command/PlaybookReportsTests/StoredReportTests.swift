@@ -1,4 +1,6 @@
 import Foundation
+import PlaybookActions
+import PlaybookEngine
 import PlaybookRecord
 import PlaybookReports
 import Testing
@@ -12,6 +14,10 @@ struct StoredReportTests {
         return try Data(contentsOf: file.standardizedFileURL)
     }
 
+    private static func storedRun() throws -> RunRecord {
+        Catalog.all.addingPresentations(to: try JSONDecoder().decode(RunRecord.self, from: data("kept.json")))
+    }
+
     @Test("A saved plan is read, and is the plan that it was")
     func plan() throws {
         let saved = try JSONDecoder().decode(SavedPlan.self, from: Self.data("kept.plan"))
@@ -19,12 +25,12 @@ struct StoredReportTests {
         #expect(saved.plan.cluster?.members.map(\.name) == ["m1"])
         #expect(saved.plan.steps.flatMap(\.effects).count >= 8)
         #expect(saved.savedPlan == 1 && saved.review == nil)
-        #expect(TextReport.render(saved.plan).contains("m1"))
+        #expect(TextReport.render(Catalog.all.addingPresentations(to: saved.plan)).contains("m1"))
     }
 
     @Test("A JSON report is read, and told in every format")
     func report() throws {
-        let record = try JSONDecoder().decode(RunRecord.self, from: Self.data("kept.json"))
+        let record = try Self.storedRun()
         #expect(record.verdict == .failed)
         let text = TextReport.render(record, style: ReportStyle(isVerbose: true))
         #expect(text.contains("leader") && text.contains("healthy") && text.contains("kept/rescued"))
@@ -33,7 +39,7 @@ struct StoredReportTests {
 
     @Test("A metrics file keeps the time of the last success")
     func metrics() throws {
-        var record = try JSONDecoder().decode(RunRecord.self, from: Self.data("kept.json"))
+        var record = try Self.storedRun()
         record.playbook.name = "good"
         let previous = String(decoding: try Self.data("good.prom"), as: UTF8.self)
         #expect(PrometheusReport.mayReplace(previous))

@@ -120,7 +120,7 @@ package struct PrometheusReport {
 
     // A member that was skipped reclaimed 0 bytes; a playbook without a defragmentation has no such series.
     private var reclaimed: [PrometheusSample] {
-        guard record.steps.contains(where: { $0.action == "defragment" }) else { return [] }
+        guard record.steps.contains(where: { $0.presentation.has(.reclaimsSpace) }) else { return [] }
         return MemberFigures.all(record).map { member in
             PrometheusSample(
                 Self.prefix + Metric.reclaimed.rawValue, labels + [("member", member.label)],

@@ -63,7 +63,8 @@ struct Deeds {
         case .memberUpdate: Deed("updated", "member")
         case .auth(.user): Deed("changed users")
         case .auth(.role): Deed("changed roles")
-        case .auth(.enabled): Deed(effect.after == "off" ? "disabled authentication" : "enabled authentication")
+        case .auth(.enabled):
+            Deed(effect.after == StoredPhrase.authenticationOff ? "disabled authentication" : "enabled authentication")
         case .downgrade(let target): Deed(target == nil ? "cancelled the downgrade" : "prepared the downgrade")
         case .file: isRemoval ? Deed("deleted", "old file") : Deed("saved", "file")
         }

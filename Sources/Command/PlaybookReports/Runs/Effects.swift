@@ -53,19 +53,19 @@ struct EffectText {
     /// "without a password" for "a user without a password": the subject is "user app".
     private func withoutSubject(_ state: String) -> String {
         // "m4, learner at URL": only the name is new.
-        if case .memberAdd = effect.change,
-            let rest = state.firstRange(of: ", learner at ") ?? state.firstRange(of: ", voter at ")
+        if case .memberAdd(_, let isLearner) = effect.change,
+            let rest = state.firstRange(of: ", " + StoredPhrase.memberAt(isLearner: isLearner))
         {
             return String(state[..<rest.lowerBound])
         }
         if case .revision(let first) = effect.change, style.isBrief {
-            return state.replacing("history starts at revision \(first) of", with: "the cluster is at revision")
+            return state.replacing(StoredPhrase.historyStart(first), with: "the cluster is at revision")
         }
         if case .alarm = effect.change, style.isBrief, effect.after == nil { return "" }
         guard case .auth = effect.change else { return state }
         // The permissions of a new role follow on their own lines.
-        if state == "a role without permissions" { return "" }
-        for noun in ["a user", "a role"] where state == noun || state.hasPrefix(noun + " ") {
+        if state == StoredPhrase.newRole { return "" }
+        for noun in [StoredPhrase.user, StoredPhrase.role] where state == noun || state.hasPrefix(noun + " ") {
             return String(state.dropFirst(noun.count + 1))
         }
         return state

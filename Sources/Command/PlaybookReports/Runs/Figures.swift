@@ -21,7 +21,7 @@ struct RunFigures {
 
     /// The sizes of the saved snapshots, in order, in bytes.
     var snapshots: [Int64] {
-        record.steps.filter { $0.action == "snapshot" && $0.status == .succeeded }
+        record.steps.filter { $0.presentation.has(.savesSnapshot) && $0.status == .succeeded }
             .compactMap { $0.output("bytes")?.bytes }
     }
 }

@@ -24,7 +24,7 @@ extension RunRecord {
         steps.contains { step in
             // A run that is not confirmed has planned the step, but does not reach it.
             let isPlanned = error?.kind == "refused" || ![.undetermined, .notReached, .skipped].contains(step.status)
-            return step.action == "rebuild" && isPlanned
+            return step.presentation.has(.recoversOnHosts) && isPlanned
         }
     }
 
@@ -132,7 +132,7 @@ struct QuorumText {
     }
 
     // `what` completes "while …", except for the time before a change.
-    private var isBeforeChange: Bool { moment.what.hasPrefix("before ") }
+    private var isBeforeChange: Bool { moment.what.hasPrefix(StoredPhrase.beforeChange) }
 }
 
 /// The last line of a plan: what changes, which members are unavailable for how long, and what is uncertain.
@@ -286,7 +286,9 @@ enum Ending {
     /// A rejected attempt to resume a run changes nothing, but the run's earlier changes remain.
     static func words(_ record: RunRecord) -> String {
         let isCluster = !record.savedFiles.isEmpty
-        let isOfBackup = record.steps.contains { $0.error?.kind == Verdict.unreachable.rawValue && $0.usesStore }
+        let isOfBackup = record.steps.contains {
+            $0.error?.kind == Verdict.unreachable.rawValue && $0.presentation.has(.usesObjectStorage)
+        }
         if record.verdict == .unreachable, isOfBackup, record.cluster != nil {
             return "the object storage or a member cannot be reached, the cluster is unchanged"
         }
@@ -333,8 +335,4 @@ extension RunRecord {
 
     /// The local files that the run wrote.
     var savedFiles: [String] { kind == .run ? steps.flatMap(\.savedFiles) : [] }
-}
-
-extension StepRecord {
-    fileprivate var usesStore: Bool { ["snapshot", "export", "import", "restore", "restore-keys"].contains(action) }
 }

@@ -65,6 +65,7 @@ extension ShownStep {
 
     /// Whether it is a read that lists no keys, and that later steps refer to, such as that of a migration's marker.
     private var feedsLaterSteps: Bool {
-        step.action == "get" && step.id != nil && ShownOutput(pairsOf: step, isWhole: false) == nil
+        step.presentation.answer == .keysAndValues && step.id != nil
+            && ShownOutput(pairsOf: step, isWhole: false) == nil
     }
 }

@@ -86,7 +86,7 @@ struct ShownStep {
     /// Why the step may differ from its plan, in the one phrase that plans have for that; nil if it has no doubt.
     var doubt: String? { kind == .plan ? step.doubtInWords : nil }
 
-    var isCheck: Bool { ["assert", "check-hash", "check-health"].contains(step.action) }
+    var isCheck: Bool { step.presentation.has(.check) }
 
     private func isSaidInside(_ text: String) -> Bool { errorsInside.contains(where: text.hasSuffix) }
 
@@ -114,34 +114,27 @@ struct ShownStep {
     func mainOutputs(isAlone: Bool, isVerbose: Bool) -> [ShownOutput] {
         guard step.status == .succeeded else { return outputs }
         if isCheck, !isAlone, !isVerbose { return [] }
-        let isWhole = isAlone && step.effects.isEmpty || isVerbose && step.action == "get"
+        let listsKeys = step.presentation.answer == .keysAndValues
+        let isWhole = isAlone && step.effects.isEmpty || isVerbose && listsKeys
         var main = isVerbose ? returned : returned.compactMap(news)
-        guard step.action == "get" else { return main.map { ShownOutput($0, isWhole: isWhole) } }
+        guard listsKeys else { return main.map { ShownOutput($0, isWhole: isWhole) } }
         main.removeAll { ["keys", "values"].contains($0.name) }
         return main.map { ShownOutput($0) } + [ShownOutput(pairsOf: step, isWhole: isWhole)].compactMap(\.self)
     }
 
     /// What is left of an output without the parts that the effects repeat.
     private func news(_ output: RecordedOutput) -> RecordedOutput? {
-        if Self.obvious[step.action]?.contains(output.name) == true { return nil }
+        let presentation = step.presentation
+        if presentation.verboseOutputs.contains(output.name) { return nil }
         // The step has started the new member itself.
-        if step.action == "member-add", output.name == ShownOutput.command, step.effects.count > 1 { return nil }
-        if step.action == "txn", output.name == "responses" {
+        if presentation.has(.mayStartMember), output.name == ShownOutput.command, step.effects.count > 1 { return nil }
+        if presentation.has(.listsResponses), output.name == "responses" {
             let reads = output.value.records.filter { $0["operation"] == .text("get") }
             return reads.isEmpty ? nil : RecordedOutput(name: output.name, value: .list(reads.map { .record($0) }))
         }
-        return (!step.effects.isEmpty || step.action == "defragment")
-            && [.list([]), .integer(0)].contains(output.value) ? nil : output
+        let omitsEmpty = !step.effects.isEmpty || presentation.has(.reclaimsSpace)
+        return omitsEmpty && [.list([]), .integer(0)].contains(output.value) ? nil : output
     }
-
-    /// The outputs that the changes or the last line repeat, or that only programs need.
-    private static let obvious = [
-        "snapshot": ["bytes", "revision_at_least", "sha256"], "defragment": ["reclaimed"],
-        "put": ["version", "revision"], "delete": ["revision"], "txn": ["revision"], "compact": ["revision"],
-        "auth-bootstrap": ["created", "updated", "pruned", "enabled"], "alarm-disarm": ["disarmed"],
-        "move-leader": ["from", "to"], "member-remove": ["id"], "member-promote": ["id"], "member-update": ["id"],
-        "diagnose": ["excluded"], "restart": ["members"], "status": ["db_size"],
-    ]
 }
 
 /// An output of a step.

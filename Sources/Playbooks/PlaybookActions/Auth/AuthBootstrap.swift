@@ -9,6 +9,7 @@ import SystemTools
 /// `auth-bootstrap`: creates the declared users and roles, and enables authentication.
 struct AuthBootstrap: Action, SetsPasswords {
     static let name = "auth-bootstrap"
+    static let presentation = ActionPresentation(verboseOutputs: ["created", "updated", "pruned", "enabled"])
     static let needs = ClusterNeed.quorum
     static let summary = "Make users and roles match a declaration, and enable authentication."
     static let discussion = """

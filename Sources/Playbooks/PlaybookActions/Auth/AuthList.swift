@@ -8,6 +8,7 @@ import PlaybookRecord
 /// `auth-list`: reads all users and roles.
 struct AuthList: Action {
     static let name = "auth-list"
+    static let presentation = ActionPresentation(answer: .outputs)
     static let needs = ClusterNeed.quorum
     static let otherNames = ["user-list", "role-list", "auth-status"]
     static let summary = "List all users with their roles, and all roles with their permissions."

@@ -6,6 +6,7 @@ import PlaybookRecord
 /// `assert`: fails unless conditions hold.
 struct Assert: Action, AcceptsStandIns {
     static let name = "assert"
+    static let presentation = ActionPresentation(traits: [.check])
     static let summary = "Fail unless all conditions are true."
     static let discussion = """
         All conditions are evaluated, and the step reports every false condition, with the values it compared. A \

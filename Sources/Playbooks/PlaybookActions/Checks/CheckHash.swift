@@ -9,6 +9,7 @@ import SystemTools
 /// `check-hash`: fails unless all members have the same data.
 struct CheckHash: Action, HasMomentaryOutputs {
     static let name = "check-hash"
+    static let presentation = ActionPresentation(traits: [.check])
     static let otherNames = ["hashkv", "endpoint-hashkv"]
     static let summary = "Fail unless all voters hold the same data."
     static let discussion = """

@@ -7,6 +7,7 @@ import PlaybookRecord
 /// `check-health`: fails unless the cluster is healthy.
 struct CheckHealth: Action {
     static let name = "check-health"
+    static let presentation = ActionPresentation(traits: [.check], estimateMarker: " quota")
     static let otherNames = ["health", "healthcheck", "endpoint-health"]
     static let summary = "Fail unless every member is healthy, there is a leader, and no alarm is raised."
     static let discussion = """

@@ -9,6 +9,7 @@ import PlaybookRecord
 /// `diagnose`: fails if a member is at fault, and says why.
 struct Diagnose: Action {
     static let name = "diagnose"
+    static let presentation = ActionPresentation(verboseOutputs: ["excluded"])
     static let summary =
         "Observe the members, and fail with the cause if the cluster is slow or a member is in trouble."
     static let discussion = """

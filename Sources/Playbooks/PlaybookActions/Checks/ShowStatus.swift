@@ -7,6 +7,7 @@ import PlaybookRecord
 /// `status`: reads the status of all members.
 struct ShowStatus: Action, HasMomentaryOutputs {
     static let name = "status"
+    static let presentation = ActionPresentation(answer: .outputs, verboseOutputs: ["db_size"])
     static let otherNames = ["endpoint-status", "member-list"]
     static let summary = "Show the status of every member."
     static let discussion = "This step does not fail if a member does not respond; check-health does."

@@ -8,6 +8,7 @@ import PlaybookRecord
 /// `member-add`: adds a member to the cluster, as a learner by default.
 struct MemberAdd: Action {
     static let name = "member-add"
+    static let presentation = ActionPresentation(traits: [.changesMembership, .mayStartMember])
     static let needs = ClusterNeed.quorum
     static let summary = "Add a member to the cluster, as a learner by default."
     static let discussion = """

@@ -9,6 +9,7 @@ import YAMLSyntax
 /// `member-promote`: makes a learner a voter.
 struct MemberPromote: Action {
     static let name = "member-promote"
+    static let presentation = ActionPresentation(traits: [.promotesLearner], verboseOutputs: ["id"])
     static let needs = ClusterNeed.quorum
     static let summary = "Promote a learner to a voter after it has caught up with the leader."
     static let discussion = """

@@ -8,6 +8,7 @@ import PlaybookRecord
 /// `member-remove`: removes a member permanently.
 struct MemberRemove: Action {
     static let name = "member-remove"
+    static let presentation = ActionPresentation(traits: [.changesMembership], verboseOutputs: ["id"])
     static let needs = ClusterNeed.quorum
     static let summary = "Remove a member from the cluster permanently."
     static let discussion = """

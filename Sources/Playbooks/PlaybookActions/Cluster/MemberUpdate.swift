@@ -8,6 +8,7 @@ import PlaybookRecord
 /// `member-update`: changes the peer URLs of a member.
 struct MemberUpdate: Action {
     static let name = "member-update"
+    static let presentation = ActionPresentation(verboseOutputs: ["id"])
     static let summary = "Change the peer URLs of a member."
     static let discussion = """
         If the member already has these URLs, nothing changes. Run this step first, then restart the member with \

@@ -8,6 +8,7 @@ import PlaybookRecord
 /// `move-leader`: transfers leadership to another voter.
 struct MoveLeader: Action, HasMomentaryOutputs {
     static let name = "move-leader"
+    static let presentation = ActionPresentation(verboseOutputs: ["from", "to"])
     static let otherNames = ["transfer-leader"]
     static let summary = "Transfer leadership to another voter."
     static let discussion = """

@@ -10,6 +10,7 @@ import YAMLSyntax
 /// `restart`: takes members away one at a time, with the operator's own command.
 struct Restart: Action {
     static let name = "restart"
+    static let presentation = ActionPresentation(verboseOutputs: ["members"])
     static let otherNames = ["rolling-restart", "reboot"]
     static let summary = "Restart members one at a time, the leader last, with a command of your own."
     static let discussion = """

@@ -8,6 +8,7 @@ import PlaybookRecord
 /// `compact`: discards old revisions.
 struct Compact: Action, AcceptsStandIns {
     static let name = "compact"
+    static let presentation = ActionPresentation(traits: [.discardsHistory], verboseOutputs: ["revision"])
     static let needs = ClusterNeed.quorum
     static let otherNames = ["compaction"]
     static let summary = "Discard old revisions, so that their space can be reused."

@@ -11,6 +11,7 @@ import SystemTools
 /// `export`: writes keys with their values to a file.
 struct Export: Action {
     static let name = "export"
+    static let presentation = ActionPresentation(traits: [.usesObjectStorage])
     static let needs = ClusterNeed.keys
     static let summary = "Write keys and their values to a JSON or YAML file."
     static let discussion = """

@@ -9,6 +9,7 @@ import PlaybookRecord
 /// `get`: reads keys for later steps.
 struct Get: Action, ReadsKeys, HasMomentaryOutputs {
     static let name = "get"
+    static let presentation = ActionPresentation(answer: .keysAndValues)
     static let needs = ClusterNeed.keys
     static let otherNames = ["read", "list"]
     static let summary = "Read a key or a range of keys."

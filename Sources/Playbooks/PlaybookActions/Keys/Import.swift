@@ -9,6 +9,7 @@ import PlaybookRecord
 /// `import`: writes keys from a file.
 struct Import: Action, ReadsFiles, ReadsKeys {
     static let name = "import"
+    static let presentation = ActionPresentation(traits: [.usesObjectStorage])
     static let needs = ClusterNeed.keys
     static let summary =
         "Write the keys of a file, unless they already hold the same values."

@@ -12,6 +12,7 @@ import SystemTools
 /// `restore-keys`: writes keys as they were in a snapshot, or at an earlier revision.
 struct RestoreKeys: Action, ReadsFiles {
     static let name = "restore-keys"
+    static let presentation = ActionPresentation(traits: [.usesObjectStorage])
     static let needs = ClusterNeed.keys
     static let otherNames = ["undelete", "recover"]
     static let summary = "Restore keys from a snapshot, or from an earlier revision of the cluster."

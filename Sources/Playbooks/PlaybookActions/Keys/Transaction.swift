@@ -9,6 +9,8 @@ import PlaybookRecord
 /// `txn`: compares, then reads, writes and deletes, all at one revision.
 struct Transaction: Action, ReadsKeys, HasMomentaryOutputs, AcceptsStandIns {
     static let name = "txn"
+    static let presentation = ActionPresentation(
+        traits: [.repairsNothing, .listsResponses], verboseOutputs: ["revision"])
     static let needs = ClusterNeed.keys
     static let otherNames = ["transaction"]
     static let summary = "Compare keys, then read, write and delete keys in one transaction."

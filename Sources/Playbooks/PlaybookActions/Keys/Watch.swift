@@ -8,6 +8,7 @@ import PlaybookRecord
 /// `watch`: waits until another client writes or deletes a key.
 struct Watch: Action {
     static let name = "watch"
+    static let presentation = ActionPresentation(answer: .outputs)
     static let needs = ClusterNeed.keys
     static let summary = "Wait until a key is written or deleted, at most for the step's timeout."
     static let discussion = """

@@ -8,6 +8,7 @@ import PlaybookRecord
 /// `lease-grant`: grants a lease.
 struct LeaseGrant: Action {
     static let name = "lease-grant"
+    static let presentation = ActionPresentation(answer: .lease)
     static let needs = ClusterNeed.keys
     static let summary = "Grant a lease. Keys that are written with it are deleted when it expires."
     static let discussion = """

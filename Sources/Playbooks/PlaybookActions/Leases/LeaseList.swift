@@ -8,6 +8,7 @@ import PlaybookRecord
 /// `lease-list`: reads all leases and their keys.
 struct LeaseList: Action, HasMomentaryOutputs {
     static let name = "lease-list"
+    static let presentation = ActionPresentation(answer: .outputs)
     static let needs = ClusterNeed.keys
     static let otherNames = ["leases"]
     static let summary = "List all leases and the keys attached to them."

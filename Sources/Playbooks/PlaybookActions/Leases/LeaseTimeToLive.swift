@@ -8,6 +8,7 @@ import PlaybookRecord
 /// `lease-time-to-live`: reads a lease.
 struct LeaseTimeToLive: Action {
     static let name = "lease-time-to-live"
+    static let presentation = ActionPresentation(answer: .outputs)
     static let needs = ClusterNeed.keys
     static let otherNames = ["lease-timetolive"]
     static let summary = "Read the remaining time of a lease and its keys."

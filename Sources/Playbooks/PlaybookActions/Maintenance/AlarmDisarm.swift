@@ -8,6 +8,7 @@ import PlaybookRecord
 /// `alarm-disarm`: disarms alarms whose cause is fixed.
 struct AlarmDisarm: Action {
     static let name = "alarm-disarm"
+    static let presentation = ActionPresentation(traits: [.decidedDuringRun], verboseOutputs: ["disarmed"])
     static let otherNames = ["disarm"]
     static let traits: Set<ActionTrait> = [.maintains]
     static let summary = "Disarm alarms whose cause is fixed, so that the cluster accepts writes again."

@@ -8,6 +8,8 @@ import PlaybookRecord
 /// `defragment`: returns free space to the file system, one member at a time.
 struct Defragment: Action {
     static let name = "defragment"
+    static let presentation = ActionPresentation(
+        traits: [.reclaimsSpace], verboseOutputs: ["reclaimed"], estimateMarker: "the sizes are estimates")
     static let otherNames = ["defrag", "defragmentation"]
     static let summary = "Return free database space to the file system, one member at a time, the leader last."
     static let discussion = """

@@ -11,6 +11,7 @@ import YAMLSyntax
 /// `restore`: writes the data folder of a member for a new cluster.
 struct Restore: Action, ReadsFiles {
     static let name = "restore"
+    static let presentation = ActionPresentation(traits: [.usesObjectStorage])
     static let otherNames = ["snapshot-restore"]
     static let summary = "Restore a snapshot into a member's data directory."
     static let discussion = """

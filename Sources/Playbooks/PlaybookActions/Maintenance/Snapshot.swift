@@ -13,6 +13,8 @@ import SystemTools
 /// `snapshot`: saves a member's database to a file, and verifies it during the download.
 struct Snapshot: Action {
     static let name = "snapshot"
+    static let presentation = ActionPresentation(
+        traits: [.savesSnapshot, .usesObjectStorage], verboseOutputs: ["bytes", "revision_at_least", "sha256"])
     static let otherNames = ["backup", "save", "snapshot-save"]
     static let summary = "Save a verified snapshot of one member's database to a file or a bucket."
     static let discussion = """

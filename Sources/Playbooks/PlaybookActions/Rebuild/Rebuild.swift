@@ -13,6 +13,7 @@ import YAMLSyntax
 /// `rebuild`: replaces all members with a new cluster, through the operator's command.
 struct Rebuild: Action {
     static let name = "rebuild"
+    static let presentation = ActionPresentation(traits: [.recoversOnHosts])
     static let summary = "Rebuild all members from a backup, or from the newest data on the surviving disks."
     static let discussion = """
         Before it asks, a run reads every host, and shows whose data the disks and the backup have. It then restores the data on this host, and copies it to the members. It stops \

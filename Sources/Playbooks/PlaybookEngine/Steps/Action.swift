@@ -32,6 +32,8 @@ package protocol Action: ArgumentSet {
     static var changesCluster: Bool { get }
 
     static var traits: Set<ActionTrait> { get }
+    /// How reports show its steps.
+    static var presentation: ActionPresentation { get }
     /// What it needs of the cluster. Only that is waited for, so a step on keys works through any address.
     static var needs: ClusterNeed { get }
 
@@ -72,6 +74,7 @@ extension Action {
     package static var otherNames: [String] { [] }
     package static var changesCluster: Bool { true }
     package static var traits: Set<ActionTrait> { [] }
+    package static var presentation: ActionPresentation { .standard }
     package static func has(_ trait: ActionTrait) -> Bool { traits.contains(trait) }
     /// Whether it calls others without waiting for what they do.
     static var sendsMessage: Bool { has(.letsOthersAct) && !has(.waitsForOthers) }

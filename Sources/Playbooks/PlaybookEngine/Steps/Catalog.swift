@@ -1,4 +1,5 @@
 package import PlaybookLanguage
+package import PlaybookRecord
 package import YAMLSyntax
 
 /// All actions, for the checker, planner, schema and manual.
@@ -17,6 +18,22 @@ package struct Catalog: Sendable {
     package var declarations: [ActionDeclaration] { actions.map { $0.declaration } }
 
     package func action(named name: String) -> (any Action.Type)? { byName[name] }
+
+    /// How reports show the steps of the action with this name.
+    package func presentation(of name: String) -> ActionPresentation { byName[name]?.presentation ?? .standard }
+
+    /// The record ready for reports: each step has the presentation that its action declares.
+    package func addingPresentations(to record: RunRecord) -> RunRecord {
+        var result = record
+        result.steps = record.steps.map { step in
+            var step = step
+            step.presentation = presentation(of: step.action)
+            return step
+        }
+        // Setting the steps recomputes this field, which must stay as it was recorded.
+        result.changed = record.changed
+        return result
+    }
 
     /// The action with this name and its evaluated arguments; nil if it does not exist.
     package func bind(_ name: String, _ arguments: Node, in scope: Scope) -> Binding<any Action>? {

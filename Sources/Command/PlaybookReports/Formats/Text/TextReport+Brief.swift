@@ -13,7 +13,7 @@ extension TextReport {
     private mutating func addRemarks() {
         addWarnings()
         // The record has the cluster before the step, which may have been the repair.
-        let mayRepair = record.steps.contains { $0.changed && !["put", "delete", "txn"].contains($0.action) }
+        let mayRepair = record.steps.contains { $0.changed && !$0.presentation.has(.repairsNothing) }
         let hasWaited = record.steps[0].output("waited") != nil
         if plan == nil, !mayRepair, !hasWaited, record.remaining == nil, let cluster = record.cluster {
             for problem in cluster.members.filter({ !$0.worksOutOfReach }).problems {
@@ -54,7 +54,7 @@ extension TextReport {
             addWarnings()
             if record.kind == .run { addSteps() }
             page.add(failure, changes: changes)
-        } else if let shown = StepTree(record).steps.first, shown.step.action == "get" {
+        } else if let shown = StepTree(record).steps.first, shown.step.presentation.answer == .keysAndValues {
             if case .command(let lines)? = ShownOutput(pairsOf: shown.step, isWhole: true)?.content {
                 for line in lines { page.line(line) }
             }
@@ -63,7 +63,7 @@ extension TextReport {
                 page.line("count: \(count)")
             }
             addNotes(shown)
-        } else if record.steps[0].action == "lease-grant", let id = record.steps[0].output("id"),
+        } else if record.steps[0].presentation.answer == .lease, let id = record.steps[0].output("id"),
             let ttl = record.steps[0].output("ttl"), record.steps[0].changed,
             !record.steps[0].notes.contains(where: StepNote.isWarning)
         {
@@ -71,8 +71,7 @@ extension TextReport {
             page.line("lease \(HumanValue.text(id)) granted with a TTL of \(HumanValue.text(ttl))")
         } else {
             addSteps()
-            let reads = ["status", "auth-list", "lease-list", "lease-time-to-live", "watch"]
-            if !reads.contains(record.steps[0].action) {
+            if record.steps[0].presentation.answer != .outputs {
                 page.result("Done: \(Deeds(record).words.joined(separator: "; ")).", record.tone)
             }
         }
@@ -92,8 +91,8 @@ extension TextReport {
     private mutating func addPromotion() {
         let last = record.steps.last {
             // A chart's script may have promoted the member already.
-            $0.changed && ["member-add", "member-remove"].contains($0.action)
-                || $0.action == "member-promote" && $0.status == .succeeded
+            $0.changed && $0.presentation.has(.changesMembership)
+                || $0.presentation.has(.promotesLearner) && $0.status == .succeeded
         }
         guard record.kind == .run, record.verdict == .done, record.rehearsal == nil, let last,
             case .memberAdd(_, true)? = last.effects.first?.change, case .text(let id)? = last.output("id")
@@ -152,23 +151,24 @@ extension TextReport {
         else { return nil }
         if shown.isCheck { return "checked during the run" }
         if shown.step.status == .undetermined { return "unknown until the run" }
-        return shown.step.action == "alarm-disarm" ? "checked during the run" : nil
+        return shown.step.presentation.has(.decidedDuringRun) ? "checked during the run" : nil
     }
 
     /// Whether a note of a plan only has figures that the run will measure, or repeats the result of its step.
     func isNeedless(_ note: String, of shown: ShownStep) -> Bool {
         guard style.isBrief, record.kind == .plan, !record.isOffline else { return false }
-        return shown.step.action == "check-health" && note.contains(" quota")
-            || ["for-each has no items", "the sizes are estimates"].contains(where: note.hasPrefix)
+        if let marker = shown.step.presentation.estimateMarker, note.contains(marker) { return true }
+        return note.hasPrefix(StoredPhrase.emptyLoop)
     }
 
     /// The warnings about the whole run. The known bugs of a version are one line, and need none beside a failure.
     var warnings: [String] {
         let all = record.warnings.filter { plan?.warnings.contains($0) != true && $0 != record.remainingWarning }
         guard style.isBrief else { return all }
-        let bugs = all.filter { $0.hasPrefix("etcd 3.") && $0.contains("; fixed in ") }
+        let bugs = all.filter { StoredPhrase.release(ofKnownBug: $0) != nil }
         let isOver = record.error != nil && record.error?.next != .confirm && !record.hasChanges
-        let versions = Dictionary(grouping: isOver ? [] : bugs) { $0.prefix { $0 != ":" } }.sorted { $0.key < $1.key }
+        let versions = Dictionary(grouping: isOver ? [] : bugs) { StoredPhrase.release(ofKnownBug: $0) ?? "" }
+            .sorted { $0.key < $1.key }
         let summaries: [String] = versions.map { version, found in
             found.count == 1 ? found[0] : "\(version) has \(found.count) known bugs in these operations (see --verbose)"
         }
@@ -184,10 +184,15 @@ extension TextReport {
         if case .alarm = first.change { return HumanValue.merged(lines.map(\.1)).map { (first, $0) } }
         // What a compaction will free is only a guess, so the members then differ in nothing worth showing.
         let blind = effects.filter { $0.kind == .blocking && !$0.change.isRestart }
-        guard first.outcome == .planned, !blind.isEmpty,
-            record.steps.contains(where: { $0.action == "compact" && $0.number < step.number && !$0.effects.isEmpty }),
+        guard first.outcome == .planned, !blind.isEmpty, followsCompaction(step),
             let words = PlanSummary.downtime(record, blind)
         else { return lines }
         return [(blind[0], words)] + lines.filter { $0.0.kind != .blocking }
+    }
+
+    private func followsCompaction(_ step: StepRecord) -> Bool {
+        record.steps.contains {
+            $0.presentation.has(.discardsHistory) && $0.number < step.number && !$0.effects.isEmpty
+        }
     }
 }

@@ -166,7 +166,7 @@ extension TextReport {
         }
         // The failure explains a refusal, and the alarms have their own line.
         let warnings = checks.filter { $0.verdict.ruling == .warns }.map(\.verdict.detail)
-            .filter { !$0.hasPrefix("alarms are raised") || record.cluster?.alarms == [] }
+            .filter { !$0.hasPrefix(StoredPhrase.raisedAlarms) || record.cluster?.alarms == [] }
         for text in HumanValue.merged(warnings) {
             page.advice(text, head: "warning: ", tone: .doubtful, indent: indent)
         }

@@ -1,0 +1,37 @@
+/// The phrases that reports recognise in a record, shared with the code that writes them.
+///
+/// Journals and JSON reports keep notes, warnings and states as plain text, so a record that is read back has no field
+/// for these facts. If a phrase is reworded, reports no longer recognise it in the files of earlier releases.
+package enum StoredPhrase {
+    /// The note of a loop that has nothing to do.
+    package static let emptyLoop = "for-each has no items"
+    /// Begins a guard's warning that lists the alarms.
+    package static let raisedAlarms = "alarms are raised"
+    /// Begins the moment of a quorum margin at which no change is under way.
+    package static let beforeChange = "before "
+
+    /// The states in effects on authentication.
+    package static let user = "a user"
+    package static let role = "a role"
+    package static let newRole = "a role without permissions"
+    package static let authenticationOff = "off"
+
+    /// Precedes the peer URLs in the state of a member.
+    package static func memberAt(isLearner: Bool) -> String { isLearner ? "learner at " : "voter at " }
+
+    /// Precedes the newest revision in the state after a compaction.
+    package static func historyStart(_ revision: Int64) -> String { "history starts at revision \(revision) of" }
+
+    /// The warning about a known bug in a release of etcd.
+    package static func knownBug(_ bug: String, in version: String, fixedIn fix: String) -> String {
+        "etcd \(version): \(bug)\(fixLabel)\(fix)"
+    }
+
+    /// The release that a warning about a known bug names, such as "etcd 3.5.1"; nil for any other warning.
+    package static func release(ofKnownBug warning: String) -> String? {
+        guard warning.hasPrefix("etcd 3."), warning.contains(fixLabel) else { return nil }
+        return String(warning.prefix { $0 != ":" })
+    }
+
+    private static let fixLabel = "; fixed in "
+}
