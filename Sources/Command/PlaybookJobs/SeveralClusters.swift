@@ -1,6 +1,8 @@
 import EtcdSandbox
 import FoundationEssentials
 import Glibc
+import PlaybookActions
+import PlaybookEngine
 package import PlaybookHost
 import PlaybookRecord
 import PlaybookReports
@@ -111,10 +113,14 @@ package struct SeveralClusters: Sendable {
         let result = await commands.run(command, line: line)
         switch result {
         case .success(let ended):
-            let report = try? JSONDecoder().decode(RunRecord.self, from: Data(ended.output))
+            let decoded = try? JSONDecoder().decode(RunRecord.self, from: Data(ended.output))
+            let report = decoded.map(Catalog.all.addingPresentations)
             var cluster = ClustersRecord.Cluster(context: context, exitCode: ended.exitCode, report: report)
             if report == nil {
                 cluster.plans = try? JSONDecoder().decode(PlansRecord.self, from: Data(ended.output))
+                if let plans = cluster.plans?.plans {
+                    cluster.plans?.plans = plans.map(Catalog.all.addingPresentations)
+                }
                 cluster.error = (try? JSONDecoder().decode(ErrorRecord.self, from: Data(ended.output)))?.error
             }
             return cluster

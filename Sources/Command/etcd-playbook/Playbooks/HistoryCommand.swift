@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClusterReading
+import PlaybookActions
 import PlaybookEngine
 import PlaybookHost
 import PlaybookJobs
@@ -195,6 +196,7 @@ struct ShownRun: ParsableArguments {
             guard var record = history?.record(isRunning: isRunning, resumption: state.value.resumption(of: run)) else {
                 return
             }
+            record = Catalog.all.addingPresentations(to: record)
             if let line = read.corruptLine { record.warnings.append(harmed(line)) }
             // Only a context is sure to lead an offered command to the cluster of that run.
             output.invocation.connection = record.cluster?.context.map { [["--context", $0]] }

@@ -58,16 +58,18 @@ extension AuthChange {
 
     private var described: Effect {
         switch self {
-        case .addRole(let role): Effect("role:\(role)", .auth(.role(role)), after: "a role without permissions")
+        case .addRole(let role): Effect("role:\(role)", .auth(.role(role)), after: StoredPhrase.newRole)
         case .grant(let permission, let role, let found):
             Effect(
                 "role:\(role):grant:\(permission.keys)", .auth(.role(role)), before: found?.words,
                 after: permission.words)
         case .revoke(let permission, let role):
             Effect("role:\(role):revoke:\(permission.keys)", .auth(.role(role)), before: permission.words)
-        case .deleteRole(let role): Effect("role:\(role):delete", .auth(.role(role)), before: "a role")
+        case .deleteRole(let role): Effect("role:\(role):delete", .auth(.role(role)), before: StoredPhrase.role)
         case .addUser(let user, let password):
-            Effect("user:\(user)", .auth(.user(user)), after: password == nil ? "a user without a password" : "a user")
+            Effect(
+                "user:\(user)", .auth(.user(user)),
+                after: password == nil ? "\(StoredPhrase.user) without a password" : StoredPhrase.user)
         case .setPassword(let user, _):
             Effect(
                 Self.passwordID(of: user), .auth(.user(user)), before: "another password",
@@ -76,9 +78,9 @@ extension AuthChange {
             Effect("user:\(user):grant:\(role)", .auth(.user(user)), after: "role \(role)")
         case .revokeRole(let role, let user):
             Effect("user:\(user):revoke:\(role)", .auth(.user(user)), before: "role \(role)")
-        case .deleteUser(let user): Effect("user:\(user):delete", .auth(.user(user)), before: "a user")
-        case .enable: Effect(Self.enablingID, .auth(.enabled), before: "off", after: "on")
-        case .disable: Effect("disable", .auth(.enabled), before: "on", after: "off")
+        case .deleteUser(let user): Effect("user:\(user):delete", .auth(.user(user)), before: StoredPhrase.user)
+        case .enable: Effect(Self.enablingID, .auth(.enabled), before: StoredPhrase.authenticationOff, after: "on")
+        case .disable: Effect("disable", .auth(.enabled), before: "on", after: StoredPhrase.authenticationOff)
         }
     }
 
@@ -198,12 +200,12 @@ extension StepFailure {
 
     fileprivate static func emptyPassword(_ reference: SecretReference, _ user: String?) -> StepFailure {
         StepFailure(
-            .configuration, "the password of \(user ?? "a user") is empty (\(reference))",
+            .configuration, "the password of \(user ?? StoredPhrase.user) is empty (\(reference))",
             help: "etcd rejects logins with an empty password; for a user identified by a certificate, set no-password "
                 + "to true")
     }
 
     fileprivate static func passwordIsNoText(_ reference: SecretReference, _ user: String?) -> StepFailure {
-        StepFailure(.configuration, "the password of \(user ?? "a user") is not valid UTF-8 (\(reference))")
+        StepFailure(.configuration, "the password of \(user ?? StoredPhrase.user) is not valid UTF-8 (\(reference))")
     }
 }

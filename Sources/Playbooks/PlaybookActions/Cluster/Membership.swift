@@ -8,7 +8,7 @@ import PlaybookRecord
 extension Member {
     /// The text for a member in plans and when reading back: its role and peer URLs.
     static func words(isLearner: Bool, peerURLs: [String]) -> String {
-        "\(isLearner ? "learner" : "voter") at \(peerURLs.sorted().joined(separator: ", "))"
+        StoredPhrase.memberAt(isLearner: isLearner) + peerURLs.sorted().joined(separator: ", ")
     }
 
     /// The text for this member.

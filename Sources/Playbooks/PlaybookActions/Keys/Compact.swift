@@ -167,7 +167,7 @@ struct Compact: Action, AcceptsStandIns {
     }
 
     private static func effect(_ id: String, _ target: Int64, _ newest: Int64) -> Effect {
-        Effect(id, .revision(target), after: "history starts at revision \(target) of \(newest)")
+        Effect(id, .revision(target), after: "\(StoredPhrase.historyStart(target)) \(newest)")
     }
 
     func act(

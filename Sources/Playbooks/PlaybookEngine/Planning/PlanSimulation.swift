@@ -15,7 +15,7 @@ package struct PlanSimulation: Sendable {
     private var added = 0
 
     /// - Parameter moment: when the cluster was observed, for the quorum margin.
-    package init(_ view: ClusterView, at moment: String = "before the first step") {
+    package init(_ view: ClusterView, at moment: String = StoredPhrase.beforeChange + "the first step") {
         self.view = view
         lowestMargin = Self.moment(view, moment)
     }

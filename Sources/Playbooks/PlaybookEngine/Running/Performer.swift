@@ -174,7 +174,7 @@ package final class Performer: Sendable {
             throw .refused(by: refusal)
         }
         context.turnAway(from: effects, view)
-        var simulation = PlanSimulation(view, at: "before step \(context.step)")
+        var simulation = PlanSimulation(view, at: StoredPhrase.beforeChange + "step \(context.step)")
         for effect in effects { _ = simulation.apply(effect) }
         return (all, view.showsMargin ? simulation.lowestMargin : nil, view.leader?.hexID)
     }

@@ -65,7 +65,7 @@ package struct Runner: PlaybookWalk {
         record.against = configuration.cluster.recorded.map {
             RunRecord.Source(path: $0.path, recorded: $0.state.recorded)
         }
-        return record
+        return configuration.catalog.addingPresentations(to: record)
     }
 
     /// Runs the plan. Never throws: the record has the verdict.
@@ -212,7 +212,7 @@ package struct Runner: PlaybookWalk {
                 person: configuration.reporting.origin.person),
             quorum: quorum, steps: records.all, warnings: plan.warnings(configuration, adding: locking.warnings))
         record.error = outcome.failure.map { FailureRecord($0) }
-        return record
+        return configuration.catalog.addingPresentations(to: record)
     }
 
     /// The lowest quorum margin of the changes that were made, or that of the start.
