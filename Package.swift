@@ -51,7 +51,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [String]>> = [
         ],
         "PlaybookEngine": [
             "ClusterReading", "ClusterObservation", "KubernetesPods", "PlaybookRecord",
-            "PlaybookLanguage", "EtcdClient", "YAMLSyntax", "SystemTools", "Digests",
+            "PlaybookLanguage", "EtcdV2Client", "EtcdClient", "YAMLSyntax", "SystemTools", "Digests",
         ],
         "ClusterReading": [
             "ClusterObservation", "KubernetesObjects", "PlaybookRecord", "PlaybookLanguage", "EtcdV2Client",
@@ -298,7 +298,7 @@ if Context.environment["ETCD_PLAYBOOK_FUZZERS"] != nil {
 // Stated once, for every target of ours.
 let everywhere: [SwiftSetting] = [
     .enableUpcomingFeature("ExistentialAny"),  // `any` is written where a call is dynamic
-    .enableUpcomingFeature("InternalImportsByDefault"),  // a room's imports are not its clients'
+    .enableUpcomingFeature("InternalImportsByDefault"),  // imports are not re-exported
     .enableUpcomingFeature("MemberImportVisibility"),  // a file imports what it uses
     .enableUpcomingFeature("NonisolatedNonsendingByDefault"),  // an async call stays on its caller's executor
 ]

@@ -43,7 +43,7 @@ struct Trial: Action {
         if changes {
             let effect = Effect("put", .key(KeyText(Array("trials/\(book)".utf8))))
             _ = try await performer.perform(effect) { client in
-                try await client.put(PutRequest(key: "trials/\(book)", value: mark))
+                try await client.txn(Txn(then: [.put(PutRequest(key: "trials/\(book)", value: mark))]))
             }
         }
         guard attempts > failures else {

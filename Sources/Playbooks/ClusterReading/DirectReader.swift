@@ -16,6 +16,18 @@ package struct DirectReader: KeyReader {
         self.deadline = deadline
     }
 
+    /// Receives a snapshot of one member.
+    package func snapshot<Result: Sendable>(
+        from endpoint: EtcdEndpoint, _ body: (SnapshotStream) async throws -> Result
+    ) async throws -> Result {
+        try await client.snapshot(from: endpoint, body)
+    }
+
+    /// Whether a member leaves a request for its status unanswered for this long.
+    package func isSilent(_ endpoint: EtcdEndpoint, for time: Duration) async -> Bool {
+        await within(time) { _ = try? await client.status(of: endpoint, options: .timeout(time * 2)) }.isLate
+    }
+
     package func comparable(_ found: KeyValue, with value: [UInt8]) -> KeyValue { found }
 
     package func get(_ request: GetRequest, maxBytes: Int?) async throws(StepFailure) -> GetResponse {

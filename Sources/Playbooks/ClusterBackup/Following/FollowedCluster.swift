@@ -103,7 +103,7 @@ package struct LiveCluster: FollowedCluster {
         }
         var offer = SnapshotOffer(revision: revision) { [client] download, note async throws(StepFailure) in
             try await SnapshotSources.askingEach(sources, note) { source, endpoint in
-                try await download.run(client, endpoint, source: "\(source.reference)") { _ in }
+                try await download.run(DirectReader(client), endpoint, source: "\(source.reference)") { _ in }
             }.bytes
         }
         (offer.members, offer.release) = (Set(view.members.map(\.id)), view.version)

@@ -32,19 +32,19 @@ package struct SnapshotDownload: Sendable {
     ///   - source: the member that sends it, for messages.
     ///   - progress: is called while the snapshot arrives.
     package func run(
-        _ client: EtcdClient, _ endpoint: EtcdEndpoint, source: String, _ progress: (RunEvent.Progress) -> Void
+        _ cluster: DirectReader, _ endpoint: EtcdEndpoint, source: String, _ progress: (RunEvent.Progress) -> Void
     ) async throws(StepFailure) -> SavedSnapshot {
         for _ in 0..<Self.timesToGiveWay {
-            if let saved = try await attempt(client, endpoint, source, givesWay: true, progress) { return saved }
+            if let saved = try await attempt(cluster, endpoint, source, givesWay: true, progress) { return saved }
             places.warn(
                 """
                 \(source) stopped responding (as happens during a defragmentation) while its snapshot was waiting to \
                 be written to \(address); the snapshot was cancelled and is being retried
                 """)
-            _ = await SnapshotPace.isSilent(client, endpoint, for: .seconds(600))
+            _ = await cluster.isSilent(endpoint, for: .seconds(600))
         }
         // No member is defragmented so often. This one stalls for another reason, and still needs its backup.
-        guard let saved = try await attempt(client, endpoint, source, givesWay: false, progress) else {
+        guard let saved = try await attempt(cluster, endpoint, source, givesWay: false, progress) else {
             throw StepFailure(.failed, "the snapshot of \(source) was cancelled", help: "run the step again")
         }
         return saved
@@ -54,16 +54,16 @@ package struct SnapshotDownload: Sendable {
 
     /// Nil if it has given way.
     private func attempt(
-        _ client: EtcdClient, _ endpoint: EtcdEndpoint, _ source: String, givesWay: Bool,
+        _ cluster: DirectReader, _ endpoint: EtcdEndpoint, _ source: String, givesWay: Bool,
         _ progress: (RunEvent.Progress) -> Void
     ) async throws(StepFailure) -> SavedSnapshot? {
         let pace = SnapshotPace()
-        let watch: @Sendable () async throws -> Void = { if givesWay { try await pace.watch(client, endpoint) } }
+        let watch: @Sendable () async throws -> Void = { if givesWay { try await pace.watch(cluster, endpoint) } }
         var isBlocked = false
         do throws(StepFailure) {
             let (digest, bytes) = try await store { file async throws(StepFailure) in
                 do {
-                    return try await client.snapshot(from: endpoint) {
+                    return try await cluster.snapshot(from: endpoint) {
                         try await receive($0, from: source, file, pace, watch, progress)
                     }
                 } catch let error as EtcdError {

@@ -22,18 +22,13 @@ final class SnapshotPace: Sendable {
     /// Returns when the task is cancelled.
     ///
     /// - Throws: if the member is silent while the destination holds the snapshot back.
-    func watch(_ client: EtcdClient, _ endpoint: EtcdEndpoint) async throws(Blocked) {
+    func watch(_ cluster: DirectReader, _ endpoint: EtcdEndpoint) async throws(Blocked) {
         while !Task.isCancelled {
             guard await isHeldBack(during: { try? await Task.sleep(for: .seconds(1)) }) else { continue }
             var isSilent = false
-            let isHeld = await isHeldBack { isSilent = await Self.isSilent(client, endpoint, for: .seconds(3)) }
+            let isHeld = await isHeldBack { isSilent = await cluster.isSilent(endpoint, for: .seconds(3)) }
             if isSilent, isHeld, !Task.isCancelled { throw Blocked() }
         }
-    }
-
-    /// Whether a member gives neither an answer nor an error for so long.
-    static func isSilent(_ client: EtcdClient, _ endpoint: EtcdEndpoint, for time: Duration) async -> Bool {
-        await within(time) { _ = try? await client.status(of: endpoint, options: .timeout(time * 2)) }.isLate
     }
 
     private func isHeldBack(during work: () async -> Void) async -> Bool {

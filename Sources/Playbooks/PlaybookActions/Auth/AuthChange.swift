@@ -85,7 +85,7 @@ extension AuthChange {
     }
 
     /// Makes the change. `password` is that of the user that it concerns.
-    func make(with client: EtcdClient, password: String?) async throws(EtcdError) {
+    func make(with client: borrowing ChangingClient, password: String?) async throws(EtcdError) {
         switch self {
         case .addRole(let role): try await client.roleAdd(role)
         case .grant(let permission, let role, _): try await client.roleGrantPermission(role, permission)
@@ -133,7 +133,7 @@ extension Performer {
         if let reference = change.password { password = try await reader.password(reference, of: change.subject) }
         let member = password == nil ? nil : try await reader.memberForPasswords()
         try await perform(change.effect) { client in
-            try await change.make(with: member.map { client.pinned(to: $0) } ?? client, password: password)
+            try await client.pinned(to: member) { try await change.make(with: $0, password: password) }
             if case .setPassword(let user, _) = change, user == ownUser, let password {
                 client.setCredentials { .user(name: user, password: password) }
             }

@@ -137,7 +137,7 @@ extension Performer {
     /// The server refuses this until every voter has been connected for five seconds. A refusal changes nothing, so the
     /// call is retried for a little longer than that.
     func changeMembers<Answer: Sendable>(
-        _ effect: Effect, _ call: (EtcdClient) async throws -> Answer
+        _ effect: Effect, _ call: (borrowing ChangingClient) async throws -> Answer
     ) async throws(StepFailure) -> Answer {
         let end = ContinuousClock.now + .seconds(8)
         while true {

@@ -151,7 +151,9 @@ struct MoveLeader: Action, HasMomentaryOutputs {
 
     /// Only the leader can transfer leadership. If another member has become the leader, ask that one; the refused call
     /// has changed nothing.
-    private static func handOver(to id: UInt64, _ client: EtcdClient, _ reader: ClusterReader) async throws {
+    private static func handOver(to id: UInt64, _ client: borrowing ChangingClient, _ reader: ClusterReader)
+        async throws
+    {
         var searchesLeft = 3
         while true {
             let leader = try await reader.view().leader

@@ -303,7 +303,7 @@ struct CompactionCalls {
     }
 
     /// Only the last call decides whether the compaction succeeded, because it reaches further than the others.
-    func make(with client: EtcdClient) async throws {
+    func make(with client: borrowing ChangingClient) async throws {
         var isPartlyDone = false
         for (ahead, endpoint) in endpoints.enumerated().dropLast() {
             let revision = target - Int64(endpoints.count - 1 - ahead)
@@ -335,7 +335,7 @@ struct CompactionCalls {
 
     // A member can need minutes to remove a long history. The client notices if the connection is lost in the meantime.
     private func compact(
-        to revision: Int64, at endpoint: EtcdEndpoint?, with client: EtcdClient
+        to revision: Int64, at endpoint: EtcdEndpoint?, with client: borrowing ChangingClient
     ) async throws(EtcdError) {
         try await client.compact(
             CompactRequest(revision: revision, physical: waits),

@@ -105,7 +105,7 @@ struct KeyWriter {
         }
         let keys = ends(from: groups.first?.first, to: groups.last?.last)
         return try await performer.perform([effect], keys: keys, made: { _ in [effect] }) { [groups] client in
-            let failures = await concurrently(groups) { await fill(with: $0, isVacant: isVacant, client) }
+            let failures = await client.concurrently(groups) { await fill(with: $0, isVacant: isVacant, $1) }
             let count = zip(groups, failures).reduce(0) { $0 + ($1.1 == nil ? $1.0.count : 0) }
             _ = performer.count(Int64(count))
             let all = failures.compactMap(\.self)
@@ -116,7 +116,9 @@ struct KeyWriter {
     }
 
     /// Sends one transaction; returns its failure.
-    private func fill(with changes: [KeyChange], isVacant: Bool, _ client: EtcdClient) async -> StepFailure? {
+    private func fill(with changes: [KeyChange], isVacant: Bool, _ client: borrowing ChangingClient) async
+        -> StepFailure?
+    {
         guard let first = changes.first?.seen.first?.key, let last = changes.last?.seen.last?.key else { return nil }
         let hasNoKey = Compare(.range(first, last + [0]), .equal, .modRevision(0))
         do {
@@ -156,7 +158,7 @@ struct KeyWriter {
     }
 
     /// Sends a transaction that compares each key.
-    private func send(_ changes: [KeyChange], _ client: EtcdClient) async throws {
+    private func send(_ changes: [KeyChange], _ client: borrowing ChangingClient) async throws {
         let unchanged = changes.flatMap(\.seen).map { Compare(.key($0.key), .equal, .modRevision($0.revision)) }
         guard try await send(changes, if: unchanged, client) else {
             throw StepFailure.changedMeanwhile("a key of \(what)")
@@ -164,7 +166,9 @@ struct KeyWriter {
     }
 
     /// - Returns: whether the conditions held.
-    private func send(_ changes: [KeyChange], if conditions: [Compare], _ client: EtcdClient) async throws -> Bool {
+    private func send(_ changes: [KeyChange], if conditions: [Compare], _ client: borrowing ChangingClient) async throws
+        -> Bool
+    {
         let txn = Txn(if: conditions, then: changes.flatMap(\.operations))
         let response = try await client.txn(txn, isDivisible: changes.count > 1) {
             let keys = changes.flatMap(\.seen)

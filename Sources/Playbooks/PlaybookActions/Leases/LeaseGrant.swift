@@ -117,7 +117,7 @@ struct LeaseGrant: Action {
     static func duration(_ seconds: Int64) -> PlaybookDuration { PlaybookDuration(.seconds(seconds)) }
 }
 
-extension EtcdClient {
+extension ChangingClient {
     /// Grants a lease; throws `conflict` if another client has granted one with this id in the meantime.
     func grant(_ id: LeaseID, seconds: Int64) async throws -> LeaseGrantResponse {
         do throws(EtcdError) { return try await leaseGrant(ttl: seconds, id: id.id) } catch {

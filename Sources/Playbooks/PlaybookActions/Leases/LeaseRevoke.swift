@@ -90,7 +90,7 @@ extension StepFailure {
     }
 }
 
-extension EtcdClient {
+extension ChangingClient {
     /// Revokes a lease; throws `conflict` if it has ended in the meantime.
     fileprivate func revoke(_ id: LeaseID) async throws -> ResponseHeader {
         do throws(EtcdError) { return try await leaseRevoke(id.id) } catch {

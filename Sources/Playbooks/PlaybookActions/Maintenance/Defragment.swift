@@ -361,7 +361,7 @@ struct Defragment: Action {
         _ = try await performer.reader.status(of: now)
         // The guards check every member before the call, and do not block any.
         try await performer.perform(effect(on: now)) { client in
-            do { _ = try await client.defragment(endpoint, options: .timeout(memberTimeout.duration)) } catch {
+            do { try await client.defragment(endpoint, options: .timeout(memberTimeout.duration)) } catch {
                 if let failure = Self.failure(of: now, error) { throw failure }
                 guard (error as? EtcdError)?.code == .deadlineExceeded else { throw error }
                 let outcome = DefragmentOutcome(member: now, limit: memberTimeout.duration)

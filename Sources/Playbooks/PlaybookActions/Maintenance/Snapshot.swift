@@ -254,7 +254,7 @@ struct Snapshot: Action {
             let replaces = replaces(performer.reader)
             do throws(StepFailure) {
                 let revisions = seen.sources.compactMap { $0.status?.revision }
-                let (source, saved) = try await performer.perform(effect, seen: revisions.min() ?? 0) { client in
+                let (source, saved) = try await performer.perform(effect, seen: revisions.min() ?? 0) { _ in
                     try await SnapshotSources.askingEach(seen.sources, performer.note) { source, endpoint in
                         var notes = seen.notes
                         if BackupSeries(address) != nil { notes.requested = Timestamp.now().milliseconds }
@@ -262,7 +262,8 @@ struct Snapshot: Action {
                             to: address, in: seen.places, replaces: replaces, as: encoding, notes: notes)
                         return (
                             source,
-                            try await download.run(client, endpoint, source: "\(source.reference)", performer.progress)
+                            try await download.run(
+                                performer.reader.live, endpoint, source: "\(source.reference)", performer.progress)
                         )
                     }
                 }

@@ -130,18 +130,15 @@ struct DeleteV2: Action {
             switch effect.id {
             case Self.deletion:
                 outputs.directoriesLeft = try await performer.perform(effect) { client in
-                    let v2 = EtcdV2Client(client.connection, credentials: login)
-                    defer { v2.close() }
-                    let remover = V2Remover(client: v2, progress: { performer.progress($0) })
-                    try await remover.delete(seen.contents.keys)
-                    return try await remover.delete(directories: seen.contents.directories)
+                    try await client.withV2(credentials: login) { v2 in
+                        try await v2.delete(seen.contents.keys, progress: performer.progress)
+                        return try await v2.delete(directories: seen.contents.directories)
+                    }
                 }
             // Without users, everyone could read the hidden keys that are left.
             case Self.access where outputs.directoriesLeft ?? 0 == 0:
                 try await performer.perform(effect) { client in
-                    let v2 = EtcdV2Client(client.connection, credentials: login)
-                    defer { v2.close() }
-                    try await seen.access?.delete(v2)
+                    try await client.withV2(credentials: login) { try await seen.access?.delete($0) }
                 }
             case Self.access: break
             default: try await deleteMarks(effect, performer)
@@ -210,28 +207,21 @@ extension StepFailure {
 }
 
 /// Deletes v2 keys, each only if it is still as it was read.
-struct V2Remover {
-    let client: EtcdV2Client
-    let progress: @Sendable (RunEvent.Progress) -> Void
-
+extension ChangingV2Client {
     /// Keys that changed in the meantime stay.
-    func delete(_ keys: [V2Key]) async throws {
+    fileprivate func delete(_ keys: [V2Key], progress: @escaping @Sendable (RunEvent.Progress) -> Void) async throws {
         // Each deletion goes through raft; several at a time share the wait for the disk.
-        try await withThrowingTaskGroup(of: Void.self) { group in
-            for (number, key) in keys.enumerated() {
-                if number >= 16 { try await group.next() }
-                if number.isMultiple(of: 500) {
-                    progress(.init(what: "keys", done: Int64(number), total: Int64(keys.count), isBytes: false))
-                }
-                group.addTask { try await delete(key) }
+        try await concurrently(Array(keys.indices), atMost: 16) { number, client in
+            if number.isMultiple(of: 500) {
+                progress(.init(what: "keys", done: Int64(number), total: Int64(keys.count), isBytes: false))
             }
-            try await group.waitForAll()
+            try await client.delete(keys[number])
         }
     }
 
     private func delete(_ key: V2Key) async throws(EtcdError) {
         do throws(EtcdError) {
-            try await client.delete(key.path, V2DeleteOptions(previousIndex: key.index))
+            try await delete(key.path, V2DeleteOptions(previousIndex: key.index))
         } catch {
             guard [.keyNotFound, .compareFailed, .notAFile].contains(error.code) else { throw error }
         }
@@ -240,11 +230,11 @@ struct V2Remover {
     /// Deletes empty directories, the inner ones first.
     ///
     /// - Returns: how many are not empty.
-    func delete(directories: [String]) async throws(EtcdError) -> Int64 {
+    fileprivate func delete(directories: [String]) async throws(EtcdError) -> Int64 {
         var left: Int64 = 0
         for path in directories.reversed() {
             do throws(EtcdError) {
-                try await client.delete(path, V2DeleteOptions(isDirectory: true))
+                try await delete(path, V2DeleteOptions(isDirectory: true))
             } catch {
                 switch error.code {
                 case .directoryNotEmpty: left += 1

@@ -406,19 +406,16 @@ struct MigrationWriter {
 
     /// One lease for each key that expires, with the time that is left. A lease that no key uses, because the transaction
     /// fails, ends by itself.
-    private func grantLeases(_ changes: [MigrationPair], _ client: EtcdClient) async throws -> [String: Int64] {
+    private func grantLeases(_ changes: [MigrationPair], _ client: borrowing ChangingClient) async throws -> [String:
+        Int64]
+    {
         let ends = changes.compactMap { pair in pair.key?.end.map { (pair.path, $0) } }
-        guard !ends.isEmpty else { return [:] }
-        return try await withThrowingTaskGroup(of: (String, Int64).self) { group in
-            for (path, end) in ends {
-                group.addTask {
-                    let left = ContinuousClock.now.duration(to: end) / .seconds(1)
-                    do throws(EtcdError) {
-                        return (path, try await client.leaseGrant(ttl: max(1, Int64(left.rounded(.up)))).id)
-                    } catch { throw StepFailure(reading: error) }
-                }
-            }
-            return try await group.reduce(into: [:]) { $0[$1.0] = $1.1 }
+        let leases = await client.concurrently(ends.map(\.1)) { end, client -> Result<Int64, StepFailure> in
+            let left = ContinuousClock.now.duration(to: end) / .seconds(1)
+            do throws(EtcdError) {
+                return .success(try await client.leaseGrant(ttl: max(1, Int64(left.rounded(.up)))).id)
+            } catch { return .failure(StepFailure(reading: error)) }
         }
+        return Dictionary(zip(ends.map(\.0), try leases.map { try $0.get() })) { $1 }
     }
 }

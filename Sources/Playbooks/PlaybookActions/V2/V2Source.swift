@@ -238,7 +238,7 @@ struct V2Access: Sendable, Hashable {
     }
 
     /// Disables authentication and deletes them.
-    func delete(_ client: EtcdV2Client) async throws(EtcdError) {
+    func delete(_ client: borrowing ChangingV2Client) async throws(EtcdError) {
         if isEnabled { try await client.disableAuth() }
         for role in roles {
             try await Self.unlessGone { () async throws(EtcdError) in try await client.removeRole(role) }

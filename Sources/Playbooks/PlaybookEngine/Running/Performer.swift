@@ -1,13 +1,13 @@
 import ClusterObservation
 package import ClusterReading
-package import EtcdClient
+import EtcdClient
 import PlaybookLanguage
 package import PlaybookRecord
 
 /// The only way for an action to change anything. It observes the cluster again, checks the guards, writes the intent
 /// to the journal, makes the call, and writes the outcome.
 ///
-/// An action gets a client only inside ``perform(_:seen:_:)``. There is one performer for each attempt of a step.
+/// An action gets a ``ChangingClient`` only inside ``perform(_:seen:_:)``. Each attempt of a step has its own performer.
 package final class Performer: Sendable {
     let context: StepContext
     /// For reads between the changes of one step.
@@ -43,7 +43,7 @@ package final class Performer: Sendable {
     /// - Throws: `refused` if a guard refuses, `unknown` if the call may have been applied, `conflict` if `call` throws
     ///   it, otherwise why the call failed without an effect.
     package func perform<Answer: Sendable>(
-        _ effect: Effect, seen: Int64? = nil, _ call: (EtcdClient) async throws -> Answer
+        _ effect: Effect, seen: Int64? = nil, _ call: (borrowing ChangingClient) async throws -> Answer
     ) async throws(StepFailure) -> Answer {
         try await perform([effect], seen: seen, made: { _ in [effect] }, call)
     }
@@ -56,7 +56,7 @@ package final class Performer: Sendable {
     ///     them count as not reached.
     package func perform<Answer: Sendable>(
         _ effects: [Effect], seen: Int64? = nil, keys: [KeyText]? = nil, made: (Answer) -> [Effect],
-        _ call: (EtcdClient) async throws -> Answer
+        _ call: (borrowing ChangingClient) async throws -> Answer
     ) async throws(StepFailure) -> Answer {
         if let overdue = context.execution?.end?.overdue { throw overdue }
         if let loss = context.execution?.leases.lazy.compactMap(\.loss).first { throw loss }
@@ -76,7 +76,7 @@ package final class Performer: Sendable {
         let start = ContinuousClock.now
         do {
             let client = finishing(effects, try await locked(effects))
-            let answer = try await keepingLock(during: effects) { try await call(client) }
+            let answer = try await keepingLock(during: effects) { try await call(ChangingClient(client)) }
             let made = made(answer)
             // A batch has over a hundred effects, and nearly always makes them all.
             let isAsPredicted = made == effects

@@ -4,6 +4,7 @@ import TestSupport
 import Testing
 
 @testable import PlaybookActions
+@testable import PlaybookEngine
 
 extension OnRealClusters.Space {
     // The peers are slow, so that a follower hears of a compaction long after the leader has finished it.
@@ -20,7 +21,7 @@ extension OnRealClusters.Space {
                 let endpoints =
                     client.endpoints.filter { $0.description == leader }
                     + client.endpoints.filter { $0.description != leader }
-                try await CompactionCalls(to: 8, waits: true, endpoints: endpoints).make(with: client)
+                try await CompactionCalls(to: 8, waits: true, endpoints: endpoints).make(with: ChangingClient(client))
                 // The first call discards the revisions before 6, the last one those before 8.
                 var old = GetRequest(key: "k")
                 old.revision = 5
@@ -45,7 +46,7 @@ extension OnRealClusters.Space {
                 let endpoints =
                     client.endpoints.filter { $0.description != dead.clientURL }
                     + client.endpoints.filter { $0.description == dead.clientURL }
-                try await CompactionCalls(to: 8, waits: true, endpoints: endpoints).make(with: client)
+                try await CompactionCalls(to: 8, waits: true, endpoints: endpoints).make(with: ChangingClient(client))
                 var old = GetRequest(key: "k")
                 old.revision = 7
                 let error = await #expect(throws: EtcdError.self) { try await client.get(old) }

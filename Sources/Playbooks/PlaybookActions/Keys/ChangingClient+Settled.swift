@@ -2,7 +2,7 @@ import ClusterReading
 import EtcdClient
 import PlaybookEngine
 
-extension EtcdClient {
+extension ChangingClient {
     /// Sends a transaction, and determines the outcome if it fails because the cluster is out of space: servers check
     /// the quota before and after they write.
     ///
