@@ -76,7 +76,7 @@ package struct PlanFile: Sendable {
         }
         var named: Set<Int> = []
         for step in planned.steps
-        where step.record.isUnknown && step.step.group == nil && (step.mayChangeAnything || step.record.changed)
+        where step.record.isUnknown && step.step.group == nil && (step.unknown.mayChange || step.record.changed)
             && named.insert(step.record.number).inserted
         {
             output.warn(

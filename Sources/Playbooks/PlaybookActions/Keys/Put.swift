@@ -116,7 +116,7 @@ struct Put: Action, ReadsKeys, AcceptsStandIns, Batching {
         return Prediction(
             effects: [
                 Effect(
-                    Effect.putID, .key(key), before: words.before, after: words.after,
+                    Effect.onlyWriteID, .key(key), before: words.before, after: words.after,
                     value: ValueDigest(of: written.value),
                     contents: .init(replacing: found, with: written.value, lease: written.lease))
             ], outputs: outputs, edits: ModelEdits([.put(written, replacing: found)]))
@@ -129,7 +129,7 @@ struct Put: Action, ReadsKeys, AcceptsStandIns, Batching {
     }
 
     func possibleEffects(_ found: KeyValue?, after earlier: EarlierSteps) -> [Effect] {
-        earlier.leaveKeysUnknown ? [KeyRange.key(fields.key.bytes).possibleWrite(Effect.putID)] : []
+        earlier.leaveKeysUnknown ? [KeyRange.key(fields.key.bytes).possibleWrite(Effect.onlyWriteID)] : []
     }
 
     func act(

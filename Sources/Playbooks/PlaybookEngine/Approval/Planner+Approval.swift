@@ -134,7 +134,7 @@ extension Planner {
         guard !place.comesAlways else { return .beforeRun }
         guard external.latest != nil else { return planned.record.status == .planned ? .always : .beforeRun }
         // The playbook may ask what others have done meanwhile: with a condition, or with the comparisons of a txn.
-        return changes.areOpen || ready.outputs["succeeded"] != nil ? .beforeRun : .ifStepRuns
+        return changes.areOpen || ready.outputs[CommonOutput.succeeded] != nil ? .beforeRun : .ifStepRuns
     }
 
     func review() async -> SavedPlan.Review {

@@ -164,7 +164,9 @@ private struct ResultSearch {
 
     private func shows(_ effect: ApprovedEffect, in range: KeyRange) async throws(StepFailure) -> Bool {
         if hasCompared { return true }
-        if effect.record.id == Effect.putID, effect.record.value == nil, let ready { return !ready.keepsOtherValues }
+        if effect.record.id == Effect.onlyWriteID, effect.record.value == nil, let ready {
+            return !ready.keepsOtherValues
+        }
         let found = try await first(in: range)
         if effect.deletes, found.count == 0 { return true }
         if !effect.deletes, let pair = found.keyValues.first {

@@ -96,10 +96,10 @@ final class ReviewedState: Sendable {
             if let digests = reviewed?.binding.keys, !digests.isEmpty {
                 known.withLock { for digest in digests { $0.accepted[digest] = .max } }
             } else if let key = change.singleKey {
-                // A put and a txn report the revision of their write.
-                let isExact = effect.id == Effect.putID || done.outputs["succeeded"] != nil
+                // A step with a single call reports the revision of its write.
+                let isExact = effect.id == Effect.onlyWriteID || done.outputs[CommonOutput.succeeded] != nil
                 if isExact || reviewed?.record.value == nil {
-                    accept(key, upTo: isExact ? done.outputs["revision"]?.value : nil)
+                    accept(key, upTo: isExact ? done.outputs[CommonOutput.revision]?.value : nil)
                 }
             } else if let range = effect.change.keyRange {
                 known.withLock { known in

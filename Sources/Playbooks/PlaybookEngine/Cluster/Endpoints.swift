@@ -5,10 +5,13 @@ import PlaybookRecord
 
 // Settings of the connection that need information from the cluster.
 
-extension Runner {
+/// Keeps the endpoints of a run's client up to date, if its connection asks for that.
+struct EndpointSync {
+    private var lastSync: ContinuousClock.Instant?
+
     /// Replaces the endpoints by those that the cluster advertises, if the interval has passed. If that fails, the
     /// current endpoints remain.
-    mutating func syncEndpoints() async {
+    mutating func syncIfDue(_ configuration: RunConfiguration) async {
         guard let interval = configuration.cluster.syncInterval, let client = configuration.client,
             lastSync.map({ $0 + interval <= .now }) ?? true
         else { return }

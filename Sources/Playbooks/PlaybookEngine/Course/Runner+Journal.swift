@@ -93,9 +93,9 @@ extension Runner {
         var outputs = done.outputs.compactMapValues(\.value)
         let lost = done.outputs.filter { $0.value.value == nil }.map(\.key).sorted()
         if !lost.isEmpty, record.status == .succeeded, mayReadAgain(step) {
-            let revision: Int64? = if case .integer(let value)? = outputs["revision"] { value } else { nil }
+            let revision: Int64? = if case .integer(let value)? = outputs[CommonOutput.revision] { value } else { nil }
             let again = await result(of: step, place, earlierReadRevision: revision)
-            if again.failure == nil, outputs.allSatisfy({ $0 == "revision" || again.outputs[$0] == $1 }) {
+            if again.failure == nil, outputs.allSatisfy({ $0 == CommonOutput.revision || again.outputs[$0] == $1 }) {
                 outputs.merge(again.outputs) { known, _ in known }
                 record.outputs = RecordedOutput.list(outputs, showingValues: step.showsValues)
                 record.notes.append("read again when the run was resumed, because the journal does not store values")
@@ -157,12 +157,34 @@ extension Runner {
         return "this run has changed the password of user \(user): resume it with the new password"
     }
 
-    /// The context for reading the cluster outside of a step.
-    func context(of step: PlaybookStep) -> StepContext? {
-        configuration.client.map { client in
-            StepContext(
-                run: configuration, step: step.number, scope: scope.names(of: step), client: client,
-                clusterID: plan.view?.id)
+    // MARK: Checks before an instruction
+
+    /// A check says nothing any more after a change, or after the operator has done something.
+    mutating func rememberCheck(
+        _ step: PlaybookStep, _ record: StepRecord, _ place: Placement, isRecalled: Bool
+    ) {
+        let action = configuration.catalog.action(named: step.action)
+        if record.changed || action?.has(.waitsForOthers) == true { recalledChecks = [] }
+        guard isRecalled, action?.has(.check) == true, record.status == .succeeded, step.expectedError == nil else {
+            return
         }
+        recalledChecks.append((step, place))
     }
+
+    /// The checks to make again before an instruction to the operator: those whose names have the same values here.
+    mutating func checksToRepeat(
+        before step: PlaybookStep, _ place: Placement
+    ) async throws(StepFailure) -> [StepAttempts] {
+        guard configuration.catalog.action(named: step.action)?.has(.waitsForOthers) == true else { return [] }
+        var checks: [StepAttempts] = []
+        for check in recalledChecks where place.iterations.starts(with: check.place.iterations) {
+            checks.append(
+                StepAttempts(
+                    step: check.step, catalog: configuration.catalog,
+                    context: try await context(of: check.step, check.place),
+                    blockTime: place.time))
+        }
+        return checks
+    }
+
 }

@@ -10,7 +10,7 @@ extension Runner {
     /// Whether the run has continued after this step without knowing its outcome.
     func isToSettle(_ done: JournalStep, _ place: Placement) -> Bool {
         // Up to version 3 of the journal, a group was retried before the outcome was known.
-        let wasRetried = place.retryOfUnknown != nil && (configuration.history?.header.version ?? .max) < 4
+        let wasRetried = place.retry.ofUnknown != nil && (configuration.history?.header.version ?? .max) < 4
         return done.record.isOpen && !wasRetried && !course.earlierAttempt(at: done.path).calls.isEmpty
     }
 

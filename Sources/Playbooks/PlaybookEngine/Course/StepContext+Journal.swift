@@ -42,7 +42,7 @@ extension Performer {
         guard let journal = step.journal else { return }
         // The line of the step follows immediately and contains the same outcome. If the run is interrupted between
         // them, `resume` checks the key, as it does after an intent.
-        if isIdempotent, effects.isOnePut, outcomes.allSatisfy({ $0.1 == .done }) { return }
+        if isIdempotent, effects.isOnlyWrite, outcomes.allSatisfy({ $0.1 == .done }) { return }
         let record = JournalRecord.outcome(
             JournalOutcome(
                 step.path, Dictionary(outcomes, uniquingKeysWith: { first, _ in first }),
@@ -139,14 +139,9 @@ final class PredictedOutputs: Sendable {
     }
 }
 
-extension Effect {
-    /// The id of the only effect of a `put` step.
-    package static let putID = "put"
-}
-
 extension [Effect] {
-    /// Whether this is the write of a `put` step. Other steps that write a single key go on to make further calls.
-    fileprivate var isOnePut: Bool { count == 1 && first?.id == Effect.putID }
+    /// Whether this write is its step's whole work. Other steps that write a single key go on to make further calls.
+    fileprivate var isOnlyWrite: Bool { count == 1 && first?.id == Effect.onlyWriteID }
 
     /// Whether the journal must be synced to disk before and after these effects. Key writes do not need it: they
     /// compare what they overwrite, and can be checked afterwards. So a playbook of a thousand puts does not wait for

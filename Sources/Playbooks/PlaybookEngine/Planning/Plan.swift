@@ -51,13 +51,13 @@ package struct Plan: Sendable {
 
     /// The most severe kind of all effects; nil if there are none.
     package var strongestEffect: EffectKind? {
-        steps.flatMap(\.record.effects).map(\.kind).max()
+        steps.lazy.flatMap(\.record.effects).map(\.kind).max()
     }
 
     /// Whether an effect of the plan is or may be irreversible; effects that are known only at run time count.
     package var mayDestroy: Bool {
         steps.contains { step in
-            step.mayDestroyAnything
+            step.unknown.mayDestroy
                 || step.record.effects.contains { $0.kind == .destructive && !step.confirmedLater.contains($0.id) }
         }
     }
@@ -78,37 +78,25 @@ package struct Plan: Sendable {
 
 /// One step of a plan.
 package struct PlannedStep: Sendable {
-    package var step: PlaybookStep
+    @Indirect package var step: PlaybookStep
     package var record: StepRecord
     /// Nil if the step is skipped or cannot be planned.
     package var action: (any PlannedAction)?
     /// Whether the model has what the step does, for certain.
     var isInModel = false
     var review = SavedPlan.Review.Step()
-    /// Whether the step needs something that only the cluster has, and the plan is made without the cluster.
-    var lacksCluster = false
     /// Whether neither unknown values nor earlier steps can affect the step, so that the run may use its plan.
     package var isCertain: Bool
     /// The same for one iteration of a loop.
     var isCertainIteration = false
-    /// Whether the step can change the cluster in a way that is not known yet.
-    package var mayChangeAnything = false
-    /// See ``StepOutcome/isUnlikely``.
-    var isUnlikely = false
-    /// Whether the step may make an irreversible change that is not known yet.
-    package var mayDestroyAnything = false
+    package var unknown = Unknown()
     /// The effects, by their ids, that need no confirmation before the run.
     var confirmedLater: Set<String> = []
-    /// Whether version 2 of the language would ask for a confirmation that this playbook does not need.
-    var needsMoreInVersion2 = false
-    /// Why version 2 of the language would reject the arguments that this playbook may have; nil if it would not.
-    var refusalInVersion2: StepFailure?
+    var version2 = InVersion2()
     /// Whether the step runs only after a failure.
     let isConditional: Bool
     /// The path of the step in the journal.
     let path: StepPath
-    /// Whether the step can change the cluster based on a file that an earlier step writes.
-    var mayFindOtherFile = false
     /// Why the step may not run; nil if that is unknown.
     var uncertainties: [String]?
     /// What its failure does to the run.
@@ -118,6 +106,28 @@ package struct PlannedStep: Sendable {
     /// The kinds of failure after which a group around the step is retried.
     private var retried: Set<ErrorClass> = []
 
+    /// What only the run will find out about a step.
+    package struct Unknown: Sendable {
+        /// Whether the step can change the cluster in a way that is not known yet.
+        package var mayChange = false
+        /// Whether such a change may be irreversible.
+        var mayDestroy = false
+        /// See ``StepOutcome/isUnlikely``.
+        var isUnlikely = false
+        /// Whether the step can change the cluster based on a file that an earlier step writes.
+        var mayFindOtherFile = false
+        /// Whether the step needs something that only the cluster has, and the plan is made without the cluster.
+        var lacksCluster = false
+    }
+
+    /// How version 2 of the language would treat a step of version 1, for the warnings of its plan.
+    struct InVersion2 {
+        /// Whether it would ask for a confirmation that this playbook does not need.
+        var needsConfirmation = false
+        /// Why it would reject the step's arguments; nil if it would not.
+        var refusal: StepFailure?
+    }
+
     init(_ step: PlaybookStep, _ place: Placement) {
         self.step = step
         record = StepRecord(step, place)
@@ -126,12 +136,12 @@ package struct PlannedStep: Sendable {
         isCertain = false
         failureEffect = place.isConditional ? .isRescued : place.failureEffect
         mayNotBeReached = !place.uncertainties.isEmpty
-        retried = place.retried
+        retried = place.retry.classes
     }
 
     /// Whether the step changes or may change the cluster.
     var changesCluster: Bool {
-        record.effects.contains { $0.kind != .file } || mayChangeAnything || mayFindOtherFile
+        record.effects.contains { $0.kind != .file } || unknown.mayChange || unknown.mayFindOtherFile
     }
 
     /// Whether the step writes or deletes a local file.

@@ -39,7 +39,7 @@ extension Planner {
         if followsChanges { await postponeConfirmation(of: action, possible, in: &planned) }
         planned.confirmedLater.formUnion(further.map(\.id))
         apply(ready, possible, of: &planned, place)
-        if let id = model.newID, planned.isInModel { outputs["id"] = .string(String(id, radix: 16)) }
+        if let id = model.newID, planned.isInModel { outputs[CommonOutput.id] = .string(String(id, radix: 16)) }
         if doubt == nil { scope.expect(step, outputs: outputs) }
         // Reports show these estimates, but no later step is planned on them.
         for name in ["healthy", "members", "disarmed", "sources"] where possible.isEmpty {
@@ -120,7 +120,7 @@ extension Planner {
         if configuration.reporting.isSaved { planned.review.effects.append(binding(of: effect, isOpen: reason != nil)) }
         record.diff = configuration.reporting.shownValues.diff(of: effect, configuration.host.redact)
         planned.record.effects.append(record)
-        if severity.isLenient(about: effect) { planned.needsMoreInVersion2 = true }
+        if severity.isLenient(about: effect) { planned.version2.needsConfirmation = true }
         guard let refusal, planned.record.error == nil else { return }
         planned.record.status = .refused
         planned.record.error = FailureRecord(refusal)

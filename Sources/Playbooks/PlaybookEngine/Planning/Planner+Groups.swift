@@ -39,7 +39,7 @@ extension Planner {
         if step.retry != nil {
             inBlock.iterations.append(earlierRun?.attempt(of: group, at: place.path(of: step)) ?? 1)
         }
-        inBlock.retried = place.retried.union(step.retry?.classes ?? [])
+        inBlock.retry.classes = place.retry.classes.union(step.retry?.classes ?? [])
         let hasRescue = !group.rescue.isEmpty
         let isCaught = hasRescue || step.onFailure == .continue
         inBlock.failureEffect = max(
@@ -121,7 +121,7 @@ extension Planner {
                 changes.touched.add(effect.change, by: planned.step.title)
                 if !planned.isInModel { changes.uncertain.add(effect.change, by: planned.step.title) }
             }
-            if planned.mayChangeAnything || waitsForOthers(planned.step) { addUnknown(by: planned.step.title) }
+            if planned.unknown.mayChange || waitsForOthers(planned.step) { addUnknown(by: planned.step.title) }
         }
     }
 

@@ -21,11 +21,11 @@ extension Planner {
     /// Reads the files of a step that cannot be predicted, and says whether it can destroy something.
     mutating func addIntent(of action: any Action, to planned: inout PlannedStep) async {
         let type = type(of: action)
-        if planned.mayChangeAnything {
-            planned.mayDestroyAnything =
+        if planned.unknown.mayChange {
+            planned.unknown.mayDestroy =
                 (action as? any ReadsKeys)?.mayDestroy ?? type.has(.canDestroy)
                 || configuration.scope.version.has(.droppedAccessRule) && type.has(.canDropAccessRules)
-            if planned.mayDestroyAnything { planned.record.notes.append("may make irreversible changes") }
+            if planned.unknown.mayDestroy { planned.record.notes.append("may make irreversible changes") }
         }
         for file in action.filesRead where !changes.unpredictedFiles.contains(.file(file)) {
             do throws(StepOutcome) { planned.record.notes.append(try await note(on: file, action, planned.step)) } catch

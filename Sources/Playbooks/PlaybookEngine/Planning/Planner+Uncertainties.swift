@@ -146,8 +146,8 @@ extension Planner {
     /// recorded state has no such protection, so the reviewer must see these changes. As long as the state has answered
     /// everything, the plan is the same as that against the cluster.
     func effectsAfterUnknownStep(of ready: any PlannedAction, besides known: [Effect]) -> [Effect] {
-        guard configuration.cluster.recorded != nil, planned.contains(where: \.mayChangeAnything),
-            planned.contains(where: { $0.lacksCluster || $0.leavesKeysUnknown })
+        guard configuration.cluster.recorded != nil, planned.contains(where: \.unknown.mayChange),
+            planned.contains(where: { $0.unknown.lacksCluster || $0.leavesKeysUnknown })
         else { return [] }
         let ids = Set(known.map(\.id))
         return ready.possibleEffects(after: EarlierSteps(leaveKeysUnknown: true)).filter { effect in

@@ -26,11 +26,11 @@ extension Plan {
         return steps.compactMap { step in
             let name = "step \(step.record.number), \"\(step.record.title)\""
             let unconfirmed =
-                step.needsMoreInVersion2 && isUnconfirmed
+                step.version2.needsConfirmation && isUnconfirmed
                 ? "\(name), runs without a confirmation; with version: 2, it needs --confirm "
                     + CommandWords.quoted(configuration.identity.name)
                 : nil
-            let warning = step.refusalInVersion2.map { "\(name): \($0.message); with version: 2, the step fails" }
+            let warning = step.version2.refusal.map { "\(name): \($0.message); with version: 2, the step fails" }
             return (warning ?? unconfirmed).flatMap { warned.insert(step.record.number).inserted ? $0 : nil }
         }
     }

@@ -183,13 +183,13 @@ package struct Planner: PlaybookWalk {
             try await checkLease(of: step)
             let (action, open) = if let bound = early?.action { (bound, OpenValues()) } else { try bindOpen(step) }
             bound = action
-            planned.refusalInVersion2 = refusalInVersion2(of: step)
+            planned.version2.refusal = refusalInVersion2(of: step)
             if try await isOver(action, step, before) {
                 if waitsForOthers(step) { external.waitedFor = step.title }
                 return addUnknown(by: step.title)
             }
             var found = try await predicted(action, step, before, on: model, early)
-            planned.mayChangeAnything = !found.assumed.isEmpty
+            planned.unknown.mayChange = !found.assumed.isEmpty
             let excuse = await noteReads(of: action, in: step, found)
             var missingRights: [String] = []
             found.outcome = await expectRights(expectSpace(found.outcome), of: action, step, &missingRights)
@@ -197,7 +197,7 @@ package struct Planner: PlaybookWalk {
             let reads = found.reads(of: action, in: view)
             uncertainties += found.assumed + doubts(about: found, of: action, step, open)
             let writer = changes.touched.step(touching: reads.filter(\.isFile)) ?? writer(of: step)
-            planned.mayFindOtherFile = writer != nil && changesCluster(step)
+            planned.unknown.mayFindOtherFile = writer != nil && changesCluster(step)
             if !recordExpectedFailure(found.outcome, in: &planned, uncertainties) {
                 let ready = try settled(found.outcome, uncertainties + excuse)
                 await compareWithReview(ready, of: planned, place)
@@ -215,7 +215,7 @@ package struct Planner: PlaybookWalk {
             }
         } catch {
             recordOutcome(error.whereItRuns(planned.uncertainties ?? []), in: &planned)
-            planned.lacksCluster = error.lacksCluster
+            planned.unknown.lacksCluster = error.lacksCluster
             if error.lacksCluster, let bound { await addIntent(of: bound, to: &planned) }
         }
         if let bound { planned.record.notes += composedSecrets(of: bound, step) }
@@ -241,27 +241,27 @@ package struct Planner: PlaybookWalk {
         {
             planned.record.notes.append("with {\(intent)}")
         }
-        planned.mayChangeAnything = outcome.status == .undetermined && changesCluster(planned.step)
-        planned.isUnlikely = outcome.isUnlikely
+        planned.unknown.mayChange = outcome.status == .undetermined && changesCluster(planned.step)
+        planned.unknown.isUnlikely = outcome.isUnlikely
         // If it comes to an irreversible change after all, the run stops for its confirmation.
-        guard planned.mayChangeAnything, !outcome.isUnlikely else { return }
-        planned.mayDestroyAnything = canDestroy(planned.step, in: configuration.scope.version)
-        planned.needsMoreInVersion2 = !planned.mayDestroyAnything && canDestroy(planned.step, in: .latest)
+        guard planned.unknown.mayChange, !outcome.isUnlikely else { return }
+        planned.unknown.mayDestroy = canDestroy(planned.step, in: configuration.scope.version)
+        planned.version2.needsConfirmation = !planned.unknown.mayDestroy && canDestroy(planned.step, in: .latest)
     }
 
     /// Adds a step to the plan, and makes its outcome visible to later steps.
     mutating func finish(_ planned: PlannedStep) {
         let step = planned.step
-        if planned.mayChangeAnything, planned.isUnlikely, changesOnlyMembers(step) {
+        if planned.unknown.mayChange, planned.unknown.isUnlikely, changesOnlyMembers(step) {
             changes.touched.addUnknownMembers(by: step.title)
             changes.uncertain.addUnknownMembers(by: step.title)
-        } else if planned.mayChangeAnything || planned.mayFindOtherFile {
+        } else if planned.unknown.mayChange || planned.unknown.mayFindOtherFile {
             addUnknown(by: step.title)
-            changes.areOpen = changes.areOpen || planned.mayChangeAnything
+            changes.areOpen = changes.areOpen || planned.unknown.mayChange
         } else if planned.uncertainties?.isEmpty == false, !planned.isConditional, changesCluster(step) {
             changes.areOpen = changes.areOpen || !changesOnlyMembers(step)
         }
-        if planned.mayChangeAnything {
+        if planned.unknown.mayChange {
             let mayAddVoter = step.withInner.contains {
                 configuration.catalog.action(named: $0.action)?.has(.mayAddVoter) == true
             }

@@ -56,12 +56,12 @@ final class LeaseKeeper: Sendable {
     }
 }
 
-extension Runner {
+extension PlaybookStep {
     /// The keeper of the lease that a step or group names; nil if it names none.
-    func keeper(of step: PlaybookStep) throws(StepFailure) -> LeaseKeeper? {
-        guard let lease = step.keptLease else { return nil }
-        let what = step.group == nil ? "step \"\(step.title)\"" : "group \"\(step.title)\""
-        switch lease.bind(in: scope.current) {
+    func leaseKeeper(in scope: Scope) throws(StepFailure) -> LeaseKeeper? {
+        guard let lease = keptLease else { return nil }
+        let what = group == nil ? "step \"\(title)\"" : "group \"\(title)\""
+        switch lease.bind(in: scope) {
         case .bound(let id): return LeaseKeeper(id, for: what)
         case .unknown(let names):
             throw StepFailure(.failed, "cannot determine which lease to keep alive: \(names.joined(separator: ", "))")

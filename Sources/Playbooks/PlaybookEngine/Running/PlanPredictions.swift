@@ -30,7 +30,7 @@ struct PlanPredictions {
         guard !areOutdated else { return nil }
         if let planned = all(of: step, place).first { return planned.isCertain ? planned.action : nil }
         let compares = catalog.action(named: step.action)?.has(.comparesBeforeWriting) == true
-        return compares && !place.isAnotherAttempt ? iterations[place.path(of: step)] : nil
+        return compares && !place.retry.isAnotherAttempt ? iterations[place.path(of: step)] : nil
     }
 
     /// The members that the operator has seen in the plan, by the effects' ids; nil if the plan was uncertain.

@@ -53,6 +53,16 @@ package struct RunDeadline: Sendable {
     }
 }
 
+extension RunConfiguration {
+    /// The end of the run's timeout or of its maintenance window, whichever is first; nil if it has neither.
+    ///
+    /// - Throws: `refused` if the window is closed now.
+    func deadline() throws(StepFailure) -> RunDeadline? {
+        guard let window = playbook.window else { return host.end }
+        return try RunDeadline(window).sooner(host.end)
+    }
+}
+
 /// The time limit of a group's block. After it no step of the block starts, and a running one is cancelled.
 struct BlockTime: Sendable {
     let end: ContinuousClock.Instant

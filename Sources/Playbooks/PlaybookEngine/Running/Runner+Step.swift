@@ -17,10 +17,8 @@ extension Runner {
         do throws(StepFailure) {
             if let done = try course.expect(\.step, at: path) {
                 rememberCheck(step, done.record, place, isRecalled: true)
-                if done.record.status == .succeeded {
-                    savedPlan.visited[step.number, default: []].insert(done.record.item)
-                }
-                acceptAnswer(to: step, done.outputs.compactMapValues(\.value), place)
+                if done.record.status == .succeeded { savedPlan.recall(done.record) }
+                savedPlan.acceptAnswer(to: step, done.outputs.compactMapValues(\.value), place, scope)
                 return await recall(done, of: step, place)
             }
         } catch {
@@ -28,7 +26,7 @@ extension Runner {
         }
         let record = if let done = finished(step, place) { done } else { await carryOut(step, place) }
         rememberCheck(step, record, place, isRecalled: false)
-        acceptAnswer(to: step, outputs, place)
+        savedPlan.acceptAnswer(to: step, outputs, place, scope)
         records.put(record, at: path)
         return conclude(step, record, place)
     }
@@ -38,7 +36,7 @@ extension Runner {
         let start = ContinuousClock.now
         let before = course.earlierAttempt(at: place.path(of: step))
         configuration.log.recall(before, step: step.number)
-        if !before.calls.isEmpty { savedPlan.visited[step.number, default: []].insert(record.item) }
+        if !before.calls.isEmpty { savedPlan.recall(record) }
         do throws(StepFailure) {
             // Inside a loop, later iterations still come to the earlier steps of its block.
             if !place.comesAlways { try await expectResults(before: place.outerLoop ?? step.number) }
@@ -49,7 +47,7 @@ extension Runner {
                 let result = await result(of: step, place)
                 let changes =
                     configuration.catalog.action(named: step.action)?.changesCluster == true
-                    && !(result.failure?.code == .authFailed && hasRevokedLogin(of: step))
+                    && !(result.failure?.code == .authFailed && records.haveRevoked(scope.login(of: step)?.value))
                 recordResult(
                     step.expectedError.map { $0.judge(result, changes: changes) } ?? result, of: step, in: &record)
             }
@@ -58,6 +56,14 @@ extension Runner {
         }
         record.seconds = start.duration(to: .now) / .seconds(1)
         return record
+    }
+
+    /// Holds the run to the results of its saved plan, up to the step with this number.
+    mutating func expectResults(before number: Int) async throws(StepFailure) {
+        guard outcome.isOnCourse else { return }
+        var progress = savedPlan
+        defer { savedPlan = progress }
+        try await progress.expectResults(before: number) { context(of: $0) }
     }
 
     /// Creates the record of a step that starts.
@@ -125,14 +131,14 @@ extension Runner {
         let keeper: LeaseKeeper?
         do throws(StepFailure) {
             context = try await self.context(of: step, place)
-            keeper = try self.keeper(of: step)
+            keeper = try step.leaseKeeper(in: scope.current)
         } catch { return StepResult(failure: error) }
         context.recovery.before.readRevision = earlierReadRevision
         if var execution = context.execution {
             execution.waitedForCluster = self.plan.waitedForCluster[step.number] ?? .zero
             execution.leases = place.leases + (keeper.map { [$0] } ?? [])
             execution.followsPlan = predictions.checks.contains(step.number) && !configuration.log.hasChanged
-            if step.retry != nil || place.retryOfUnknown != nil {
+            if step.retry != nil || place.retry.ofUnknown != nil {
                 execution.calls = StepCalls(context.recovery.before.calls)
             }
             context.phase = .run(execution)
@@ -141,10 +147,10 @@ extension Runner {
         if place.isCleanedUp, earlierReadRevision == nil, !context.recovery.before.calls.isEmpty {
             context.recovery.unlessComplete = .cleanedUp
         }
-        let access = await access(for: step, context)
+        let access = await context.access(for: step, in: self.plan.view)
         let attempts = StepAttempts(
             step: step, catalog: configuration.catalog, context: context, blockTime: place.time,
-            blockRetry: place.retryOfUnknown)
+            blockRetry: place.retry.ofUnknown)
         let run: @Sendable () async -> StepResult = { await attempts.run(from: plan).judged(by: access) }
         guard let keeper, let client = configuration.client else { return await run() }
         return await keeper.whileRenewing(client) { () async -> StepResult in
@@ -172,8 +178,8 @@ extension Runner {
 
         var review = StepReview(
             approval: configuration.consent.approval, severity: configuration.severity(at: place),
-            followsFailure: place.isAnotherAttempt || place.isConditional || place.comesAlways)
-        if isOnCourse, !review.followsFailure {
+            followsFailure: place.retry.isAnotherAttempt || place.isConditional || place.comesAlways)
+        if outcome.isOnCourse, !review.followsFailure {
             review.approval?.turn = (StepRecord(step, place).item, place.hasFixedItems)
         }
         context.review = review
@@ -191,6 +197,32 @@ extension Runner {
         return context
     }
 
+    /// The context for reading the cluster outside of a step.
+    func context(of step: PlaybookStep) -> StepContext? {
+        configuration.client.map { client in
+            StepContext(
+                run: configuration, step: step.number, scope: scope.names(of: step), client: client,
+                clusterID: plan.view?.id)
+        }
+    }
+
+    /// The client for a step, which may run as another user.
+    private func client(of step: PlaybookStep, _ own: EtcdClient) async throws(StepFailure) -> EtcdClient {
+        guard let binding = scope.login(of: step) else { return own }
+        switch binding {
+        case .bound(let login):
+            let secret = try await configuration.host.secrets.resolve(login.password)
+            guard let password = secret.revealText(), !password.isEmpty else {
+                throw StepFailure(.configuration, "the password of user \(login.username) is empty or not valid UTF-8")
+            }
+            return own.acting(as: { .user(name: login.username, password: password) })
+        case .unknown(let names):
+            throw StepFailure(
+                .failed, "cannot determine the user to run as, no value for: \(names.joined(separator: ", "))")
+        case .invalid(let findings): throw StepFailure(findings)
+        }
+    }
+
     mutating func recordResult(_ result: StepResult, of step: PlaybookStep, in record: inout StepRecord) {
         let log = configuration.log.log(of: record.number)
         record.guards = log.guards
@@ -202,7 +234,7 @@ extension Runner {
         record.status = result.failure.map { StepRecord.Status($0) } ?? .succeeded
         outputs = result.outputs
         if result.failure == nil, step.expectedError == nil { outputs.merge(log.totals) { $1 } }
-        if log.changed, outputs["changed"] != nil { outputs["changed"] = .bool(true) }
+        if log.changed, outputs[CommonOutput.changed] != nil { outputs[CommonOutput.changed] = .bool(true) }
         record.outputs = RecordedOutput.list(outputs, showingValues: step.showsValues)
         scope.record(step, status: record.status, outputs: outputs)
     }

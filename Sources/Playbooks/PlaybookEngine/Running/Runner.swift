@@ -18,7 +18,7 @@ package struct Runner: PlaybookWalk {
     /// The deadline of the run; nil if there is none.
     var end: RunDeadline?
     var course: Course
-    var savedPlan = SavedPlanProgress()
+    var savedPlan: SavedPlanProgress
     var outcome = RunOutcome()
     var scope: RunScope
     var records = StepRecords()
@@ -30,8 +30,7 @@ package struct Runner: PlaybookWalk {
     var recalledChecks: [(step: PlaybookStep, place: Placement)] = []
     /// When the cluster was last observed for expressions; nil if it may have changed since.
     var seenAt: ContinuousClock.Instant?
-    /// When the endpoints were last read from the cluster.
-    var lastSync: ContinuousClock.Instant?
+    var endpoints = EndpointSync()
 
     init(_ plan: Plan, _ configuration: RunConfiguration) {
         self.configuration = configuration
@@ -45,7 +44,7 @@ package struct Runner: PlaybookWalk {
             configuration.scope, run: configuration.runID, started: configuration.started,
             context: configuration.contextOfRun)
         if let view = plan.view { scope.update(view) }
-        if configuration.consent.approval?.saved != nil { savedPlan.unjudged = configuration.playbook.allSteps[...] }
+        savedPlan = SavedPlanProgress(configuration)
         outcome.plannedFailure = plan.badEnd
     }
 
@@ -147,8 +146,11 @@ package struct Runner: PlaybookWalk {
     private mutating func admit() async -> StepFailure? {
         await locking.leaveWorkIfLocked()
         if let blocker = locking.leavesWork ? plan.failure : plan.blocker { return blocker }
-        if let closedWindow = findEnd() { return closedWindow }
-        if let prompt = unansweredOrPostponed() { return prompt }
+        do throws(StepFailure) { end = try configuration.deadline() } catch { return error }
+        if let unanswered = StepPrompts(configuration).unanswered(in: plan) {
+            guard plan.writesFileBeforePrompt else { return unanswered }
+            outcome.plannedFailure = outcome.plannedFailure ?? unanswered
+        }
         if let secret = await missingSecret() { return secret }
         return await begin()
     }
@@ -227,7 +229,8 @@ package struct Runner: PlaybookWalk {
 
     // All secrets are resolved before the first change, so that a missing one changes nothing.
     private func missingSecret() async -> StepFailure? {
-        await configuration.host.secrets.missing(
+        let logins = plan.steps.filter { $0.record.status != .skipped }.compactMap { scope.login(of: $0.step)?.value }
+        return await configuration.host.secrets.missing(
             of: plan.steps.flatMap { $0.action?.secretReferences ?? [] } + logins.map(\.password))
     }
 }
@@ -246,6 +249,9 @@ struct RunOutcome {
     @Indirect var plannedFailure: StepFailure?
     /// Why the run fails although it continues to its end: it has left out work because a response was lost.
     @Indirect var leftBehind: StepFailure?
+
+    /// Whether no failure has taken the run off the course of its plan.
+    var isOnCourse: Bool { worst == .done && !wasRescued }
 
     fileprivate func verdict(afterChange changed: Bool) -> Verdict {
         guard worst != .unknown, let failure else { return worst }
@@ -269,7 +275,7 @@ extension Plan {
     private var faultWarnings: [String] {
         let versions = Set(view?.members.compactMap(\.version) ?? [])
         let occasions = steps.flatMap { step in
-            step.record.effects.compactMap(\.change.facts.faults) + Array(step.action?.faultOccasions ?? [])
+            step.record.effects.compactMap { $0.change.facts.faults } + Array(step.action?.faultOccasions ?? [])
         }
         return versions.sorted().flatMap { ServerFault.warnings(for: $0, Set(occasions + [.always])) }
     }

@@ -118,67 +118,6 @@ extension StepResult {
     }
 }
 
-/// The block of a group, with its time limit and retries.
-extension Runner {
-    /// Returns the final failure of the block; nil if it succeeded.
-    mutating func runBlock(
-        of step: PlaybookStep, _ group: StepGroup, _ place: Placement, _ record: inout StepRecord
-    ) async -> StepFailure? {
-        let path = place.path(of: step)
-        let most = step.retry?.attempts.value ?? 1
-        var attempt: Int64 = 1
-        let start = records.all.count
-        defer { records.endAttempts(of: path) }
-        while true {
-            let worst = outcome.worst
-            let failure = await attemptBlock(of: step, group, place, attempt)
-            guard let failure, attempt < most, let pause = step.retry?.pause(after: attempt),
-                course.isRecalling
-                    ? course.attempt(of: group, at: path) > attempt
-                    : mayTryAgain(step, after: failure, records.all[start...])
-            else { return failure }
-            if isToldToStop { return .stopped }
-            let note = "attempt \(attempt) of \(most): \(failure.message); retried after \(pause)"
-            record.notes.append(note)
-            configuration.log.report(.waiting(step: step.number, note))
-            // The interrupted run has already waited after its own attempts.
-            let wait = course.afterInterruption(min(pause.duration, place.time?.left ?? pause.duration))
-            do { if let wait { try await Task.sleep(for: wait, clock: .continuous) } } catch { return .stopped }
-            course.record(.recovery(JournalRecovery(path, .retry)))
-            outcome.worst = worst
-            startAnew(group.steps)
-            attempt += 1
-        }
-    }
-
-    private mutating func attemptBlock(
-        of step: PlaybookStep, _ group: StepGroup, _ place: Placement, _ attempt: Int64
-    ) async -> StepFailure? {
-        var inside = place.inside(step, .block)
-        inside.isAnotherAttempt = place.isAnotherAttempt || attempt > 1
-        if let retry = step.retry {
-            inside.iterations.append(Int(attempt))
-            if retry.classes.contains(.unknown), attempt < retry.attempts.value { inside.retryOfUnknown = retry }
-        }
-        do throws(StepFailure) {
-            if let length = try step.timeout?.length(in: scope.current) {
-                inside.time = BlockTime(length, of: step.title).sooner(place.time)
-            }
-        } catch {
-            for inner in group.steps { addUnreached(inner, inside) }
-            return error
-        }
-        return await walkBlock(of: group, inside, from: scope)
-    }
-
-    private mutating func startAnew(_ steps: [PlaybookStep]) {
-        for id in steps.flatMap(\.withInner).compactMap(scope.id(of:)) {
-            statuses[id] = nil
-            scope.reset(id)
-        }
-    }
-}
-
 // MARK: Whether to try again
 
 extension StepAttempts {
@@ -186,20 +125,5 @@ extension StepAttempts {
     fileprivate func mayTryAgain(after failure: StepFailure) -> Bool {
         guard let retry = step.retry, let kind = failure.errorClass, retry.classes.contains(kind) else { return false }
         return isIdempotent || kind != .unknown && !context.log.log(of: context.step).changed
-    }
-}
-
-extension Runner {
-    /// A block is retried only if the outcome of each call is known. After a lost response, its action must also be safe to
-    /// repeat.
-    fileprivate func mayTryAgain(
-        _ step: PlaybookStep, after failure: StepFailure, _ attempted: ArraySlice<StepRecord>
-    ) -> Bool {
-        guard let retry = step.retry, let kind = failure.errorClass, retry.classes.contains(kind) else { return false }
-        guard !failure.isLeftBehind, !attempted.contains(where: \.isOpen) else { return false }
-        return attempted.allSatisfy { record in
-            record.status != .unknown || record.action == StepRecord.groupAction
-                || configuration.catalog.action(named: record.action)?.isIdempotent == true
-        }
     }
 }

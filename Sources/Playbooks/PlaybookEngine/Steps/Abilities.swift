@@ -48,6 +48,26 @@ package enum ActionTrait: Sendable {
     case maintains
 }
 
+/// The outputs that mean the same in every action that has them, so that the engine can read them.
+enum CommonOutput {
+    /// Whether the step has changed the cluster.
+    static let changed = "changed"
+    /// The revision at which the step has read or written.
+    static let revision = "revision"
+    /// The key for which the step has waited.
+    static let key = "key"
+    /// The ID of the lease or member that the step creates.
+    static let id = "id"
+    /// Whether the conditions held, in a step that is one conditional transaction.
+    static let succeeded = "succeeded"
+}
+
+extension Effect {
+    /// The id that an action gives to its effect if its whole work is to write one key, and its output `revision` is
+    /// that of the write. Journals and saved plans store the id, so it must not change.
+    package static let onlyWriteID = "put"
+}
+
 /// An action that reads files or backups.
 package protocol ReadsFiles: Action {
     /// The files and backups that the step reads.

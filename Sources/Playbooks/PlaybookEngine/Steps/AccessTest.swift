@@ -61,24 +61,24 @@ extension Planner {
 
 /// Steps that expect their change to be denied, in a run. An action reads before it writes, and its write compares what
 /// it has read. So its failure alone does not show that the user may not write.
-extension Runner {
-    /// Whether the run has deleted the step's user or changed its password, so that a rejected login is what it tests.
-    func hasRevokedLogin(of step: PlaybookStep) -> Bool {
-        guard let user = scope.login(of: step)?.value?.username else {
-            return false
-        }
-        return records.all.flatMap(\.changes).contains { $0.setsPassword(of: user) || $0.id == "user:\(user):delete" }
+extension StepRecords {
+    /// Whether the run has deleted this user or changed its password, so that a rejected login is what a step tests.
+    func haveRevoked(_ login: LoginFields?) -> Bool {
+        guard let user = login?.username else { return false }
+        return all.flatMap(\.changes).contains { $0.setsPassword(of: user) || $0.id == "user:\(user):delete" }
     }
+}
 
+extension StepContext {
     /// What the server answers to the change itself, for the step's user; nil if the step expects no denial, or if it
     /// cannot be told.
-    func access(for step: PlaybookStep, _ context: StepContext) async -> Result<Void, EtcdError>? {
+    func access(for step: PlaybookStep, in view: ClusterView?) async -> Result<Void, EtcdError>? {
         guard let expected = step.expectedError, expected.class?.value ?? .denied == .denied,
-            let own = configuration.client,
-            let action = configuration.catalog.bind(step.action, step.arguments, in: context.scope)?.value,
+            let own = run.client,
+            let action = run.catalog.bind(step.action, step.arguments, in: scope)?.value,
             type(of: action).changesCluster
         else { return nil }
-        var observing = context
+        var observing = self
         observing.client = own
         observing.demand.mostChangedKeys = ChangedKeys.mostBound
         let effects = (try? await action.planned(in: observing))?.effects ?? []
@@ -89,15 +89,15 @@ extension Runner {
         // etcd checks the permissions of both branches. Without a comparison, it never applies the second.
         for start in stride(from: 0, to: ranges.count, by: 64) {
             let probe = Txn(then: [], else: ranges[start...].prefix(64).map { .delete(DeleteRequest($0)) })
-            do throws(EtcdError) { _ = try await context.client.txn(probe) } catch {
+            do throws(EtcdError) { _ = try await client.txn(probe) } catch {
                 return error.code == .permissionDenied ? .failure(error) : nil
             }
         }
-        guard effects.contains(where: { $0.change.requiresRoot(on: plan.view?.version) }) else {
+        guard effects.contains(where: { $0.change.requiresRoot(on: view?.version) }) else {
             return ranges.isEmpty ? nil : .success(())
         }
         // Only the role root may list the users.
-        do throws(EtcdError) { _ = try await context.client.userList() } catch {
+        do throws(EtcdError) { _ = try await client.userList() } catch {
             return error.code == .permissionDenied ? .failure(error) : nil
         }
         return .success(())

@@ -49,7 +49,7 @@ extension Action {
         else {
             return nil
         }
-        let predicted = context.recovery.before.calls.last?.intent.outputs["changed"]?.value
+        let predicted = context.recovery.before.calls.last?.intent.outputs[CommonOutput.changed]?.value
         return StepResult(
             effects: context.earlierEffects,
             outputs: plan.outputs.merging(["changed": predicted].compactMapValues { $0 }) { $1 },

@@ -36,22 +36,27 @@ struct Placement: Sendable {
     /// the plan.
     var isConditional = false
 
-    /// The kinds of failure after which a group around the steps is retried.
-    var retried: Set<ErrorClass> = []
-    /// The retry of a group around the steps that follows an unknown outcome; nil if there is none.
-    var retryOfUnknown: StepRetry?
+    var retry = GroupRetry()
     /// Whether the `always` section of a group around the steps has cleaned up before the run was resumed.
     var isCleanedUp = false
     /// Whether the steps are in such a section, so that those that have succeeded do not run again.
     var keepsFinished = false
-    /// Whether this is a retry of a group around the steps, so that their plan is outdated.
-    var isAnotherAttempt = false
     /// Whether the steps are in an `always` section, which runs however the run ends.
     var comesAlways = false
     /// The leases that the groups around the steps keep alive.
     var leases: [LeaseKeeper] = []
     /// The earliest time limit of the groups around the steps; nil if there is none.
     var time: BlockTime?
+
+    /// How the groups around the steps are retried.
+    struct GroupRetry {
+        /// The kinds of failure after which one of them is retried.
+        var classes: Set<ErrorClass> = []
+        /// The retry that follows an unknown outcome; nil if there is none.
+        var ofUnknown: StepRetry?
+        /// Whether this is a retry, so that the plan of the steps is outdated.
+        var isAnotherAttempt = false
+    }
 
     static let top = Placement()
 
@@ -84,7 +89,7 @@ struct Placement: Sendable {
     func path(of step: PlaybookStep) -> StepPath { StepPath(step.number, iterations) }
 
     /// Whether the steps run several times, so that they have no plan of their own.
-    var isRepeated: Bool { iteration != nil || isAnotherAttempt }
+    var isRepeated: Bool { iteration != nil || retry.isAnotherAttempt }
 }
 
 extension StepRecord {

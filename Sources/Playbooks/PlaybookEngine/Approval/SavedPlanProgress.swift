@@ -5,28 +5,35 @@ import PlaybookRecord
 
 /// How far a run has been compared with its saved plan.
 struct SavedPlanProgress {
+    private let configuration: RunConfiguration
     /// The steps whose results are yet to be judged.
-    var unjudged: ArraySlice<PlaybookStep> = []
+    private var unjudged: ArraySlice<PlaybookStep>
     /// The items that each step had begun before an interruption, by its number.
-    var visited: [Int: Set<String?>] = [:]
-}
+    private var visited: [Int: Set<String?>] = [:]
 
-/// Applying a saved plan between the steps of its run.
-extension Runner {
-    /// Whether no failure has taken the run off the course of its plan.
-    var isOnCourse: Bool { outcome.worst == .done && !outcome.wasRescued }
+    init(_ configuration: RunConfiguration) {
+        self.configuration = configuration
+        unjudged = configuration.consent.approval?.saved == nil ? [] : configuration.playbook.allSteps[...]
+    }
+
+    /// Notes that the interrupted run had begun this step, or this iteration of it.
+    mutating func recall(_ record: StepRecord) { visited[record.number, default: []].insert(record.item) }
 
     /// Throws `refused` if skipped steps or shorter loops before this step have left out what the reviewed result needs.
-    mutating func expectResults(before number: Int) async throws(StepFailure) {
-        guard let approval = configuration.consent.approval, isOnCourse else { return }
-        while let step = savedPlan.unjudged.first, step.number < number {
-            savedPlan.unjudged.removeFirst()
+    ///
+    /// - Parameter contextOfStep: gives the context for reading the cluster.
+    mutating func expectResults(before number: Int, _ contextOfStep: (PlaybookStep) -> StepContext?)
+        async throws(StepFailure)
+    {
+        guard let approval = configuration.consent.approval else { return }
+        while let step = unjudged.first, step.number < number {
+            unjudged.removeFirst()
             let due = approval.steps[step.number]?.effects.filter { $0.binding.need == .always && $0.isOfData } ?? []
-            guard !due.isEmpty, var context = context(of: step) else { continue }
+            guard !due.isEmpty, var context = contextOfStep(step) else { continue }
             context.review.approval = approval
             // The items that the interrupted run has worked on were judged then.
             let missing = try await approval.result.missing(
-                of: due.filter { savedPlan.visited[step.number]?.contains($0.item) != true }, ClusterReader(context))
+                of: due.filter { visited[step.number]?.contains($0.item) != true }, ClusterReader(context))
             guard missing.isEmpty else {
                 throw .outOfDate(missing.map { "step \(step.number), \"\(step.title)\", \($0.words)" })
             }
@@ -34,15 +41,15 @@ extension Runner {
     }
 
     /// Notes the key for which a step has waited, or which a group has polled. Later steps may replace or delete that answer.
-    func acceptAnswer(to step: PlaybookStep, _ outputs: [String: Value], _ place: Placement) {
+    func acceptAnswer(to step: PlaybookStep, _ outputs: [String: Value], _ place: Placement, _ scope: RunScope) {
         func onlyReads(_ step: PlaybookStep) -> Bool {
             configuration.catalog.action(named: step.action)?.changesCluster != true
         }
         guard let approval = configuration.consent.approval, let state = approval.state,
-            let revision = outputs["revision"],
+            let revision = outputs[CommonOutput.revision],
             onlyReads(step)
         else { return }
-        var key = outputs["key"]?.text.map { Array($0.utf8) }
+        var key = outputs[CommonOutput.key]?.text.map { Array($0.utf8) }
         if key == nil, let group = configuration.playbook.allSteps.first(where: { $0.number == place.parent }),
             group.retry != nil,
             group.withInner.allSatisfy(onlyReads)
