@@ -195,7 +195,7 @@ let tests: KeyValuePairs<String, [String]> = [
     ],
     "CommandTests": [
         "etcd-playbook", "EtcdctlDialect", "SystemTools", "PlaybookRecord", "PlaybookLanguage", "YAMLSyntax",
-        "EtcdSandbox",
+        "PlaybookJobs", "PlaybookHost", "EtcdSandbox",
         "EtcdV2Client", "EtcdClient", "TestSupport",
     ],
 ]

@@ -20,6 +20,9 @@ package struct EtcdctlCommand: Sendable {
 
     private var spelling: Spelling { line.spelling }
 
+    /// Whether the command changes the cluster, and is not in the form for scripts.
+    package var isJournalledChange: Bool { !line.isScript && spelling.reply != nil }
+
     /// Runs the command, and throws its exit code unless it is 0.
     package func run(_ typed: TypedLine) async throws {
         guard !line.isScript else { return try await ScriptRun(self, typed).run() }

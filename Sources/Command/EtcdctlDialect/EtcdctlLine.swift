@@ -86,7 +86,7 @@ package struct EtcdctlLine: Sendable {
     /// The value of `--write-out`.
     package var format: String { self["format"] ?? environment.variables["ETCDCTL_WRITE_OUT"] ?? "simple" }
 
-    var isText: Bool { ["simple", "table", "text"].contains(format) }
+    package var isText: Bool { ["simple", "table", "text"].contains(format) }
 
     /// Checks the line as far as that needs neither standard input nor the cluster.
     ///

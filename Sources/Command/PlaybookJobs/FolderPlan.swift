@@ -10,7 +10,7 @@ import YAMLSyntax
 
 /// Plans each playbook of a folder, and of the folders below it, on the cluster as it is now.
 package struct FolderPlan: Sendable {
-    private let request: SessionRequest
+    private let request: PlaybookRequest
     private let options: PlaybookJob.Outputs
     private let output: CommandOutput
 
@@ -18,7 +18,7 @@ package struct FolderPlan: Sendable {
     private static let placeholder = "{playbook}"
 
     /// - Parameter request: its path is the folder.
-    package init(_ request: SessionRequest, _ options: PlaybookJob.Outputs, _ output: CommandOutput) {
+    package init(_ request: PlaybookRequest, _ options: PlaybookJob.Outputs, _ output: CommandOutput) {
         (self.request, self.options, self.output) = (request, options, output)
     }
 
@@ -41,8 +41,8 @@ package struct FolderPlan: Sendable {
         } catch { return output.fail(error) }
     }
 
-    private func plan(_ request: SessionRequest, detailed: Bool, saving file: PlanFile?) async -> RunRecord {
-        let relative = request.path.dropFirst(self.request.path.count).drop { $0 == "/" }
+    private func plan(_ request: PlaybookRequest, detailed: Bool, saving file: PlanFile?) async -> RunRecord {
+        let relative = request.source.path.dropFirst(self.request.source.path.count).drop { $0 == "/" }
         let name = relative.prefix(upTo: relative.lastIndex(of: ".") ?? relative.endIndex).replacing("/", with: "-")
         func own(_ path: String) -> String { path.replacing(Self.placeholder, with: name) }
         var (options, file) = (options, file)
@@ -85,7 +85,7 @@ package struct FolderPlan: Sendable {
                     '\(output.format.rawValue)=\(Self.placeholder).xml'
                     """)
         }
-        guard !request.inputsPaths.contains("-") else {
+        guard !request.inputs.paths.contains("-") else {
             throw SessionFailure(.usage, "standard input can be read only once", help: "put the inputs into a file")
         }
     }
@@ -93,18 +93,20 @@ package struct FolderPlan: Sendable {
     // MARK: Which playbooks
 
     /// The requests for the playbooks to plan, and why others are skipped.
-    private func chosen() async throws(SessionFailure) -> ([SessionRequest], [PlansRecord.Skipped]) {
-        let inputs = try await InputFiles(request.inputsPaths)
+    private func chosen() async throws(SessionFailure) -> ([PlaybookRequest], [PlansRecord.Skipped]) {
+        let inputs = try await InputFiles(request.inputs.paths)
         let found = try await playbooks()
         if found.allSatisfy({ $0.playbook != nil }) { try checkNames(in: found.compactMap(\.playbook), inputs) }
-        var (requests, skipped) = ([SessionRequest](), [PlansRecord.Skipped]())
+        var (requests, skipped) = ([PlaybookRequest](), [PlansRecord.Skipped]())
         for (path, playbook) in found {
             var own = request
-            (own.path, own.sharesInputs) = (path, true)
+            own.source.path = path
+            own.inputs.areShared = true
             if let playbook {
                 let names = StepSelection.names(in: playbook)
-                (own.only, own.skip) = (own.only.filter(names.contains), own.skip.filter(names.contains))
-                let isLeftOut = own.only.isEmpty && !request.only.isEmpty
+                own.steps.only = request.steps.only.filter(names.contains)
+                own.steps.skip = request.steps.skip.filter(names.contains)
+                let isLeftOut = own.steps.only.isEmpty && !request.steps.only.isEmpty
                 if let reason = isLeftOut ? "--only matches none of its steps" : missingInputs(of: playbook, inputs) {
                     skipped.append(.init(path: path, reason: reason))
                     continue
@@ -114,17 +116,17 @@ package struct FolderPlan: Sendable {
         }
         guard requests.isEmpty, let first = skipped.first else { return (requests, skipped) }
         throw SessionFailure(
-            .invalid, "no playbook in \(request.path) can be planned; \(first.path): \(first.reason)",
+            .invalid, "no playbook in \(request.source.path) can be planned; \(first.path): \(first.reason)",
             help: "set its inputs with --set or --inputs")
     }
 
     /// The playbooks, each nil if it is not valid. Files that others include do not count.
     private func playbooks() async throws(SessionFailure) -> [(path: String, playbook: Playbook?)] {
-        let folder = try FoundPlaybooks(request.path)
+        let folder = try FoundPlaybooks(request.source.path)
         var (all, included) = ([(path: String, playbook: Playbook?)](), Set<String>())
         for path in folder.own + folder.nested {
             let checker = PlaybookChecker(
-                actions: Catalog.all.declarations, allowsLiteralSecrets: request.allowsLiteralSecrets,
+                actions: Catalog.all.declarations, allowsLiteralSecrets: request.permissions.allowsLiteralSecrets,
                 readInclude: IncludedFiles.reader(for: path, shipped: Catalog.all.playbooks))
             let checked = (try? await PlaybookFiles.read(path)).map { checker.check($0, name: path) }
             included.formUnion(checked?.included.map { absolutePath($0.name) } ?? [])
@@ -138,23 +140,23 @@ package struct FolderPlan: Sendable {
     /// Each playbook takes the names that it has, so a misspelt one would go unnoticed.
     private func checkNames(in playbooks: [Playbook], _ inputs: InputFiles) throws(SessionFailure) {
         let declared = Set(playbooks.flatMap(\.inputs).map(\.name))
-        let given = request.settings.map(\.name) + inputs.names
+        let given = request.inputs.settings.map(\.name) + inputs.names
         if let name = given.first(where: { !declared.contains($0) }) {
             throw SessionFailure(
-                .invalid, "no playbook in \(request.path) has the input \"\(name)\"",
+                .invalid, "no playbook in \(request.source.path) has the input \"\(name)\"",
                 help: NearMiss.of(name, among: declared.sorted()).map { "did you mean \"\($0)\"?" })
         }
         let names = Set(playbooks.flatMap(StepSelection.names))
-        if let name = (request.only + request.skip).first(where: { !names.contains($0) }) {
+        if let name = (request.steps.only + request.steps.skip).first(where: { !names.contains($0) }) {
             throw SessionFailure(
-                .usage, "no playbook in \(request.path) has a step with the id or tag \"\(name)\"",
+                .usage, "no playbook in \(request.source.path) has a step with the id or tag \"\(name)\"",
                 help: NearMiss.of(name, among: names.sorted()).map { "did you mean \"\($0)\"?" })
         }
     }
 
     /// A folder also has playbooks for emergencies, whose inputs nobody knows yet.
     private func missingInputs(of playbook: Playbook, _ inputs: InputFiles) -> String? {
-        let given = Set(request.settings.map(\.name) + inputs.names)
+        let given = Set(request.inputs.settings.map(\.name) + inputs.names)
         let missing = playbook.inputs.filter {
             $0.isRequired && !given.contains($0.name) && output.environment.variables[$0.variable] == nil
         }

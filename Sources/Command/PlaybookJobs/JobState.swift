@@ -87,18 +87,20 @@ package struct JobState: Sendable {
 extension RunOrigin {
     /// What is needed to resume a run.
     init(
-        _ request: SessionRequest, _ inputs: GivenInputs, _ environment: HostEnvironment, by person: JournalPerson,
+        _ request: PlaybookRequest, _ inputs: GivenInputs, _ environment: HostEnvironment, by person: JournalPerson,
         isConfirmed: Bool, mayDestroy: Bool
     ) {
         self.init()
         self.inputs = inputs.withoutWebhooks
         folder = absolutePath(".")
         self.person = person
-        connection = Connection(request)
-        if request.context == nil, request.clusterFile == nil { connection.variables = environment.addressOfCluster }
-        allowsCommands = request.allowsCommands
-        hasTypedCommand = request.hasTypedCommand ? true : nil
-        allowsLiteralSecrets = request.allowsLiteralSecrets
+        connection = Connection(request.connection)
+        if request.connection.context == nil, request.connection.clusterFile == nil {
+            connection.variables = environment.addressOfCluster
+        }
+        allowsCommands = request.permissions.allowsCommands
+        hasTypedCommand = request.permissions.hasTypedCommand ? true : nil
+        allowsLiteralSecrets = request.permissions.allowsLiteralSecrets
         self.isConfirmed = isConfirmed
         self.mayDestroy = mayDestroy
         saved = request.saved

@@ -13,8 +13,8 @@ package struct PlanFile: Sendable {
     package init(path: String, validFor: PlaybookDuration) { (self.path, self.validFor) = (path, validFor) }
 
     /// Rejects a path that the plan must not replace.
-    func check(_ request: SessionRequest) throws(SessionFailure) {
-        guard request.path != "-" else {
+    func check(_ request: PlaybookRequest) throws(SessionFailure) {
+        guard request.source.path != "-" else {
             throw SessionFailure(
                 .usage,
                 """
@@ -23,7 +23,7 @@ package struct PlanFile: Sendable {
                 """,
                 help: "pass the playbook as a file")
         }
-        guard !FileIdentity.isSame(path, request.path) else { throw .replacesPlaybook(path) }
+        guard !FileIdentity.isSame(path, request.source.path) else { throw .replacesPlaybook(path) }
     }
 
     /// Refuses to save a plan with a secret input, which would be redacted and therefore useless.

@@ -45,14 +45,14 @@ extension PlaybookJob {
     ///
     /// - Returns: the exit code.
     func perform(
-        _ kind: RunRecord.Kind, _ body: @escaping @Sendable (Session) async throws(SessionFailure) -> Outcome
+        _ kind: RunRecord.Kind, _ body: @escaping @Sendable (PreparedPlaybook) async throws(SessionFailure) -> Outcome
     ) async -> Int32 {
         let reports: OpenReports
         let events: EventStream?
         do throws(SessionFailure) {
             for target in options.reports { try target.checkPrevious() }
-            reports = try await OpenReports.open(options.reports, playbooks: [request.path])
-            events = try EventStream.open(options.events, playbook: request.path, output.redactor)
+            reports = try await OpenReports.open(options.reports, playbooks: [request.source.path])
+            events = try EventStream.open(options.events, playbook: request.source.path, output.redactor)
         } catch {
             return output.fail(error)
         }
@@ -116,7 +116,7 @@ extension PlaybookJob {
                 output.console.show(MessageText.advice(Remedy(override: offer), style: output.messageStyle))
             }
             if let saves = outcome.saves {
-                var flags = ConnectionFlags(request)
+                var flags = ConnectionFlags(request.connection)
                 // A playbook's own cluster wins over the default context, but conflicts with the flag.
                 if flags.contextIsFixed != true { flags.context = nil }
                 try await saves.file.save(
@@ -137,7 +137,8 @@ extension PlaybookJob {
     /// Writes a journal for a run that has none, so that `resume` does not take an earlier run for it.
     private func noteAttempt(_ record: RunRecord) async {
         guard let folder = folder(forAttempt: record), access(folder.path(of: record.run.id), F_OK) != 0 else { return }
-        await state.note(attempt: record, context: request.context.flatMap { $0.isFixed ? $0.name : nil }, output)
+        await state.note(
+            attempt: record, context: request.connection.context.flatMap { $0.isFixed ? $0.name : nil }, output)
     }
 
     /// A wrong path does not create the state directory.
@@ -148,14 +149,15 @@ extension PlaybookJob {
 
     /// Timers on several hosts can start backups to one directory in the same second. The later run starts again.
     private func attemptWithFreeStamp(
-        _ kind: RunRecord.Kind, _ request: SessionRequest, _ events: EventStream?,
-        _ body: @Sendable (Session) async throws(SessionFailure) -> Outcome
+        _ kind: RunRecord.Kind, _ request: PlaybookRequest, _ events: EventStream?,
+        _ body: @Sendable (PreparedPlaybook) async throws(SessionFailure) -> Outcome
     ) async -> Outcome {
         var outcome = await attempt(kind, request, events, body)
         guard kind == .run, outcome.needsOtherStamp, request.history == nil, events == nil else { return outcome }
         // A pipe cannot be read twice.
-        let files = [request.builtIn == nil ? request.path : nil, request.clusterFile].compactMap(\.self)
-        guard (files + request.inputsPaths).allSatisfy(isRegularFile) else { return outcome }
+        let files = [request.source.builtIn == nil ? request.source.path : nil, request.connection.clusterFile]
+            .compactMap(\.self)
+        guard (files + request.inputs.paths).allSatisfy(isRegularFile) else { return outcome }
         for _ in 0..<5 where outcome.needsOtherStamp {
             output.announce("Another run has taken the backup's name in the same second; starting again.")
             guard (try? await Task.sleep(for: .milliseconds(Int.random(in: 1_000...3_000)))) != nil else { break }
@@ -174,11 +176,11 @@ extension PlaybookJob {
 
     private func attempt(
         _ kind: RunRecord.Kind, _ events: EventStream?,
-        _ body: @Sendable (Session) async throws(SessionFailure) -> Outcome
+        _ body: @Sendable (PreparedPlaybook) async throws(SessionFailure) -> Outcome
     ) async -> Outcome {
         var request = request
         request.isOnlyPlanned = kind == .plan
-        if request.saved != nil || request.history != nil { request.shipped = Starter.shipped.map(\.text) }
+        if request.saved != nil || request.history != nil { request.source.shipped = Starter.shipped.map(\.text) }
         guard let copied else { return await attemptWithFreeStamp(kind, request, events, body) }
         let copy: ClusterCopy
         let started = await progress.during { [request, output, progress] in
@@ -197,8 +199,8 @@ extension PlaybookJob {
     }
 
     private func attempt(
-        _ kind: RunRecord.Kind, _ request: SessionRequest, _ events: EventStream?,
-        _ body: @Sendable (Session) async throws(SessionFailure) -> Outcome
+        _ kind: RunRecord.Kind, _ request: PlaybookRequest, _ events: EventStream?,
+        _ body: @Sendable (PreparedPlaybook) async throws(SessionFailure) -> Outcome
     ) async -> Outcome {
         var notice: RunNotice?
         do throws(SessionFailure) {
@@ -210,8 +212,8 @@ extension PlaybookJob {
                 events?.take(event)
             }
             var request = request
-            if kind == .run { request.earlierRuns = try? state.folder(output) }
-            var session = try await Session.open(
+            if kind == .run { request.otherRuns.journals = try? state.folder(output) }
+            var session = try await PreparedPlaybook.open(
                 request, Catalog.all, output.environment, output.redactor, log: log)
             defer { session.close() }
             session.setting.reporting.reportsAllOutputs =
@@ -225,14 +227,16 @@ extension PlaybookJob {
             }
             notice = session.notice
             completeInvocation(session)
-            output.announce(session.announcement)
+            output.announce(session.connection?.announcement)
             if let warning = session.changeWarning { output.warn(warning) }
             if !output.isQuiet { output.show(session.findings, session.sources) }
             events?.tell(.begun(kind, session.setting.identity, run: session.setting.runID))
             var outcome = try await body(session)
             outcome.record.diagnostics = SourceSecrets.clean(session.findings, in: session.sources)
             outcome.record.warnings += session.secretWarnings
-            if let help = session.loginHelp, outcome.record.verdict == .denied { outcome.record.error?.help = help }
+            if let help = session.connection?.loginHelp, outcome.record.verdict == .denied {
+                outcome.record.error?.help = help
+            }
             if outcome.record.verdict == .refused, outcome.record.needsNewRun, let remedy = request.saved?.replanning {
                 outcome.record.error?.remedy = remedy
             }
@@ -250,21 +254,21 @@ extension PlaybookJob {
     }
 
     /// A next command must reach the same cluster, also if a playbook or a journal has named it.
-    private func completeInvocation(_ session: Session) {
+    private func completeInvocation(_ session: PreparedPlaybook) {
         output.invocation.inputs = session.setting.playbook.inputs.map(\.name)
         // A copy is gone by then, and credentials that were not sent must not be sent by a pasted command.
-        guard copied == nil, !request.isOffline, session.loginHelp == nil else {
+        guard copied == nil, !request.isOffline, session.connection?.loginHelp == nil else {
             return output.invocation.connection = nil
         }
         guard session.setting.playbook.cluster != nil || request.history != nil, let client = session.setting.client,
-            let settings = session.configuration
+            let settings = session.connection?.configuration
         else { return }
         var flags = ConnectionFlags()
-        if session.setting.cluster.context != nil || request.clusterFile != nil {
-            (flags.context, flags.clusterFile) = (session.setting.cluster.context, request.clusterFile)
+        if session.setting.cluster.context != nil || request.connection.clusterFile != nil {
+            (flags.context, flags.clusterFile) = (session.setting.cluster.context, request.connection.clusterFile)
         } else {
             // The configuration also has what the playbook and the variables have added.
-            flags = ConnectionFlags(request.flags)
+            flags = ConnectionFlags(request.connection.flags)
             (flags.discoverySRV, flags.discoverySRVName) = (nil, nil)
             flags.statefulSet = client.statefulSet?.name.description
             flags.endpoints = flags.statefulSet == nil ? client.endpoints.map(\.description) : nil
@@ -276,10 +280,10 @@ extension PlaybookJob {
     }
 
     static func record(
-        of failure: SessionFailure, _ kind: RunRecord.Kind, _ request: SessionRequest
+        of failure: SessionFailure, _ kind: RunRecord.Kind, _ request: PlaybookRequest
     ) -> RunRecord {
         let now = Timestamp.now()
-        let unread = PlaybookIdentity(name: "", path: PlaybookFiles.name(of: request.path), digest: "")
+        let unread = PlaybookIdentity(name: "", path: PlaybookFiles.name(of: request.source.path), digest: "")
         return RunRecord(
             kind: kind, verdict: failure.verdict, playbook: failure.playbook ?? unread,
             run: RunIdentity(id: kind == .run ? now.runID : now.stamp, started: now, ended: now),

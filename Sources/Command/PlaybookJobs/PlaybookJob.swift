@@ -22,7 +22,7 @@ package struct PlaybookJob: Sendable {
         }
     }
 
-    @Indirect private(set) var request: SessionRequest
+    @Indirect private(set) var request: PlaybookRequest
     let options: Outputs
     let output: CommandOutput
     let progress: ProgressDisplay
@@ -43,7 +43,7 @@ package struct PlaybookJob: Sendable {
     var showsResult = true
 
     package init(
-        _ request: SessionRequest, _ options: Outputs, _ output: CommandOutput,
+        _ request: PlaybookRequest, _ options: Outputs, _ output: CommandOutput,
         state: JobState = JobState(), end: RunDeadline? = nil, lockTimeout: PlaybookDuration? = nil,
         on copied: CopySource? = nil
     ) {
@@ -67,14 +67,14 @@ package struct PlaybookJob: Sendable {
         do throws(SessionFailure) { try file?.check(request) } catch {
             return output.fail(error)
         }
-        return await perform(.plan) { session async throws(SessionFailure) in
-            var setting = session.setting
+        return await perform(.plan) { prepared async throws(SessionFailure) in
+            var setting = prepared.setting
             setting.reporting.isSaved = file != nil
             let plan = await progress.during { [setting] in await Planner.plan(setting) }
-            if let clash = clash(plan, session, saving: file?.path) { return clash }
-            if let file { try file.check(session.inputs, in: session.setting.scope.version, output) }
+            if let clash = clash(plan, prepared, saving: file?.path) { return clash }
+            if let file { try file.check(prepared.inputs, in: prepared.setting.scope.version, output) }
             let isPending = detailed && plan.verdict == .done && plan.hasChanges
-            var record = Runner.record(of: plan, session.setting, verdict: isPending ? .changesPending : nil)
+            var record = Runner.record(of: plan, prepared.setting, verdict: isPending ? .changesPending : nil)
             if let stale = staleness(of: plan) {
                 record.verdict = .refused
                 record.exitCode = Verdict.refused.exitCode
@@ -83,11 +83,11 @@ package struct PlaybookJob: Sendable {
                 return Outcome(record: record)
             }
             let isSaved = plan.blocker == nil
-            let copy = file == nil ? nil : session.copy(for: plan)
+            let copy = file == nil ? nil : prepared.copy(for: plan)
             let secrets = setting.reporting.composedSecrets.union(setting.playbook.secrets)
             let hasCommands = secrets.contains { if case .command = $0 { true } else { false } }
             let saving = file.map {
-                Saving(file: $0, inputs: session.inputs, playbook: copy, plan: plan, hasSecretCommands: hasCommands)
+                Saving(file: $0, inputs: prepared.inputs, playbook: copy, plan: plan, hasSecretCommands: hasCommands)
             }
             return Outcome(record: record, saves: isSaved ? saving : nil)
         }
@@ -120,27 +120,27 @@ package struct PlaybookJob: Sendable {
 
     /// Rejects reports and event files that would replace a file of a step, and steps that would replace the playbook;
     /// nil if there is no conflict.
-    private func clash(_ plan: Plan, _ session: Session, saving: String? = nil) -> Outcome? {
-        let record = Runner.record(of: plan, session.setting)
+    private func clash(_ plan: Plan, _ prepared: PreparedPlaybook, saving: String? = nil) -> Outcome? {
+        let record = Runner.record(of: plan, prepared.setting)
         let files = record.filesOfSteps
-        let ours = options.reports.map(\.path) + [options.events, saving, request.path].compactMap { $0 }
+        let ours = options.reports.map(\.path) + [options.events, saving, request.source.path].compactMap { $0 }
         let clash = ours.first { path in files.contains { FileIdentity.isSamePlace(path, $0) } }
         guard let clash else { return nil }
-        var failure: SessionFailure = clash == request.path ? .replacesPlaybook(clash) : .replacesStepFile(clash)
-        failure.playbook = session.setting.identity
+        var failure: SessionFailure = clash == request.source.path ? .replacesPlaybook(clash) : .replacesStepFile(clash)
+        failure.playbook = prepared.setting.identity
         return Outcome(record: Self.record(of: failure, record.kind, request), failure: failure, keeps: files)
     }
 
     /// Plans, asks for a confirmation if necessary, and runs.
     package func run(_ confirmations: Confirmations) async -> Int32 {
-        await perform(.run) { session async throws(SessionFailure) in
+        await perform(.run) { prepared async throws(SessionFailure) in
             // At the same time as the observation of the cluster.
-            let begin: @Sendable () async -> Start = { [id = session.setting.runID] in
+            let begin: @Sendable () async -> Start = { [id = prepared.setting.runID] in
                 let (person, journal) = await both({ JournalPerson.current }, { await state.begin(id, output) })
                 return (person, journal)
             }
             return try await alongside(begin) { start throws(SessionFailure) in
-                try await run(session, confirmations, &start)
+                try await run(prepared, confirmations, &start)
             }
         }
     }
@@ -148,27 +148,27 @@ package struct PlaybookJob: Sendable {
     private typealias Start = (person: JournalPerson, journal: Result<JournalFile, SessionFailure>)
 
     private func run(
-        _ session: Session, _ confirmations: Confirmations, _ start: inout Pending<Start>
+        _ prepared: PreparedPlaybook, _ confirmations: Confirmations, _ start: inout Pending<Start>
     ) async throws(SessionFailure) -> Outcome {
-        var limited = session.setting
+        var limited = prepared.setting
         limited.host.end = end
         var plan = await progress.during { [limited] in await Planner.plan(limited, waitingForLock: lockTimeout) }
-        if let clash = clash(plan, session) { return clash }
+        if let clash = clash(plan, prepared) { return clash }
         if let stale = staleness(of: plan) {
-            return Outcome(record: Runner.refuse(plan, session.setting, because: stale))
+            return Outcome(record: Runner.refuse(plan, prepared.setting, because: stale))
         }
         // A run that is refused still takes the backups with which its playbook begins.
-        if let folder = request.stamps, let context = request.context?.name {
-            try Fleet.claim(filesOf: Runner.record(of: plan, session.setting), for: context, in: folder)
+        if let folder = request.otherRuns.sharedFolder, let context = request.connection.context?.name {
+            try Fleet.claim(filesOf: Runner.record(of: plan, prepared.setting), for: context, in: folder)
         }
         // The changes of a rehearsal are temporary.
         let confirmations =
-            copied != nil ? Confirmations(yes: true, name: session.setting.identity.name) : confirmations
+            copied != nil ? Confirmations(yes: true, name: prepared.setting.identity.name) : confirmations
         let terminal = operatorTerminal()
         if terminal != nil, !confirmations.yes { plan.postponeOnlyDoubtfulConfirmations() }
         let isShown = terminal != nil && confirmations.asks(about: plan)
         if isShown {
-            let record = output.forText(Runner.record(of: plan, session.setting))
+            let record = output.forText(Runner.record(of: plan, prepared.setting))
             let render = { try ReportFormat.text.render(record, output.redactor, style: output.messageStyle) }
             guard let text = try? render() else {
                 throw SessionFailure(
@@ -176,26 +176,26 @@ package struct PlaybookJob: Sendable {
             }
             terminal?.show(text)
         }
-        let objection = confirmations.objection(to: plan, of: session.setting.identity, at: terminal)
+        let objection = confirmations.objection(to: plan, of: prepared.setting.identity, at: terminal)
         let isUnconfirmed = objection != nil && terminal == nil && confirmations.name == nil
         if let objection, isUnconfirmed, plan.beginsWithFiles {
             // A new run would find the backups of this one, and may not be allowed to replace them.
-            let resume = state.resumption(of: session.setting.runID)
-            let name = CommandWords.quoted(session.setting.identity.name)
+            let resume = state.resumption(of: prepared.setting.runID)
+            let name = CommandWords.quoted(prepared.setting.identity.name)
             let help =
                 "add --confirm \(name) to later runs. To continue this run after its backups: \(resume) --confirm \(name)"
             plan.refusal = plan.refusal ?? StepFailure(.refused, objection.message, help: help, next: .confirm)
         } else if let objection {
-            let record = Runner.refuse(plan, session.setting, because: objection)
+            let record = Runner.refuse(plan, prepared.setting, because: objection)
             // The operator has just seen the plan.
             return Outcome(record: record, failure: isShown ? SessionFailure(.refused, objection.message) : nil)
         }
-        var setting = attended(session.setting, plan, confirmations, at: terminal)
+        var setting = attended(prepared.setting, plan, confirmations, at: terminal)
         guard plan.blocker == nil, state.keepsJournals || plan.hasChanges else {
             return Outcome(record: await Runner.run(plan, setting))
         }
         setting.reporting.origin = RunOrigin(
-            request, session.inputs, output.environment, by: await start.value().person,
+            request, prepared.inputs, output.environment, by: await start.value().person,
             isConfirmed: setting.consent.isConfirmed,
             mayDestroy: plan.mayDestroy && !isUnconfirmed || confirmations.name != nil)
         if isUnconfirmed {
@@ -203,13 +203,13 @@ package struct PlaybookJob: Sendable {
             // The run may take another course than its plan.
             setting.consent.approval = Approval(unconfirmed: setting.identity.name)
         }
-        let planned = Runner.record(of: plan, session.setting)
+        let planned = Runner.record(of: plan, prepared.setting)
         let journal = try await start.value().journal.get()
-        journal.hide(session.inputs.webhooks)
-        keepPlaybook(of: session)
+        journal.hide(prepared.inputs.webhooks)
+        keepPlaybook(of: prepared)
         var outcome = await journalled(setting, journal) { [plan] setting in
             var record = await progress.during { await Runner.run(plan, setting) }
-            var rehearsal = session.rehearsal
+            var rehearsal = prepared.rehearsal
             rehearsal?.compare(planned, with: record)
             record.rehearsal = rehearsal
             if record.verdict == .done, let failure = await shortcoming?() {
@@ -228,11 +228,11 @@ package struct PlaybookJob: Sendable {
     package func resume(_ journal: JournalFile, confirmed name: String?, assuming assumption: Assumption?) async
         -> Int32
     {
-        await perform(.run) { session async throws(SessionFailure) in
-            var setting = session.setting
-            journal.hide(session.inputs.webhooks)
+        await perform(.run) { prepared async throws(SessionFailure) in
+            var setting = prepared.setting
+            journal.hide(prepared.inputs.webhooks)
             let terminal = output.environment.inputIsTerminal ? output.console : nil
-            try Confirmations.expectAccepted(session.edits, of: setting.identity, at: terminal)
+            try Confirmations.expectAccepted(prepared.edits, of: setting.identity, at: terminal)
             guard let origin = setting.history?.header.origin else {
                 return await journalled(setting, journal, Runner.resume)
             }
@@ -285,9 +285,9 @@ package struct PlaybookJob: Sendable {
     }
 
     /// Keeps a copy of the playbook for `resume`. A playbook that a command has written is kept already.
-    private func keepPlaybook(of session: Session) {
-        guard let copy = session.copy, output.origin == nil, let folder = try? state.folder(output) else { return }
-        do throws(FileProblem) { try folder.keep(copy, for: session.setting.runID) } catch {
+    private func keepPlaybook(of prepared: PreparedPlaybook) {
+        guard let copy = prepared.copy, output.origin == nil, let folder = try? state.folder(output) else { return }
+        do throws(FileProblem) { try folder.keep(copy, for: prepared.setting.runID) } catch {
             output.warn("the copy of the playbook \(error); this run can be resumed only if the playbook is unchanged")
         }
     }
@@ -301,7 +301,7 @@ package struct PlaybookJob: Sendable {
     ///
     /// If standard input was used for a playbook or its inputs, replies are read from the controlling terminal.
     private func operatorTerminal() -> Console? {
-        guard request.path == "-" || request.inputsPaths.contains("-") else {
+        guard request.source.path == "-" || request.inputs.paths.contains("-") else {
             return output.environment.inputIsTerminal ? output.console : nil
         }
         guard ControllingTerminal.replaceInput() else { return nil }

@@ -67,6 +67,8 @@ struct Program {
             do { try await command.run() } catch { failure.withLock { $0 = error } }
             ended.signal()
         }
+        // The first digest loads libcrypto. This thread is idle, so it does that while the playbook is being checked.
+        if command.writesPlaybook { _ = PlaybookFiles.digest([]) }
         ended.wait()
         if let failure = failure.withLock({ $0 }) { throw failure }
     }

@@ -71,7 +71,8 @@ import Testing
             #expect(try found(ConnectionSettings(), [name: "x"]) == nil)
         }
         #expect(
-            try found(ConnectionSettings(), ["ETCDCTL_COMMAND_TIMEOUT": "9s"])?.settings.requestTimeout == .seconds(9))
+            try found(ConnectionSettings(), ["ETCDCTL_COMMAND_TIMEOUT": "9s"])?.settings.limits.requestTimeout
+                == .seconds(9))
     }
 
     @Test("A command that may change something does not use it, and says how")

@@ -16,7 +16,7 @@ import Testing
         let fields = Mirror(reflecting: flags).children
         #expect(fields.filter { "\($0.value)" == "nil" }.map(\.label) == ["variables"], "set a new flag above")
 
-        var request = SessionRequest(path: "a.yaml")
+        var request = ConnectionRequest()
         request.flags = ConnectionSettings().over(flags.settings)
         request.flags.login = .user("root", password: .reference(.environment("PASSWORD")))
         (request.clusterFile, request.context) = ("/no/file", ContextChoice("prod", isFixed: true))

@@ -41,11 +41,11 @@ import YAMLSyntax
         #expect(settings.trustedCAFile == "/ca")
         #expect(settings.certificate == .init(certFile: "/c", keyFile: "/k"))
         #expect(settings.login == .user("root", password: .value(Secret(Array("pa:ss".utf8)))))
-        #expect(settings.dialTimeout == .seconds(3))
-        #expect(settings.requestTimeout == .seconds(90))
+        #expect(settings.limits.dialTimeout == .seconds(3))
+        #expect(settings.limits.requestTimeout == .seconds(90))
         #expect(settings.insecureSkipTLSVerify == true)
-        #expect(settings.keepAliveTime == .seconds(7))
-        #expect(settings.keepAliveTimeout == .seconds(8))
+        #expect(settings.limits.keepAliveTime == .seconds(7))
+        #expect(settings.limits.keepAliveTimeout == .seconds(8))
         #expect(redactor.redact("pa:ss") == "***")
     }
 
@@ -118,7 +118,7 @@ import YAMLSyntax
             ("2m1h", .seconds(3720)), ("1d", .seconds(86_400)),
         ] as [(String, Duration)])
     func durations(text: String, duration: Duration) throws {
-        #expect(try etcdctl(["ETCDCTL_COMMAND_TIMEOUT": text]).requestTimeout == duration)
+        #expect(try etcdctl(["ETCDCTL_COMMAND_TIMEOUT": text]).limits.requestTimeout == duration)
     }
 
     @Test("Quotes, blanks and line ends around an endpoint are not part of it, and a comma in quotes is")
@@ -185,7 +185,7 @@ import YAMLSyntax
         let merged = flags.over(variables).over(.defaults)
         #expect(merged.login == .user("operator", password: nil))
         #expect(merged.trustedCAFile == "/ca")
-        #expect(merged.keepAliveTime == .seconds(10))
+        #expect(merged.limits.keepAliveTime == .seconds(10))
     }
 
     @Test("The client gets what the settings say, with secrets resolved; a login without a password is an error")

@@ -111,6 +111,7 @@ import Testing
         let path = try file(Array("s3cr3t-value\n".utf8), mode: 0o644)
         #expect(try await store.resolve(.file(path)).revealText() == "s3cr3t-value")
         #expect(store.warnings.count == 1)
+        #expect(store.accessWarnings == store.warnings)
         #expect(store.warnings.allSatisfy { $0.contains("0644") && !$0.contains("s3cr3t") })
     }
 

@@ -8,7 +8,7 @@ package typealias ConnectionFlags = RunOrigin.Connection
 
 extension ConnectionFlags {
     /// The flags of a request, which also work from another directory.
-    package init(_ request: SessionRequest) {
+    package init(_ request: ConnectionRequest) {
         self.init(request.flags.mappingPaths(absolutePath))
         clusterFile = request.clusterFile.map(absolutePath)
         (context, contextIsFixed) = (request.context?.name, request.context?.isFixed)
@@ -22,8 +22,8 @@ extension ConnectionFlags {
         (certFile, keyFile) = (flags.certificate?.certFile, flags.certificate?.keyFile)
         (trustedCAFile, serverName) = (flags.trustedCAFile, flags.serverName)
         insecureSkipTLSVerify = flags.insecureSkipTLSVerify
-        commandTimeout = flags.requestTimeout.map { "\(PlaybookDuration($0))" }
-        dialTimeout = flags.dialTimeout.map { "\(PlaybookDuration($0))" }
+        commandTimeout = flags.limits.requestTimeout.map { "\(PlaybookDuration($0))" }
+        dialTimeout = flags.limits.dialTimeout.map { "\(PlaybookDuration($0))" }
         // The text after a colon may be a password.
         if case .user(let name, _)? = flags.login, !name.contains(":") { user = name }
     }
@@ -37,20 +37,15 @@ extension ConnectionFlags {
         if certFile != nil || keyFile != nil { settings.certificate = .init(certFile: certFile, keyFile: keyFile) }
         (settings.trustedCAFile, settings.serverName) = (trustedCAFile, serverName)
         settings.insecureSkipTLSVerify = insecureSkipTLSVerify
-        settings.requestTimeout = commandTimeout.flatMap { try? PlaybookDuration.parse(text: $0) }?.duration
-        settings.dialTimeout = dialTimeout.flatMap { try? PlaybookDuration.parse(text: $0) }?.duration
+        settings.limits.requestTimeout = commandTimeout.flatMap { try? PlaybookDuration.parse(text: $0) }?.duration
+        settings.limits.dialTimeout = dialTimeout.flatMap { try? PlaybookDuration.parse(text: $0) }?.duration
         return settings
     }
 
     /// The flags for a printed command, each with its value. A forward that may hold a credential is a placeholder.
     package var printed: [[String]] {
         var forward = forward?.joined(separator: " ")
-        let credential =
-            #/
-            (?:token|pass(?:word|wd|phrase)?|secret|auth|bearer|--session)[\ =:] | (?:^|\ )-\S*key\  | key[=:]
-            | \ -u\ \S+: | \ -p\ [0-9]*[^0-9\ {] | ://[^\ /]*@
-            /#
-        if forward?.lowercased().contains(credential) == true { forward = "FORWARD_COMMAND" }
+        if let command = forward, Self.mayHoldCredential(command) { forward = "FORWARD_COMMAND" }
         let list = endpoints?.map { $0.contains(",") ? "\"\($0)\"" : $0 }.joined(separator: ",")
         let options: KeyValuePairs<String, String?> = [
             "endpoints": list, "discovery-srv": discoverySRV, "discovery-srv-name": discoverySRVName,
@@ -60,5 +55,14 @@ extension ConnectionFlags {
         ]
         return options.compactMap { name, value in value.map { ["--\(name)", $0] } }
             + (insecureSkipTLSVerify == true ? [["--insecure-skip-tls-verify"]] : [])
+    }
+
+    private static func mayHoldCredential(_ command: String) -> Bool {
+        let credential =
+            #/
+            (?:token|pass(?:word|wd|phrase)?|secret|auth|bearer|--session)[\ =:] | (?:^|\ )-\S*key\  | key[=:]
+            | \ -u\ \S+: | \ -p\ [0-9]*[^0-9\ {] | ://[^\ /]*@
+            /#
+        return command.lowercased().contains(credential)
     }
 }

@@ -80,16 +80,17 @@ package struct ConnectionPlan: Sendable {
 
     /// For a playbook, which can have its own cluster.
     static func make(
-        _ request: SessionRequest, _ playbook: Playbook, _ scope: Scope, _ source: SourceText,
+        _ request: PlaybookRequest, _ playbook: Playbook, _ scope: Scope, _ source: SourceText,
         _ environment: HostEnvironment, _ redactor: Redactor
     ) throws(SessionFailure) -> ConnectionPlan {
         guard let node = playbook.cluster else {
             return try ConnectionPlan(
-                flags: request.flags, clusterFile: request.clusterFile, context: request.context, environment, redactor)
+                flags: request.connection.flags, clusterFile: request.connection.clusterFile,
+                context: request.connection.context, environment, redactor)
         }
-        if let flag = request.fixedCluster { throw .clusterTwice(flag, node.range, source) }
+        if let flag = request.connection.fixedCluster { throw .clusterTwice(flag, node.range, source) }
         // The host of an endpoint becomes a part of the command.
-        if request.flags.forward != nil, !request.flags.hasPlace {
+        if request.connection.flags.forward != nil, !request.connection.flags.hasPlace {
             throw .clusterTwice("--forward", node.range, source)
         }
         let bound = try bind(node, scope, source)

@@ -22,12 +22,12 @@ extension ConnectionSettings {
         // True is etcdctl's default, and does not disable TLS if there is a TLS setting.
         settings.insecureTransport = try flag("ETCDCTL_INSECURE_TRANSPORT", environment) == false ? false : nil
         settings.login = try login(environment, redactor)
-        settings.dialTimeout = try duration("ETCDCTL_DIAL_TIMEOUT", environment)
-        settings.requestTimeout = try duration("ETCDCTL_COMMAND_TIMEOUT", environment)
-        settings.keepAliveTime = try duration("ETCDCTL_KEEPALIVE_TIME", environment)
-        settings.keepAliveTimeout = try duration("ETCDCTL_KEEPALIVE_TIMEOUT", environment)
-        settings.maxRequestBytes = try bytes("ETCDCTL_MAX_REQUEST_BYTES", environment)
-        settings.maxReceiveBytes = try bytes("ETCDCTL_MAX_RECV_BYTES", environment)
+        settings.limits.dialTimeout = try duration("ETCDCTL_DIAL_TIMEOUT", environment)
+        settings.limits.requestTimeout = try duration("ETCDCTL_COMMAND_TIMEOUT", environment)
+        settings.limits.keepAliveTime = try duration("ETCDCTL_KEEPALIVE_TIME", environment)
+        settings.limits.keepAliveTimeout = try duration("ETCDCTL_KEEPALIVE_TIMEOUT", environment)
+        settings.limits.maxRequestBytes = try bytes("ETCDCTL_MAX_REQUEST_BYTES", environment)
+        settings.limits.maxReceiveBytes = try bytes("ETCDCTL_MAX_RECV_BYTES", environment)
         return settings
     }
 
@@ -44,7 +44,9 @@ extension ConnectionSettings {
             used.insert("ETCDCTL_ENDPOINTS", at: 0)
         }
         for name in used {
-            guard let value = environment[name], value.wholeMatch(of: /"[^"]*"|'[^']*'/) != nil else { continue }
+            // A pattern takes long to compile, and few values begin with a quote.
+            guard let value = environment[name], value.first == "\"" || value.first == "'" else { continue }
+            guard value.wholeMatch(of: /"[^"]*"|'[^']*'/) != nil else { continue }
             // As for etcdctl, one endpoint may be in double quotes.
             let works = name == "ETCDCTL_ENDPOINTS" ? !value.contains(/'|,.*:/) : isRegularFile(value)
             guard !works else { continue }
@@ -164,9 +166,9 @@ extension HostEnvironment {
     }
 
     /// This environment with those variables of an interrupted run, unless something names a cluster now.
-    func resuming(_ request: SessionRequest) -> HostEnvironment {
+    func resuming(_ request: PlaybookRequest) -> HostEnvironment {
         guard let earlier = request.history?.header.origin.connection.variables, addressOfCluster == nil,
-            request.context == nil, request.clusterFile == nil
+            request.connection.context == nil, request.connection.clusterFile == nil
         else { return self }
         var environment = self
         environment.variables.merge(earlier) { now, _ in now }

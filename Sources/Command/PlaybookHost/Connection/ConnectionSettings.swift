@@ -25,15 +25,11 @@ package struct ConnectionSettings: Sendable {
     /// Whether `discovery` may return endpoints without TLS.
     package var insecureDiscovery: Bool?
     package var login: Login?
-    package var dialTimeout: Duration?
-    package var requestTimeout: Duration?
-    package var keepAliveTime: Duration?
-    package var keepAliveTimeout: Duration?
-    /// The largest request and response in bytes.
-    package var maxRequestBytes: Int?
-    package var maxReceiveBytes: Int?
+    package var limits = ConnectionLimits()
     /// Settings that have neither a flag nor a variable.
     package var further: EtcdConfiguration?
+    /// The warning that other users can read a secret in the file of these settings; nil if they cannot.
+    package private(set) var accessWarning: String?
 
     package init() {}
 
@@ -103,12 +99,8 @@ package struct ConnectionSettings: Sendable {
         merged.insecureTransport = insecureTransport ?? weaker.insecureTransport
         merged.insecureDiscovery = insecureDiscovery ?? weaker.insecureDiscovery
         merged.login = login ?? weaker.login
-        merged.dialTimeout = dialTimeout ?? weaker.dialTimeout
-        merged.requestTimeout = requestTimeout ?? weaker.requestTimeout
-        merged.keepAliveTime = keepAliveTime ?? weaker.keepAliveTime
-        merged.keepAliveTimeout = keepAliveTimeout ?? weaker.keepAliveTimeout
-        merged.maxRequestBytes = maxRequestBytes ?? weaker.maxRequestBytes
-        merged.maxReceiveBytes = maxReceiveBytes ?? weaker.maxReceiveBytes
+        merged.limits = limits.over(weaker.limits)
+        merged.accessWarning = accessWarning ?? weaker.accessWarning
         merged.further = further ?? weaker.further
         return merged
     }
@@ -153,10 +145,7 @@ package struct ConnectionSettings: Sendable {
     /// The defaults of all other settings.
     package static var defaults: ConnectionSettings {
         var settings = ConnectionSettings()
-        settings.dialTimeout = .seconds(2)
-        settings.requestTimeout = .seconds(5)
-        settings.keepAliveTime = .seconds(10)
-        settings.keepAliveTimeout = .seconds(5)
+        settings.limits = .defaults
         return settings
     }
 }
@@ -168,10 +157,10 @@ extension ConnectionSettings {
     ) throws(StepFailure) -> (settings: ConnectionSettings, warnings: [String]) {
         do throws(EtcdError) {
             let file = try EtcdConfigurationFile(path: path)
-            let settings = ConnectionSettings(file.configuration, redactor)
+            var settings = ConnectionSettings(file.configuration, redactor)
             let holdsSecret = file.configuration.password != nil || file.configuration.token != nil
-            let warning = holdsSecret ? SecretFile.warning(about: path) : nil
-            return (settings, file.warnings + (warning.map { [$0] } ?? []))
+            if holdsSecret { settings.accessWarning = SecretFile.warning(about: path) }
+            return (settings, file.warnings + [settings.accessWarning].compactMap(\.self))
         } catch { throw StepFailure(.configuration, error.message) }
     }
 
@@ -199,12 +188,7 @@ extension ConnectionSettings {
         } else if let token = configuration.token {
             login = .token(secret(token))
         }
-        dialTimeout = configuration.dialTimeout
-        requestTimeout = configuration.requestTimeout
-        keepAliveTime = configuration.dialKeepAliveTime
-        keepAliveTimeout = configuration.dialKeepAliveTimeout
-        maxRequestBytes = configuration.maxCallSendMsgSize
-        maxReceiveBytes = configuration.maxCallRecvMsgSize
+        limits = ConnectionLimits(configuration)
         further = configuration
         // A setting that a stronger source overrides must not reappear here.
         further?.password = nil
@@ -233,12 +217,7 @@ extension ConnectionSettings {
         } else if let token = cluster.token {
             login = .token(.reference(token))
         }
-        dialTimeout = cluster.dialTimeout?.duration
-        requestTimeout = cluster.requestTimeout?.duration
-        keepAliveTime = cluster.dialKeepAliveTime.duration
-        keepAliveTimeout = cluster.dialKeepAliveTimeout.duration
-        maxRequestBytes = cluster.maxCallSendMsgSize.map { Int($0.bytes) }
-        maxReceiveBytes = cluster.maxCallRecvMsgSize.map { Int($0.bytes) }
+        limits = ConnectionLimits(cluster)
         further = Self.further(cluster)
     }
 
@@ -274,12 +253,7 @@ extension ConnectionSettings {
         }
         configuration.serverName = serverName
         configuration.insecureSkipTLSVerify = insecureSkipTLSVerify ?? false
-        configuration.dialTimeout = dialTimeout
-        configuration.requestTimeout = requestTimeout
-        configuration.dialKeepAliveTime = keepAliveTime.map { max($0, .zero) }
-        configuration.dialKeepAliveTimeout = keepAliveTimeout
-        configuration.maxCallSendMsgSize = maxRequestBytes
-        configuration.maxCallRecvMsgSize = maxReceiveBytes
+        limits.apply(to: &configuration)
         try await addLogin(to: &configuration, secrets)
         if statefulSet != nil { try await addForwards(to: &configuration, secrets) }
         do throws(EtcdError) { configuration = try await configuration.validated().discovered().validated() } catch {

@@ -16,10 +16,10 @@ struct OperatorLogin {
     /// - Parameter own: the settings of the playbook.
     /// - Throws: if the playbook's login needs a password that is not sent.
     init(
-        _ request: SessionRequest, _ variables: ConnectionSettings, for own: ConnectionSettings,
+        _ request: PlaybookRequest, _ variables: ConnectionSettings, for own: ConnectionSettings,
         _ environment: HostEnvironment
     ) throws(StepFailure) {
-        (flags, self.variables) = (request.flags, variables)
+        (flags, self.variables) = (request.connection.flags, variables)
         let isNamed = !own.hasPlace || flags.hasPlace || own.isAmong(variables)
         let reason = isNamed ? nil : Self.reasonToHoldBack(request, environment, isSameCluster: own.overlaps(variables))
         isSent = reason == nil
@@ -42,7 +42,9 @@ struct OperatorLogin {
     }
 
     /// Why endpoints that only the playbook names do not get the login; nil if they do.
-    private static func reasonToHoldBack(_ request: SessionRequest, _ environment: HostEnvironment, isSameCluster: Bool)
+    private static func reasonToHoldBack(
+        _ request: PlaybookRequest, _ environment: HostEnvironment, isSameCluster: Bool
+    )
         -> String?
     {
         if !isSameCluster, let variable = ContextChoice.variableWithPlace(environment) {

@@ -7,8 +7,6 @@ import SystemTools
 /// Reads the file of a `{file: PATH}` secret.
 enum SecretFile {
     static let limit = 64 << 10
-    /// How a warning about the mode of a file begins.
-    static let openWarning = "other users can read the secret in"
 
     struct Content {
         var bytes: [UInt8]
@@ -63,7 +61,7 @@ enum SecretFile {
 }
 
 private func tooOpen(_ path: String, _ mode: mode_t) -> String {
-    "\(SecretFile.openWarning) \(path) (mode 0\(String(mode & 0o777, radix: 8))); change its mode to 0600"
+    "other users can read the secret in \(path) (mode 0\(String(mode & 0o777, radix: 8))); change its mode to 0600"
 }
 
 extension StepFailure {

@@ -13,8 +13,12 @@ package final class SecretStore: SecretResolving {
         case underWay([CheckedContinuation<Void, Never>])
         case found(Swift.Result<Secret, StepFailure>)
     }
+    private struct Note: Equatable {
+        let text: String
+        var isAboutAccess = false
+    }
     private let entries = Mutex<[SecretReference: Entry]>([:])
-    private let notes = Mutex<[String]>([])
+    private let notes = Mutex<[Note]>([])
     // The environment variables that contain secrets.
     private let secretVariables = Mutex<Set<String>>(["ETCDCTL_PASSWORD", "ETCDCTL_USER", "ETCDCTL_AUTH_JWT_TOKEN"])
     private let environment: HostEnvironment
@@ -39,11 +43,17 @@ package final class SecretStore: SecretResolving {
     }
 
     /// Warnings about the secrets that have been resolved so far.
-    package var warnings: [String] { notes.withLock { $0 } + (redactor.keepsWeakSecret ? [weakSecret] : []) }
+    package var warnings: [String] {
+        notes.withLock { $0.map(\.text) } + (redactor.keepsWeakSecret ? [weakSecret] : [])
+    }
+
+    /// Those of the warnings that are about files which other users can read.
+    package var accessWarnings: [String] { notes.withLock { $0.filter(\.isAboutAccess).map(\.text) } }
 
     /// Warns if other users can read the file of a key.
     package func checkAccess(to path: String) {
-        guard let warning = SecretFile.warning(about: path) else { return }
+        guard let text = SecretFile.warning(about: path) else { return }
+        let warning = Note(text: text, isAboutAccess: true)
         notes.withLock { if !$0.contains(warning) { $0.append(warning) } }
     }
 
@@ -162,7 +172,7 @@ package final class SecretStore: SecretResolving {
             for name in keys { environment.variables[name] = nil }
         } else if !keys.isEmpty {
             // Released jobs read secrets with such commands as aws secretsmanager.
-            let warning = passedKeys(keys, to: program)
+            let warning = Note(text: passedKeys(keys, to: program))
             notes.withLock { if !$0.contains(warning) { $0.append(warning) } }
         }
         return environment
@@ -182,7 +192,8 @@ package final class SecretStore: SecretResolving {
         }
         if !said.isEmpty {
             notes.withLock {
-                $0.append("the command \(program), which printed a secret, wrote to standard error: \(said)")
+                let text = "the command \(program), which printed a secret, wrote to standard error: \(said)"
+                $0.append(Note(text: text))
             }
         }
         return printed.secret
@@ -199,7 +210,7 @@ package final class SecretStore: SecretResolving {
             let content = try await FileThread.shared.run { [environment] () throws(StepFailure) in
                 try SecretFile.read(path, HomeFolder(environment))
             }
-            if let warning = content.warning { notes.withLock { $0.append(warning) } }
+            if let text = content.warning { notes.withLock { $0.append(Note(text: text, isAboutAccess: true)) } }
             return Secret(content.bytes)
         case .command(let words):
             guard allowsCommands else { throw .commandNotAllowed(words) }

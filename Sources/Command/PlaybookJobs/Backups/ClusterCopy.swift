@@ -54,19 +54,19 @@ struct ClusterCopy: Sendable {
     ///   - request: the playbook, and how to reach the live cluster, which sends the snapshot if there is no file.
     ///   - progress: shows what is being done.
     static func start(
-        _ request: SessionRequest, from source: CopySource, _ output: CommandOutput, _ progress: ProgressDisplay
+        _ request: PlaybookRequest, from source: CopySource, _ output: CommandOutput, _ progress: ProgressDisplay
     ) async -> Result<ClusterCopy, SessionFailure> {
         do throws(SessionFailure) {
-            let session = try await Session.open(request, Catalog.all, output.environment, output.redactor)
-            defer { session.close() }
-            output.announce(session.announcement)
+            let prepared = try await PreparedPlaybook.open(request, Catalog.all, output.environment, output.redactor)
+            defer { prepared.close() }
+            output.announce(prepared.connection?.announcement)
             var making = CopyMaking(
-                request: request, live: session, source: source, output: output, progress: progress,
+                request: request, live: prepared, source: source, output: output, progress: progress,
                 record: RehearsalRecord(snapshot: source.name))
             do throws(SessionFailure) { return .success(try await making.make()) } catch {
                 var failure = error
-                failure.playbook = session.setting.identity
-                failure.notice = session.notice
+                failure.playbook = prepared.setting.identity
+                failure.notice = prepared.notice
                 failure.rehearsal = making.record
                 throw failure
             }
@@ -76,8 +76,8 @@ struct ClusterCopy: Sendable {
 
 /// The steps from a snapshot to a copy of its cluster.
 private struct CopyMaking {
-    let request: SessionRequest
-    let live: Session
+    let request: PlaybookRequest
+    let live: PreparedPlaybook
     var source: CopySource
     let output: CommandOutput
     let progress: ProgressDisplay
@@ -208,7 +208,7 @@ private struct CopyMaking {
         options.quotaBackendBytes = max(Self.usualQuota, Int(data.sizeAfterRewrite) * 2)
         if let etcd = source.etcd { options.etcd = .path(etcd) }
         try expectRoom(for: options.members, Int64(data.sizeAfterRewrite))
-        let disablesAuthentication = data.isAuthEnabled && !live.hasLogin
+        let disablesAuthentication = data.isAuthEnabled && live.connection?.hasLogin != true
         if disablesAuthentication {
             output.warn("the copy runs without authentication, because there is no user with a password to log in")
         }
@@ -261,9 +261,9 @@ private struct CopyMaking {
     ) async throws(SessionFailure) -> Bool? {
         var request = request
         request.rehearsal = rehearsal(cluster)
-        let session = try await Session.open(request, Catalog.all, output.environment, output.redactor)
-        defer { session.close() }
-        guard let client = session.setting.client else { return nil }
+        let prepared = try await PreparedPlaybook.open(request, Catalog.all, output.environment, output.redactor)
+        defer { prepared.close() }
+        guard let client = prepared.setting.client else { return nil }
         do throws(EtcdError) {
             for endpoint in client.endpoints {
                 // A member reads all of its keys for this, however many there are.

@@ -42,7 +42,7 @@ package struct UndeleteJob: Sendable {
     ///
     /// - Parameter request: gives the request for the playbook at a path.
     package func run(
-        _ client: EtcdClient, _ outputs: PlaybookJob.Outputs, _ state: JobState, request: (String) -> SessionRequest
+        _ client: EtcdClient, _ outputs: PlaybookJob.Outputs, _ state: JobState, request: (String) -> PlaybookRequest
     ) async throws(SessionFailure) -> Int32 {
         var job = self
         job.selection = try await output.untilStopped { [selection] () async throws(SessionFailure) in
@@ -52,7 +52,7 @@ package struct UndeleteJob: Sendable {
     }
 
     private func bringBack(
-        _ client: EtcdClient, _ outputs: PlaybookJob.Outputs, _ state: JobState, request: (String) -> SessionRequest
+        _ client: EtcdClient, _ outputs: PlaybookJob.Outputs, _ state: JobState, request: (String) -> PlaybookRequest
     ) async throws(SessionFailure) -> Int32 {
         var search = LostKeysSearch(client, for: selection, in: from, output)
         (search.namesKeys, search.overwrites, search.keepsLeases, search.since) = (

@@ -110,7 +110,7 @@ package struct ConnectionChoice: Sendable {
     ///
     /// - Parameter request: a run whose connection is used. That run shows the warnings about it.
     package func withClient(
-        _ output: CommandOutput, of request: SessionRequest? = nil, _ read: (EtcdClient) async throws -> Void
+        _ output: CommandOutput, of request: ConnectionRequest? = nil, _ read: (EtcdClient) async throws -> Void
     ) async throws(SessionFailure) {
         var plan =
             if let request {

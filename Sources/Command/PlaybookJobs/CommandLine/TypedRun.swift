@@ -19,9 +19,9 @@ package struct RunFlags: Sendable {
 
 /// A plan and its run, for a command line: on one cluster, or on each of several contexts.
 package struct TypedRun {
-    /// Gets a request with only the connection. It gives the playbook, and what to do after the run with its exit code.
+    /// Gives the playbook, and what to do after the run with its exit code.
     package typealias Preparation =
-        (CommandOutput, SessionRequest) async throws(SessionFailure) -> (SessionRequest, (Int32) -> Void)
+        (CommandOutput, ConnectionRequest) async throws(SessionFailure) -> (PlaybookRequest, (Int32) -> Void)
 
     private let typed: TypedLine
     private let flags: RunFlags
@@ -50,18 +50,15 @@ package struct TypedRun {
         let context = try await SeveralClusters.endCommand(
             typed, flags.several, writing: files, reading: inputs, asks: asks, readsOnly: flags.onlyPlans)
         let output = CommandOutput(typed, origin: origin)
-        var request = SessionRequest(path: "")
-        let settings = typed.connection.settings(output)
-        request.context = context
-        request.flags = settings
+        let connection = ConnectionRequest(
+            flags: typed.connection.settings(output), clusterFile: typed.connection.flags.clusterFile, context: context)
+        var request: PlaybookRequest
         let finish: (Int32) -> Void
-        do throws(SessionFailure) { (request, finish) = try await prepare(output, request) } catch {
+        do throws(SessionFailure) { (request, finish) = try await prepare(output, connection) } catch {
             throw CommandExit(output.fail(error))
         }
-        request.clusterFile = typed.connection.flags.clusterFile
-        request.context = context
-        request.stamps = flags.several.stamps
-        request.flags = settings
+        request.connection = connection
+        request.otherRuns.sharedFolder = flags.several.stamps
         let result = Mutex<RunRecord?>(nil)
         var job = PlaybookJob(
             request, typed.output.ofRun, output, state: isJournalled ? JobState(flags.stateDirectory) : .none,

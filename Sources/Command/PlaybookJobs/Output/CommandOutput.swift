@@ -28,7 +28,7 @@ package struct CommandOutput: Sendable {
         let invocation = Mutex(Invocation())
     }
 
-    /// What the operator has typed. A session adds what only its playbook knows.
+    /// What the operator has typed. A job adds what only its playbook knows.
     package var invocation: Invocation {
         get { result.invocation.withLock { $0 } }
         nonmutating set { result.invocation.withLock { $0 = newValue } }

@@ -176,10 +176,10 @@ package struct SingleStep {
     /// The request for the playbook, and what removes its file after the run. `resume` needs that file.
     private func request(
         keptIn state: JobState, _ output: CommandOutput
-    ) throws(SessionFailure) -> (SessionRequest, (Int32) -> Void) {
+    ) throws(SessionFailure) -> (PlaybookRequest, (Int32) -> Void) {
         guard isJournalled else {
-            var request = SessionRequest(path: action)
-            request.text = Array(text.utf8)
+            var request = PlaybookRequest(path: action)
+            request.source.text = Array(text.utf8)
             return (request, { _ in })
         }
         let file = try KeptPlaybook(name: action, value: largeValue, in: state.folder(output)) { path in
@@ -187,11 +187,11 @@ package struct SingleStep {
             if largeValue != nil { step.add("value", .mapping([("file", .literal(path))])) }
             return step.text
         }
-        var request = SessionRequest(path: file.path)
+        var request = PlaybookRequest(path: file.path)
         request.onlyKey = onlyKey
         // With --statefulset, rebuild runs kubectl in place of a typed command.
-        request.hasTypedCommand = hasCommand || action == "rebuild"
-        request.allowsCommands = allowsCommands
+        request.permissions.hasTypedCommand = hasCommand || action == "rebuild"
+        request.permissions.allowsCommands = allowsCommands
         return (request, { file.remove(after: $0) })
     }
 }

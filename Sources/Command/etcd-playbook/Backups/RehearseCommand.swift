@@ -80,12 +80,12 @@ struct RehearseCommand: ClusterCommand {
     func run(_ typed: TypedLine) async throws {
         let output = CommandOutput(typed)
         var request = playbook.request(file, typed)
-        request.clusterFile = typed.connection.flags.clusterFile
+        request.connection.clusterFile = typed.connection.flags.clusterFile
         var source: CopySource
         let (folder, claim): (TemporaryFolder, FolderClaim)
         do throws(SessionFailure) {
-            request.context = try typed.connection.oneContext(output.environment, readsOnly: snapshot == nil)
-            request.flags = typed.connection.settings(output)
+            request.connection.context = try typed.connection.oneContext(output.environment, readsOnly: snapshot == nil)
+            request.connection.flags = typed.connection.settings(output)
             let reader = try backups.decryption.reader(output)
             source = CopySource(
                 snapshot.map { BackupSource($0, at: backups.moment, reader) }, members: members, etcd: etcd)

@@ -144,10 +144,9 @@ struct UndeleteCommand: ClusterCommand {
             let client = try await typed.connection.client(output, readsOnly: !yes, flags: flags)
             defer { client.close() }
             code = try await job.run(client, typed.output.ofRun, state.value) { path in
-                var request = SessionRequest(path: path)
-                (request.clusterFile, request.context, request.flags) = (
-                    typed.connection.flags.clusterFile, context, flags
-                )
+                var request = PlaybookRequest(path: path)
+                request.connection = ConnectionRequest(
+                    flags: flags, clusterFile: typed.connection.flags.clusterFile, context: context)
                 request.showsValues = showValues
                 return request
             }

@@ -39,15 +39,15 @@ struct PlaybookOptions: ParsableArguments {
 
     var givesInputs: Bool { !inputs.isEmpty || !settings.isEmpty || !only.isEmpty || !skip.isEmpty }
 
-    func request(_ path: String, _ typed: TypedLine) -> SessionRequest {
-        var request = SessionRequest(path: path)
-        request.settings = settings.map { ($0.name, $0.text) }
-        request.inputsPaths = inputs
-        request.contextInPaths = typed.contextInPaths
-        request.only = only
-        request.skip = skip
-        request.allowsCommands = allowCommand
-        request.allowsLiteralSecrets = allowLiteralSecrets
+    func request(_ path: String, _ typed: TypedLine) -> PlaybookRequest {
+        var request = PlaybookRequest(path: path)
+        request.inputs.settings = settings.map { ($0.name, $0.text) }
+        request.inputs.paths = inputs
+        request.inputs.contextInPaths = typed.contextInPaths
+        request.steps.only = only
+        request.steps.skip = skip
+        request.permissions.allowsCommands = allowCommand
+        request.permissions.allowsLiteralSecrets = allowLiteralSecrets
         return request
     }
 }

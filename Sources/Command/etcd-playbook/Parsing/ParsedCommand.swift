@@ -66,6 +66,12 @@ struct ParsedCommand: Sendable {
         return (command as? any ClusterCommand)?.contactsCluster == true
     }
 
+    /// Whether the command is one of etcdctl that makes its change through a playbook.
+    var writesPlaybook: Bool {
+        guard case .etcdctl(let command) = command else { return false }
+        return command.isJournalledChange
+    }
+
     /// Runs the command, and throws its exit code unless it is 0.
     func run() async throws {
         if !rivals.isEmpty, contactsCluster { try await expectOneCluster() }
@@ -120,6 +126,7 @@ private struct Parts {
 
     init(etcdctl tokens: [Token], _ dialect: TypedLine.Dialect, _ environment: HostEnvironment) throws {
         var shared: [String] = []
+        var hasRunFlags = false
         var flags: [EtcdctlLine.Flag] = []
         for token in tokens {
             guard let name = token.name else { continue }
@@ -128,6 +135,7 @@ private struct Parts {
                 continue
             }
             shared += try Self.words(of: name, kind, token.value)
+            if FlagTable.connection[name] == nil { hasRunFlags = true }
         }
         let line = try EtcdctlLine(
             tokens.operands, flags, isScript: dialect == .script, environment, advice: FamiliarFlags.alternative)
@@ -141,14 +149,19 @@ private struct Parts {
                 throw UsageError("\(type.message(for: error)); see etcd-playbook \(line.command) --help")
             }
         }
+        // The parser takes a fifth of the processor time of a put, so it gets no group of flags that the line lacks.
+        func parseConnection() throws -> ConnectionOptions? {
+            shared.isEmpty ? nil : try parse(ConnectionOptions.self, shared)
+        }
         var etcdctl = EtcdctlCommand(line)
         switch try line.work(onlyPlans: shared.contains("--dry-run")) {
+        case .step where !hasRunFlags && line.isText: connection = try parseConnection()
         case .step:
             let options = try parse(StepOptions.self, shared + (dialect == .script ? [] : ["--format", line.format]))
             etcdctl.flags = options.surroundings.flags(options.confirmation)
             connection = options.surroundings.connection
             output = options.surroundings.options.choice
-        case .request: connection = try parse(ConnectionOptions.self, shared)
+        case .request: connection = try parseConnection()
         case .health(let words):
             let health = try parse(HealthCommand.self, shared + words + ["--format", line.format])
             etcdctl.ownCommand = { try await health.run($0) }

@@ -96,11 +96,11 @@ struct PlanCommand: ClusterCommand {
                 state: against, asks: false, readsOnly: true)
         let output = CommandOutput(typed)
         var request = playbook.request(file, typed)
-        request.findBuiltIn(output)
+        request.source.findBuiltIn(output)
         (request.isOffline, request.showsValues) = (offline || against != nil, showValues)
-        request.clusterFile = typed.connection.flags.clusterFile
-        request.context = context
-        if !request.isOffline { request.flags = typed.connection.settings(output) }
+        request.connection.clusterFile = typed.connection.flags.clusterFile
+        request.connection.context = context
+        if !request.isOffline { request.connection.flags = typed.connection.settings(output) }
         if let path = against {
             do throws(SessionFailure) {
                 request.recorded = (
@@ -110,7 +110,7 @@ struct PlanCommand: ClusterCommand {
         }
         let file = out.map { PlanFile(path: $0, validFor: validFor) }
         let code =
-            if request.path != "-", isFolder(request.path) {
+            if request.source.path != "-", isFolder(request.source.path) {
                 await FolderPlan(request, typed.output.ofRun, output).plan(detailed: detailedExitCode, saving: file)
             } else {
                 await PlaybookJob(request, typed.output.ofRun, output).plan(detailed: detailedExitCode, saving: file)

@@ -115,16 +115,16 @@ struct ResumeCommand: ClusterCommand {
             output.console.say(
                 "Resuming run \(run) of \(history.header.playbook.name), started \(history.header.run.started).")
         }
-        var request = SessionRequest(path: history.header.playbook.path)
-        request.settings = settings.map { ($0.name, $0.text) }
-        request.allowsCommands = allowCommand
-        request.clusterFile = typed.connection.flags.clusterFile.map(absolutePath)
-        request.context = try context(typed, instead: history.header.origin.connection)
-        request.contextInPaths = typed.contextInPaths
-        request.flags = typed.connection.given(history.header.origin.connection).settings(output)
+        var request = PlaybookRequest(path: history.header.playbook.path)
+        request.inputs.settings = settings.map { ($0.name, $0.text) }
+        request.permissions.allowsCommands = allowCommand
+        request.connection.clusterFile = typed.connection.flags.clusterFile.map(absolutePath)
+        request.connection.context = try context(typed, instead: history.header.origin.connection)
+        request.inputs.contextInPaths = typed.contextInPaths
+        request.connection.flags = typed.connection.given(history.header.origin.connection).settings(output)
             .mappingPaths(absolutePath)
         request.take(history)
-        request.original = folder.playbook(of: run)
+        request.source.original = folder.playbook(of: run)
         let outputs = typed.output.ofRun.fromHere
         var state = state
         state.stateDir = state.stateDir.map(absolutePath)

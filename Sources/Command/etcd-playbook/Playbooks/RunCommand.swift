@@ -48,7 +48,7 @@ struct RunCommand: RunningCommand {
         run.inputs = [file] + playbook.inputs
         try await run.run { output, _ throws(SessionFailure) in
             var request = playbook.request(file, typed)
-            request.findBuiltIn(output)
+            request.source.findBuiltIn(output)
             if let saved = try SavedPlanFile.read(file) {
                 guard !playbook.givesInputs else { throw .inputsOfSavedPlan }
                 request.take(saved)

@@ -4,7 +4,7 @@ import PlaybookHost
 import PlaybookJobs
 import SystemTools
 
-extension SessionRequest {
+extension PlaybookSource {
     /// Uses the built-in playbook that has the name in `path`, unless a file or a directory of playbooks has that name.
     mutating func findBuiltIn(_ output: CommandOutput) {
         shipped = Starter.shipped.map(\.text)

@@ -16,8 +16,3 @@ package enum BuiltInPlaybook {
 
     private static let scheme = "built-in:"
 }
-
-extension SessionRequest {
-    /// The built-in playbook that the path names; nil if it names a file.
-    package var builtIn: [UInt8]? { BuiltInPlaybook.text(at: path, among: shipped) }
-}

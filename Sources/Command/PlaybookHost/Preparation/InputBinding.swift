@@ -13,11 +13,11 @@ struct InputBinding {
         var given: GivenInputs
     }
 
-    private let request: SessionRequest
+    private let request: PlaybookRequest
     private let catalog: Catalog
     private let environment: HostEnvironment
 
-    init(_ request: SessionRequest, _ catalog: Catalog, _ environment: HostEnvironment) {
+    init(_ request: PlaybookRequest, _ catalog: Catalog, _ environment: HostEnvironment) {
         self.request = request
         self.catalog = catalog
         self.environment = environment
@@ -25,13 +25,13 @@ struct InputBinding {
 
     func bind(_ playbook: Playbook, _ checked: CheckedPlaybook) async throws(SessionFailure) -> Bound {
         let files = try await inputFiles()
-        let merged = files.merged(for: playbook, at: request.path, dropsUnknown: request.sharesInputs)
+        let merged = files.merged(for: playbook, at: request.source.path, dropsUnknown: request.inputs.areShared)
         guard !merged.findings.contains(where: \.isError) else {
             throw .mismatch(merged.findings, checked.sources + files.documents.map(\.source))
         }
         var given = given(to: playbook, file: merged.document)
         let file = merged.document ?? given.file.map { YAMLDocument.parse($0.text, name: $0.name) }
-        if request.sharesInputs {
+        if request.inputs.areShared {
             given.settings.removeAll { set in !playbook.inputs.contains { $0.name == set.name } }
         }
         var resolution = InputResolver(playbook.inputs).resolve(
@@ -57,14 +57,15 @@ struct InputBinding {
     private var isNew: Bool { request.saved == nil && request.history == nil }
 
     private func given(to playbook: Playbook, file: YAMLDocument?) -> GivenInputs {
-        if var given = request.saved?.inputs ?? request.history?.header.origin.inputs.restoring(request.webhooks) {
+        if var given = request.saved?.inputs ?? request.history?.header.origin.inputs.restoring(request.inputs.webhooks)
+        {
             // Inputs that the journal omits because they are secret must be given again.
             given.settings += settings(of: playbook)
             return given
         }
         var given = GivenInputs()
-        given.only = request.only
-        given.skip = request.skip
+        given.only = request.steps.only
+        given.skip = request.steps.skip
         given.settings = settings(of: playbook)
         let variables = Set(playbook.inputs.map(\.variable))
         given.environment = environment.variables.filter { variables.contains($0.key) }
@@ -74,8 +75,8 @@ struct InputBinding {
 
     /// The values of `--set`. In a key or a value, `{context}` is ordinary text.
     private func settings(of playbook: Playbook) -> [GivenInputs.Setting] {
-        request.settings.map { name, text in
-            guard let context = request.contextInPaths, playbook.usesAsPath(input: name, catalog) else {
+        request.inputs.settings.map { name, text in
+            guard let context = request.inputs.contextInPaths, playbook.usesAsPath(input: name, catalog) else {
                 return GivenInputs.Setting(name: name, text: text)
             }
             return GivenInputs.Setting(name: name, text: text.replacingBytes(of: "{context}", with: context))
@@ -84,10 +85,10 @@ struct InputBinding {
 
     private func inputFiles() async throws(SessionFailure) -> InputFiles {
         guard isNew else { return InputFiles() }
-        guard !request.inputsPaths.contains("-") || request.path != "-" else {
+        guard !request.inputs.paths.contains("-") || request.source.path != "-" else {
             throw SessionFailure(.usage, "playbook and inputs cannot both come from standard input")
         }
-        return try await InputFiles(request.inputsPaths)
+        return try await InputFiles(request.inputs.paths)
     }
 
     // A value must fit into one request, so a file that is far too large is not read completely.

@@ -1,0 +1,274 @@
+import ClusterReading
+import EtcdClient
+import KubernetesPods
+import PlaybookEngine
+import PlaybookLanguage
+import PlaybookRecord
+import SystemTools
+import YAMLSyntax
+
+/// The steps from the bytes of a playbook to a ``PreparedPlaybook``.
+final class PlaybookPreparation {
+    private let request: PlaybookRequest
+    private let bytes: [UInt8]
+    private let catalog: Catalog
+    private let environment: HostEnvironment
+    private let redactor: Redactor
+    private let began = Timestamp.now()
+    private let checked: CheckedPlaybook
+    private let secrets: SecretStore
+    /// Set as soon as the inputs are bound, so that the webhook also hears of a failed preparation.
+    private var notice: RunNotice?
+
+    init(
+        _ request: PlaybookRequest, _ bytes: [UInt8], _ catalog: Catalog, _ environment: HostEnvironment,
+        _ redactor: Redactor
+    ) {
+        self.request = request
+        self.bytes = bytes
+        self.catalog = catalog
+        self.environment = environment
+        self.redactor = redactor
+        let permissions = request.permissions
+        checked = request.source.check(bytes, catalog, allowsLiteralSecrets: permissions.allowsLiteralSecrets)
+        secrets = SecretStore(
+            environment, redactor, allowsCommands: permissions.allowsCommands, version: checked.scope.version)
+    }
+
+    func prepare(_ log: RunLog) async throws(SessionFailure) -> PreparedPlaybook {
+        var playbook = try usablePlaybook()
+        let identity = identity(bytesWithIncludes, name: playbook.name)
+        let (started, stamp) = await start(of: playbook)
+        let id = NameClaim.runID(at: started, in: request.otherRuns.journals)
+        keepFixedTexts()
+        do throws(SessionFailure) {
+            await register(playbook.secrets)
+            let inputs = try await InputBinding(request, catalog, environment).bind(playbook, checked)
+            if playbook.omitsCluster(in: inputs.scope) { playbook.cluster = nil }
+            let expansion = expand(playbook, in: inputs.scope)
+            await register(expansion.secrets)
+            notice = try RunNotice(playbook, inputs.scope, checked.source, secrets)
+            try expectNoErrors(in: expansion)
+            let connection = try await connection(for: playbook, inputs.scope)
+            try request.steps.checkNames(in: playbook)
+            let resumed = request.history?.header.run
+            var setting = RunSetting(
+                playbook: playbook, identity: identity, catalog: catalog,
+                scope: inputs.scope.knowing(request.rehearsal), client: connection?.client, secrets: secrets,
+                runID: resumed?.id ?? id.name, started: resumed?.started ?? started, log: log)
+            setting.reporting.composedSecrets = expansion.secrets
+            complete(&setting, connection)
+            return result(setting, inputs, connection, claims: [id, stamp].compactMap(\.self))
+        } catch {
+            var failure = error
+            failure.playbook = identity
+            // Report unknown inputs even if another one is missing.
+            failure.notice = notice ?? (try? RunNotice(playbook, checked.scope, checked.source, secrets))
+            throw failure
+        }
+    }
+
+    // MARK: The playbook and its inputs
+
+    /// Throws if the playbook has errors, or is not the one of the saved plan or the resumed run.
+    private func usablePlaybook() throws(SessionFailure) -> Playbook {
+        do throws(SessionFailure) {
+            try request.saved?.expectUsable(identity(bytesWithIncludes, name: ""), at: began)
+            try request.history?.expectSame(identity(bytesWithIncludes, name: ""))
+            guard let playbook = checked.playbook else { throw .invalid(checked.findings, checked.sources) }
+            return playbook
+        } catch {
+            var failure = error
+            failure.playbook = identity(bytes, name: "")
+            throw failure
+        }
+    }
+
+    private var bytesWithIncludes: [UInt8] { bytes + checked.included.flatMap { Array($0.text.utf8) } }
+
+    private func identity(_ bytes: [UInt8], name: String) -> PlaybookIdentity {
+        // A copy was checked against that digest, and may lack the comments.
+        let earlier = request.source.original == nil ? nil : request.earlierPlaybook
+        return PlaybookIdentity(
+            name: name, path: PlaybookFiles.name(of: request.source.path),
+            digest: earlier?.digest ?? PlaybookFiles.digest(bytes))
+    }
+
+    private func start(of playbook: Playbook) async -> (Timestamp, NameClaim?) {
+        guard !request.isOnlyPlanned, request.history == nil else { return (began, nil) }
+        return await request.otherRuns.start(of: playbook, from: began)
+    }
+
+    /// The words of the playbook and of paths remain in all output, even if one of them is a password.
+    private func keepFixedTexts() {
+        for source in SourceSecrets(checked.sources).sources { redactor.keep(source.text) }
+        for text in [request.source.path, absolutePath("."), request.connection.context?.name] {
+            if let text { redactor.keep(text) }
+        }
+    }
+
+    /// Tells the redactor about secrets, unless the plan can show no value that has one.
+    private func register(_ references: some Sequence<SecretReference>) async {
+        if !request.isOffline || request.showsValues { await secrets.acquaint(references) }
+    }
+
+    /// Finds the secrets that depend on the inputs and the context, before any program starts that could inherit one.
+    private func expand(_ playbook: Playbook, in inputs: Scope) -> Expansion {
+        var scope = inputs
+        let seesCluster = !request.isOffline || request.recorded != nil
+        if let context = RunSetting.contextOfRun(context(of: playbook), request.history, seesCluster: seesCluster) {
+            scope.set("run.context", .string(context))
+        }
+        let leftOut = request.steps.leftOut(of: playbook)
+        return Expansion(of: playbook, in: scope, actions: catalog.declarations, leftOut: Set(leftOut.keys))
+    }
+
+    private func expectNoErrors(in expansion: Expansion) throws(SessionFailure) {
+        let errors = expansion.errors(in: checked)
+        guard !errors.isEmpty else { return }
+        throw SessionFailure(
+            .invalid, "the inputs do not match the playbook", findings: errors, sources: checked.sources)
+    }
+
+    // MARK: The cluster
+
+    /// The context that the operator chose for the cluster; nil if there is none.
+    private func context(of playbook: Playbook) -> String? {
+        let chosen = request.connection
+        var context = playbook.cluster == nil && !chosen.flags.hasPlace ? chosen.context?.name : nil
+        if let recorded = request.recorded { context = chosen.context?.name ?? recorded.state.context }
+        return context ?? (playbook.mentions(run: "context") ? request.saved?.plan.cluster?.context : nil)
+    }
+
+    /// Nil if no cluster is needed.
+    private func connection(for playbook: Playbook, _ scope: Scope) async throws(SessionFailure) -> PreparedConnection?
+    {
+        guard !request.isOffline else { return nil }
+        var plan = try ConnectionPlan.make(request, playbook, scope, checked.source, environment, redactor)
+        if let rehearsal = request.rehearsal {
+            plan = ConnectionPlan(rehearsing: plan.settings.redirected(to: rehearsal))
+        }
+        let connection: PreparedConnection
+        do throws(StepFailure) { connection = try await .make(plan, secrets) } catch { throw SessionFailure(error) }
+        if let pods = connection.client.statefulSet {
+            try request.saved?.expectStatefulSet("\(pods.name)")
+        } else if request.rehearsal == nil {
+            try expectWayToHosts(playbook)
+        }
+        return connection
+    }
+
+    /// Only the connection shows whether a rebuild may leave out its command.
+    private func expectWayToHosts(_ playbook: Playbook) throws(SessionFailure) {
+        for step in playbook.allSteps where catalog.action(named: step.action)?.has(.replacesCluster) == true {
+            if let command = step.arguments["command"], command.items?.isEmpty != true { continue }
+            throw SessionFailure(
+                .invalid, "\(step.action) needs a command to reach the hosts, or --statefulset",
+                help: "write command: [ssh, \"{host}\", sudo]; with etcd-playbook do, append: -- ssh {host} sudo")
+        }
+    }
+
+    // MARK: What the engine gets
+
+    private func complete(_ setting: inout RunSetting, _ connection: PreparedConnection?) {
+        let playbook = setting.playbook
+        setting.history = request.history
+
+        setting.cluster.recorded = request.recorded
+        setting.cluster.context = context(of: playbook)
+        setting.cluster.rejectsOldServers = connection?.configuration.rejectOldCluster ?? false
+        setting.cluster.syncInterval = connection?.configuration.autoSyncInterval.flatMap { $0 > .zero ? $0 : nil }
+
+        setting.host.clusters = otherClusters
+        setting.host.control = control
+        setting.host.redact = { [redactor] in redactor.redact($0) }
+
+        // No other run uses the copy of a rehearsal, and its keys must be those of the snapshot.
+        setting.locking.isLocked = request.rehearsal == nil
+        setting.locking.onlyKey = request.onlyKey
+
+        setting.selection.leftOut = request.steps.leftOut(of: playbook)
+        if let skipped = request.rehearsal?.skippedSteps(of: playbook, catalog) {
+            setting.selection.assumed = Set(skipped.keys).subtracting(setting.selection.leftOut.keys)
+            setting.selection.leftOut.merge(skipped) { first, _ in first }
+        }
+
+        setting.reporting.isOnlyPlanned = request.isOnlyPlanned
+        setting.reporting.shownValues =
+            request.showsValues ? .all : ShownValues(writtenIn: playbook, checked.scope.version)
+        setting.reporting.warnings = (connection?.warnings ?? []) + warnings
+        if let saved = request.saved { setting.consent.approval = Approval(saved, for: setting) }
+        setting.reporting.isShown = request.isOnlyPlanned || environment.inputIsTerminal
+    }
+
+    private var warnings: [String] {
+        var warnings = (request.rehearsal?.warnings ?? []) + request.warnings
+        if let (path, state) = request.recorded, let own = state.context, let named = request.connection.context?.name,
+            own != named
+        {
+            warnings.append("\(path) was recorded from the context \(own), not from \(named)")
+        }
+        if request.saved?.hasDigests == false { warnings.append(planWithoutDigests) }
+        return warnings
+    }
+
+    private var otherClusters: any ClusterOpening {
+        guard request.rehearsal == nil else { return NoOtherClusters() }
+        return OtherClusters(secrets, redactor, isFixed: request.connection.fixedCluster != nil)
+    }
+
+    private var control: any MemberControl {
+        if let rehearsal = request.rehearsal {
+            let local = MemberCommands(isAllowed: true, secrets: secrets, redactor: redactor)
+            return CopyControl(restart: rehearsal.restart, members: rehearsal.members, local: local)
+        }
+        // A plan that is only shown runs no command, so it needs no permission.
+        let isAllowed =
+            request.permissions.allowsCommands || request.permissions.hasTypedCommand || request.isOnlyPlanned
+        // The commands of a saved plan are accepted only after they have been compared with it.
+        let mayInspect = isAllowed && !request.isOnlyPlanned && request.saved == nil
+        return MemberCommands(isAllowed: isAllowed, mayInspect: mayInspect, secrets: secrets, redactor: redactor)
+    }
+
+    // MARK: What the job gets
+
+    private func result(
+        _ setting: RunSetting, _ inputs: InputBinding.Bound, _ connection: PreparedConnection?, claims: [NameClaim]
+    ) -> PreparedPlaybook {
+        var given = inputs.given
+        // An input with a secret is stored nowhere.
+        given.webhooks.removeAll { redactor.redact($0) != $0 }
+        var prepared = PreparedPlaybook(
+            setting: setting, findings: checked.findings + inputs.findings, sources: checked.sources + inputs.sources,
+            inputs: given, notice: notice, connection: connection, claims: claims, secrets: secrets)
+        prepared.rehearsal = request.rehearsal?.record
+        prepared.copy = copy(webhooks: given.webhooks)
+        if request.isOnlyPlanned { prepared.checked = checked }
+        prepared.changeWarning = request.source.changeWarning(isResumed: request.history != nil)
+        if prepared.changeWarning != nil, let history = request.history {
+            prepared.edits = request.source.edits(of: setting.playbook, bytes, catalog, after: history)
+        }
+        return prepared
+    }
+
+    private func copy(webhooks: [String]) -> PlaybookCopy? {
+        let mayBeStored = !hasSecret
+        guard request.source.path != "-", mayBeStored || !webhooks.isEmpty else { return nil }
+        var copy =
+            mayBeStored ? request.source.original ?? PlaybookCopy(bytes, included: checked.included) : PlaybookCopy([])
+        copy.webhooks = webhooks.isEmpty ? nil : webhooks
+        return copy
+    }
+
+    /// Whether a secret is written in the playbook, even if only in a comment.
+    private var hasSecret: Bool {
+        checked.findings.contains { $0.code == .literalSecretAllowed }
+            || checked.sources.contains { redactor.redact($0.text) != $0.text }
+    }
+}
+
+private let planWithoutDigests =
+    """
+    this plan was saved by an earlier version of etcd-playbook, which recorded the sizes of values instead of their \
+    hashes; a changed value of the same size is not detected
+    """

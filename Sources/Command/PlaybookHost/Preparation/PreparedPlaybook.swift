@@ -1,0 +1,61 @@
+import EtcdClient
+package import PlaybookEngine
+package import PlaybookLanguage
+package import PlaybookRecord
+package import YAMLSyntax
+
+/// A playbook that has been read, checked and bound to its inputs, with a client for its cluster.
+package struct PreparedPlaybook: Sendable {
+    @Indirect package var setting: RunSetting
+    /// The warnings of the checker.
+    package var findings: [Diagnostic]
+    package var sources: [SourceText]
+    /// The values that the inputs were given.
+    package var inputs: GivenInputs
+    /// The webhook for the result of the run; nil if there is none.
+    package var notice: RunNotice?
+    /// Nil for an offline plan.
+    package let connection: PreparedConnection?
+    /// The copy of the cluster that the playbook runs on, if it is a rehearsal.
+    package internal(set) var rehearsal: RehearsalRecord?
+    /// What `resume` needs of the playbook; nil if it must not be stored, because it has a secret or is no file.
+    package internal(set) var copy: PlaybookCopy?
+    /// Only a plan has it, for ``copy(for:)``.
+    var checked: CheckedPlaybook?
+    /// Says that the run uses the playbook as it was, and not as it is now; nil if there is no difference.
+    package internal(set) var changeWarning: String?
+    /// How the operator has edited steps that can destroy something and that a resumed run still has to do.
+    package internal(set) var edits: [String] = []
+    /// Reserve the ID and the stamp of the run, so that no other process uses them.
+    package internal(set) var claims: [NameClaim] = []
+    let secrets: SecretStore
+
+    /// Warnings about the secrets that have been resolved so far.
+    package var secretWarnings: [String] { secrets.warnings.filter { !setting.reporting.warnings.contains($0) } }
+    /// The warnings about files with secrets that others can read.
+    package var accessWarnings: [String] {
+        let ofConnection = [connection?.accessWarning].compactMap(\.self)
+        return ofConnection + secrets.accessWarnings.filter { !ofConnection.contains($0) }
+    }
+
+    /// Prepares a playbook; changes nothing and does not connect to the cluster yet.
+    package static func open(
+        _ request: PlaybookRequest, _ catalog: Catalog, _ environment: HostEnvironment, _ redactor: Redactor,
+        log: RunLog = RunLog()
+    ) async throws(SessionFailure) -> PreparedPlaybook {
+        var request = request
+        request.useStoredCopy()
+        let bytes = try await request.source.read()
+        return try await PlaybookPreparation(request, bytes, catalog, environment.resuming(request), redactor).prepare(
+            log)
+    }
+
+    /// The copy that a saved plan may carry; nil if the playbook has text that the plan hides.
+    package func copy(for plan: Plan) -> PlaybookCopy? {
+        let writes = plan.steps.flatMap(\.record.effects).filter { $0.after != nil }.map(\.change)
+        return checked?.hasHiddenText(writing: writes) == false ? copy : nil
+    }
+
+    /// Closes the client.
+    package func close() { setting.client?.close() }
+}

@@ -1,0 +1,42 @@
+package import ClusterReading
+import PlaybookEngine
+package import PlaybookLanguage
+package import PlaybookRecord
+package import YAMLSyntax
+
+/// Why a playbook could not be prepared; nothing was changed.
+package struct SessionFailure: Error, Sendable {
+    package var verdict: Verdict
+    package var failure: FailureRecord
+    package var findings: [Diagnostic]
+    /// The texts of the files with findings.
+    package var sources: [SourceText]
+    package var playbook: PlaybookIdentity?
+    /// The webhook that is notified.
+    package var notice: RunNotice?
+    /// What is known of the snapshot for a rehearsal.
+    package var rehearsal: RehearsalRecord?
+
+    package init(
+        _ verdict: Verdict, _ message: String, help: String? = nil, findings: [Diagnostic] = [],
+        sources: [SourceText] = [], playbook: PlaybookIdentity? = nil
+    ) {
+        self.verdict = verdict
+        failure = FailureRecord(kind: verdict.rawValue, message: message, help: help)
+        self.findings = findings
+        self.sources = sources
+        self.playbook = playbook
+    }
+
+    package init(_ failure: StepFailure) {
+        let verdict = Verdict(failure, afterChange: false)
+        self.init(verdict, failure.message, help: failure.help)
+        self.failure = FailureRecord(failure)
+    }
+
+    static func invalid(_ findings: [Diagnostic], _ sources: [SourceText]) -> SessionFailure {
+        let errors = findings.count(where: \.isError)
+        return SessionFailure(
+            .invalid, "the playbook has \(errors) error\(errors == 1 ? "" : "s")", findings: findings, sources: sources)
+    }
+}

@@ -1,0 +1,52 @@
+import PlaybookEngine
+package import PlaybookRecord
+import SystemTools
+
+extension RunHistory {
+    /// Refuses to resume a run with a changed playbook.
+    func expectSame(_ playbook: PlaybookIdentity) throws(SessionFailure) {
+        guard playbook.digest != header.playbook.digest else { return }
+        throw SessionFailure(
+            .refused,
+            "the playbook \(playbook.path), or a file that it includes, has changed since run \(header.run.id) started",
+            help: "restore the original playbook to resume, or start a new run, which skips what is already done")
+    }
+}
+
+extension SavedPlan {
+    /// The command that replaces it; nil without the playbook, or if it would have to repeat inputs, which can be secrets.
+    package var replanning: Remedy? {
+        guard inputs == GivenInputs(), FileFacts(plan.playbook.path) != nil else { return nil }
+        return Remedy(
+            help: "make a new plan, review it, and then run new.plan",
+            command: ["plan", plan.playbook.path, "--out", "new.plan"])
+    }
+
+    /// Rejects a saved plan that has expired or was made for another playbook.
+    func expectUsable(_ playbook: PlaybookIdentity, at now: Timestamp) throws(SessionFailure) {
+        guard now < expires else {
+            throw .stale("it was made at \(plan.run.started) and expired at \(expires)", self)
+        }
+        guard playbook.digest == plan.playbook.digest else {
+            throw .stale("the playbook \(playbook.path) has changed since it was made", self)
+        }
+    }
+
+    /// Rejects a saved plan that was made for other pods.
+    func expectStatefulSet(_ pods: String) throws(SessionFailure) {
+        guard let planned = plan.cluster?.statefulSet, planned != pods else { return }
+        throw SessionFailure(
+            .refused, "the plan was made for the StatefulSet \(planned), not for \(pods)",
+            help: "pass --statefulset \(planned), or plan again")
+    }
+}
+
+extension SessionFailure {
+    fileprivate static func stale(_ reason: String, _ saved: SavedPlan) -> SessionFailure {
+        var stale = SessionFailure(
+            .refused, "the saved plan is out of date: \(reason)", help: "make a new plan with plan --out")
+        stale.failure.remedy = saved.replanning
+        stale.failure.remedy?.meaning = "Nothing was changed."
+        return stale
+    }
+}
