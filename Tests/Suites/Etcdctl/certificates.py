@@ -178,12 +178,12 @@ def forgotten_peers():
         for flag, file in ("--cacert", "other.pem"), ("--cert", "expired.pem"):
             cluster.tool("do", "wait-for", "until=cluster.healthy", flag, file, "--key", "key.pem", code=69)
 
-        rolling = "do", "restart", "--yes", "--", "touch", "restarted-{name}"
+        command = "--", "touch", "restarted-{name}"
+        cluster.tool("do", "move-leader", "to=m0", "even-if-worse=true")
         for kind, says in ("untrusted", "no other member trusts"), ("expired", "expired on 2021"):
             cluster.install(1, "peer", kind)
             cluster.tool("do", "check-certificates", code=1, says=says)
-            cluster.tool(*rolling, code=3, says="could not rejoin")
-        assert not list(cluster.folder.glob("restarted-*"))
+            cluster.tool("do", "restart", "--dry-run", *command, says="unless the certificate is renewed, m1")
         steps = "[{action: check-certificates}, {action: snapshot, with: {to: a.db}}, {action: defragment}]"
         (cluster.folder / "nightly.yaml").write_text(f"version: 2\nname: nightly\nsteps: {steps}\n")
         cluster.tool("run", "nightly.yaml", says="warning: the peer certificate of m1")
@@ -191,6 +191,8 @@ def forgotten_peers():
 
         for number in range(3):
             cluster.install(number, "peer", "expired")
+        cluster.tool("do", "restart", "--yes", *command, code=3, says="could not rejoin")
+        assert not list(cluster.folder.glob("restarted-*"))
         assert not cluster.restart(1), "a new certificate of its own does not let a member trust the others"
         cluster.tool("do", "restart", "renews-certificate=true", "--dry-run", says="could not rejoin")
         for number in range(3):

@@ -258,8 +258,8 @@ struct Restart: Action {
             guard !causes.isEmpty else { continue }
             let message =
                 "\(member.reference) could not rejoin after a restart: \(HumanValue.merged(causes).joined(separator: "; "))"
-            // Whoever singles out the member with the bad certificate may be about to renew it.
-            let mayBeRepair = obstacle == nil && targets.count == 1
+            // The restart may renew the member's own certificate. If not, the run stops at this member.
+            let mayBeRepair = obstacle == nil
             guard renewsCertificate || mayBeRepair else {
                 throw StepFailure(.refused, message, help: PeerCertificates.renewal, restsOn: [.members])
                     .offering(.init("renews-certificate", to: "go on because the restart installs a new certificate"))
