@@ -16,6 +16,23 @@ struct Divergence {
 
     /// Nil without that alarm, if no majority agrees, or if no voter that could be hashed differs.
     init?(in view: ClusterView, _ cluster: ClusterReader) async {
+        guard let (hashes, agreed) = await Self.majority(in: view, cluster) else { return nil }
+        let ids = hashes.filter { !agreed.isOfSameData(as: $0) }.map(\.id)
+        guard !ids.isEmpty else { return nil }
+        members = view.voters.filter { ids.contains($0.hexID) }
+        self.hashes = hashes
+        self.view = view
+    }
+
+    /// The voters that are not known to have the data of the majority; empty if no majority agrees.
+    static func unproven(in view: ClusterView, _ cluster: ClusterReader) async -> [MemberView] {
+        guard let (hashes, agreed) = await majority(in: view, cluster) else { return [] }
+        let proven = hashes.filter(agreed.isOfSameData).map(\.id)
+        return view.voters.filter { !proven.contains($0.hexID) }
+    }
+
+    /// The hashes that could be read, and the hash on which a majority agrees.
+    private static func majority(in view: ClusterView, _ cluster: ClusterReader) async -> ([MemberHash], MemberHash)? {
         guard view.hasAlarm(.corrupt), !cluster.isRecorded else { return nil }
         let hashes = await concurrently(view.servingVoters.filter { !$0.isPlanned }) { member -> MemberHash? in
             guard let response = try? await cluster.hash(of: member, revision: 0) else { return nil }
@@ -28,11 +45,7 @@ struct Divergence {
         guard let agreed = witnesses.first(where: { hashes.count(where: $0.isOfSameData) >= view.quorum }) else {
             return nil
         }
-        let ids = hashes.filter { !agreed.isOfSameData(as: $0) }.map(\.id)
-        guard !ids.isEmpty else { return nil }
-        members = view.voters.filter { ids.contains($0.hexID) }
-        self.hashes = hashes
-        self.view = view
+        return (hashes, agreed)
     }
 
     /// The failure of a check, with the command that replaces the member.

@@ -153,8 +153,8 @@ struct Snapshot: Action {
     /// The members to ask, the best first. A CORRUPT alarm does not always name the member whose data differs.
     private func sources(in view: ClusterView, _ cluster: ClusterReader) async throws(StepFailure) -> [MemberView] {
         if let from { return [try view.require(from)] }
-        let divergent = await Divergence(in: view, cluster)?.members ?? []
-        return try SnapshotSources.ranked(view, avoiding: Set(divergent.map(\.id)))
+        let unproven = await Divergence.unproven(in: view, cluster)
+        return try SnapshotSources.ranked(view, avoiding: Set(unproven.map(\.id)))
     }
 
     /// Explains a failure by a file that was there first, if there is one.
