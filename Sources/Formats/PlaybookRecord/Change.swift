@@ -1,7 +1,7 @@
 import PlaybookLanguage
 
 /// What one effect changes. Its kind and its guards follow from it, by the table in ``facts``.
-package enum Change: Sendable, Hashable {
+package indirect enum Change: Sendable, Hashable {
     /// One key is written or deleted.
     case key(KeyText)
     /// The keys of a range are deleted.

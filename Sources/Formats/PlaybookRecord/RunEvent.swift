@@ -1,5 +1,5 @@
 /// An event during a run, for progress displays and event streams.
-package enum RunEvent: Sendable, Codable {
+package indirect enum RunEvent: Sendable, Codable {
     /// A plan is being made; the text says what it is doing.
     case planning(String)
     case stepStarted(number: Int, count: Int, title: String, action: String)

@@ -129,7 +129,7 @@ enum FileIdentity {
 extension RunRecord {
     /// The files that the steps write.
     var filesOfSteps: [String] {
-        steps.flatMap(\.effects).compactMap { effect in
+        steps.lazy.flatMap(\.effects).compactMap { effect in
             guard case .file(let path, _) = effect.change else { return nil }
             return path
         }

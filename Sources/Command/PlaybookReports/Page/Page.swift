@@ -33,7 +33,7 @@ package struct Page {
         var sentence: String { "\(subject): \(([word] + details).joined(separator: "; "))." }
     }
 
-    enum Part {
+    indirect enum Part {
         /// Ends a block. Text has an empty line between blocks; HTML shows each block as a card.
         case gap
         case heading(String)

@@ -29,7 +29,8 @@ enum FieldName {
     static func snake(_ name: some StringProtocol) -> String { separated(name, by: "_") }
 
     private static func separated(_ name: some StringProtocol, by separator: String) -> String {
-        name.reduce(into: "") { $0 += $1.isUppercase ? separator + $1.lowercased() : String($1) }
+        guard name.utf8.contains(where: (UInt8(ascii: "A")...UInt8(ascii: "Z")).contains) else { return String(name) }
+        return name.reduce(into: "") { $0 += $1.isUppercase ? separator + $1.lowercased() : String($1) }
     }
 }
 

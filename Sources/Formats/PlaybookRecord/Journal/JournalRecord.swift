@@ -5,7 +5,7 @@ package import PlaybookLanguage
 /// A journal starts with ``begun``, lists what happened in order, and finishes with ``ended``. A resumed run continues
 /// after a ``resumed`` line. Each changing call has an intent before it and an outcome after it; without an outcome, it
 /// is unknown whether the call was applied.
-package enum JournalRecord: Sendable {
+package indirect enum JournalRecord: Sendable {
     case begun(JournalHeader)
     case resumed(JournalResumption)
     case loop(JournalLoop)

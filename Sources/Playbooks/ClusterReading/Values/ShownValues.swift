@@ -111,7 +111,11 @@ extension ShownValues {
             if folders.contains(where: { key.bytes.starts(with: $0.utf8) }) { return .namesOfEntries }
         default: break
         }
-        return value.firstRange(of: "Secret".utf8) != nil && ObjectFields(value)?.kind == "Secret"
+        // Every planned write comes here, and `firstRange(of:)` would take a tenth of the time of a batch.
+        let hasWord = value.indices.contains {
+            value[$0] == UInt8(ascii: "S") && value[$0...].starts(with: "Secret".utf8)
+        }
+        return hasWord && ObjectFields(value)?.kind == "Secret"
             ? .namesOfEntries : .shown
     }
 

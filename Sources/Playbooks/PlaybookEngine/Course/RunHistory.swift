@@ -23,7 +23,7 @@ package struct RunHistory: Sendable {
     private var places: [StepPath: Int] = [:]
 
     /// One entry of the journal.
-    package enum Entry: Sendable {
+    package indirect enum Entry: Sendable {
         case loop(JournalLoop)
         case turn(JournalTurn)
         case group(JournalGroup)

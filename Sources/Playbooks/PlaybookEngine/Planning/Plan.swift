@@ -58,7 +58,9 @@ package struct Plan: Sendable {
     package var mayDestroy: Bool {
         steps.contains { step in
             step.unknown.mayDestroy
-                || step.record.effects.contains { $0.kind == .destructive && !step.confirmedLater.contains($0.id) }
+                || step.record.effects.contains { [later = step.confirmedLater] in
+                    $0.kind == .destructive && !later.contains($0.id)
+                }
         }
     }
 
