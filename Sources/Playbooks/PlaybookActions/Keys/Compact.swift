@@ -280,9 +280,9 @@ extension StepFailure {
 
 /// The calls that compact a cluster to one revision and wait until each member has removed the old revisions.
 ///
-/// A member answers a compaction when its own database is done, and the others finish in their own time. A member that is
-/// defragmented before that keeps its size. Therefore each member gets a call of its own. etcd refuses to compact to the
-/// same revision twice, so each call goes one revision further, and the last one reaches the target.
+/// One call is enough from etcd 3.5 on, because `refreshSizes` then waits for the other members. etcd 3.4 counts the freed
+/// space only at the next compaction, so each member gets a call of its own there. etcd refuses to compact to the same
+/// revision twice, so each call goes one revision further, and the last one reaches the target.
 struct CompactionCalls {
     var target: Int64
     /// Whether to wait until old revisions are removed.
@@ -294,10 +294,13 @@ struct CompactionCalls {
         (self.target, self.waits, self.endpoints) = (target, waits, endpoints)
     }
 
-    /// - Parameter isMeasured: whether the free space is read next. Members count the space that a compaction frees only at
-    ///   the next one, so a single member gets two calls.
+    /// - Parameter isMeasured: whether the free space is read next. A single member of etcd 3.4 then gets two calls.
     init(to target: Int64, waitingFor members: [MemberView]?, isMeasured: Bool) {
         let reachable = (members ?? []).filter { !$0.isLearner }.compactMap(\.endpoint)
+        guard members?.contains(where: { $0.version.map { ServerVersion.isOlder($0, "3.5.0") } == true }) == true else {
+            self.init(to: target, waits: members != nil, endpoints: reachable.count > 1 ? reachable.suffix(1) : [])
+            return
+        }
         let endpoints = isMeasured && reachable.count == 1 ? reachable + reachable : reachable
         self.init(to: target, waits: members != nil, endpoints: endpoints.count > 1 ? endpoints : [])
     }

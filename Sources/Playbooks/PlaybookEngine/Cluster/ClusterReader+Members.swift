@@ -35,7 +35,7 @@ extension ClusterReader {
     /// etcd rejects a compaction to revision 0, but first waits for the one in progress, and from 3.5 on it commits.
     package func refreshSizes(of members: [MemberView]) async {
         _ = await concurrently(members.filter { !$0.isLearner }.compactMap(\.endpoint)) { [self] endpoint in
-            let options = CallOptions(timeout: .seconds(60), endpoint: endpoint)
+            let options = CallOptions(timeout: .seconds(600), endpoint: endpoint)
             for _ in 0..<4 {
                 do throws(EtcdError) {
                     try await client.compact(CompactRequest(revision: 0, physical: true), options: options)
