@@ -16,7 +16,7 @@ public struct WatchRequest: Sendable, Hashable {
     ///
     /// It then starts again at the last revision that it knows, and compares. It ends with `compacted` if the server no
     /// longer has this revision, and with `otherCluster` if its changes are others. Without this, it starts at the next
-    /// revision. If that is the compacted one, releases before 3.4.34 and 3.5.16 can omit deletions.
+    /// revision. If that is the compacted one, releases before 3.4.36 and 3.5.18 can omit deletions.
     public var checksContinuity = false
     /// Whether the watch also reports the notifications that the client requests for itself.
     package var reportsPosition = false

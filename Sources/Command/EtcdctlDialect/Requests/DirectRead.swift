@@ -143,5 +143,5 @@ extension SessionFailure {
 
 private let readAgain = "read the current keys with get, and start a new watch"
 private func deletionsMayLack(at revision: Int64) -> String {
-    "revision \(revision) is the oldest that is kept; etcd before 3.4.34 and 3.5.16 omits the deletions in it"
+    "revision \(revision) is the oldest that is kept; etcd before 3.4.36 and 3.5.18 omits the deletions in it"
 }
