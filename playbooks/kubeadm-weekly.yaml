@@ -42,6 +42,10 @@ inputs:
     type: size
     default: 64MiB
     description: Skip members that would reclaim less than this.
+  min_reclaim_share:
+    type: percent
+    default: 0%
+    description: Skip members that would reclaim less than this share of their file, except near the quota.
   rest:
     type: duration
     default: 0s
@@ -114,6 +118,7 @@ steps:
     with:
       order: leader-last
       min-reclaim: ${{ inputs.min_reclaim }}
+      min-reclaim-share: ${{ inputs.min_reclaim_share }}
       where: member.db_size_in_use <= inputs.max_data
       member-timeout: 110s
       rest: ${{ inputs.rest }}

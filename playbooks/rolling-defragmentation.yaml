@@ -8,6 +8,10 @@ inputs:
     type: size
     default: 1MiB
     description: Skip members that would reclaim less than this.
+  min_reclaim_share:
+    type: percent
+    default: 0%
+    description: Skip members that would reclaim less than this share of their file, except near the quota.
   rest:
     type: duration
     default: 0s
@@ -43,6 +47,7 @@ steps:
       members: all
       order: leader-last
       min-reclaim: ${{ inputs.min_reclaim }}
+      min-reclaim-share: ${{ inputs.min_reclaim_share }}
       member-timeout: ${{ inputs.member_timeout }}
       rest: ${{ inputs.rest }}
       allow-downtime: ${{ inputs.allow_downtime }}

@@ -41,6 +41,8 @@ spec:
                 - run
                 - /playbooks/kubeadm-weekly.yaml
                 - --set
+                - min_reclaim_share=10%
+                - --set
                 # The brackets are for IPv6, and do no harm with IPv4.
                 - endpoints=https://[$(NODE_IP)]:2379
                 - --yes

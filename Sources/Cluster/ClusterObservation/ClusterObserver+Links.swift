@@ -39,14 +39,14 @@ extension ClusterObserver {
 
     /// Adds the missing links and the speed of the disks. That takes one to three seconds, and longer on busy hosts.
     ///
-    /// - Parameter earlier: what the last call has returned. It is used for ten seconds.
+    /// - Parameter earlier: what the last call has returned. It is used for ten seconds, unless `ofAnyAge` is set.
     package func addLinks(
-        to view: inout ClusterView, known earlier: MeasuredLinks?
+        to view: inout ClusterView, known earlier: MeasuredLinks?, ofAnyAge: Bool = false
     ) async throws(ObservationFailure) -> MeasuredLinks? {
         let working = view.members.filter(\.takesPart)
         guard view.leader != nil, working.count(where: { !$0.isLearner }) > 1 else { return earlier }
         let known = earlier.flatMap { links in
-            links.time + .seconds(10) > .now && links.members == Set(working.map(\.id))
+            (ofAnyAge || links.time + .seconds(10) > .now) && links.members == Set(working.map(\.id))
                 && working.allSatisfy { $0.missingLinks.isSubset(of: links.missing[$0.id] ?? []) } ? links : nil
         }
         let links = if let known { known } else { await measure(working, leader: view.leader?.id) }

@@ -16,6 +16,11 @@ package struct DirectReader: KeyReader {
         self.deadline = deadline
     }
 
+    /// The granted and the remaining time of a lease, without its keys.
+    package func times(ofLease id: Int64) async throws(StepFailure) -> LeaseTimeToLiveResponse {
+        try await reading { () async throws(EtcdError) in try await client.leaseTimeToLive(id) }
+    }
+
     /// Receives a snapshot of one member.
     package func snapshot<Result: Sendable>(
         from endpoint: EtcdEndpoint, _ body: (SnapshotStream) async throws -> Result

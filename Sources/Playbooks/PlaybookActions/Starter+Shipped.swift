@@ -504,6 +504,10 @@ extension Starter {
                     type: size
                     default: 64MiB
                     description: Skip members that would reclaim less than this.
+                  min_reclaim_share:
+                    type: percent
+                    default: 0%
+                    description: Skip members that would reclaim less than this share of their file, except near the quota.
                   rest:
                     type: duration
                     default: 0s
@@ -576,6 +580,7 @@ extension Starter {
                     with:
                       order: leader-last
                       min-reclaim: ${{ inputs.min_reclaim }}
+                      min-reclaim-share: ${{ inputs.min_reclaim_share }}
                       where: member.db_size_in_use <= inputs.max_data
                       member-timeout: 110s
                       rest: ${{ inputs.rest }}
@@ -1141,6 +1146,10 @@ extension Starter {
                     type: size
                     default: 1MiB
                     description: Skip members that would reclaim less than this.
+                  min_reclaim_share:
+                    type: percent
+                    default: 0%
+                    description: Skip members that would reclaim less than this share of their file, except near the quota.
                   rest:
                     type: duration
                     default: 0s
@@ -1176,6 +1185,7 @@ extension Starter {
                       members: all
                       order: leader-last
                       min-reclaim: ${{ inputs.min_reclaim }}
+                      min-reclaim-share: ${{ inputs.min_reclaim_share }}
                       member-timeout: ${{ inputs.member_timeout }}
                       rest: ${{ inputs.rest }}
                       allow-downtime: ${{ inputs.allow_downtime }}

@@ -35,6 +35,16 @@ struct EtcdctlTests {
         try await EtcdctlTrial.run("pasting \(EtcdctlTrial.seed) \(Repetitions.first(3, of: 0..<50).count)")
     }
 
+    @Test("A defragmentation moves the leader only for a reason", .needs(.v35))
+    func randomTransfers() async throws {
+        try await EtcdctlTrial.run("transfers \(EtcdctlTrial.seed) \(Repetitions.first(6, of: 0..<24).count)")
+    }
+
+    @Test(
+        "Maintenance disturbs clients no more than it must", .needs(.v35),
+        arguments: ["unread_leases", "open_snapshot", "running_compaction", "one_pass", "small_gain"])
+    func maintenance(name: String) async throws { try await EtcdctlTrial.run(name) }
+
     @Test("A connection flag reaches the same cluster in each position, once or twice", .needs(.v35))
     func randomPositions() async throws {
         try await EtcdctlTrial.run("positions \(EtcdctlTrial.seed) \(Repetitions.first(100, of: 0..<1_000).count)")

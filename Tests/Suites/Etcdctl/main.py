@@ -1,7 +1,7 @@
 """Trials on real servers that etcdctl judges: of the commands that take its arguments, and of verdicts.
 
 scripts/test/suite.sh etcdctl [TRIAL]
-scripts/test/suite.sh etcdctl twins|scripts|access|certificates|careless|pasting FIRST-SEED SEEDS
+scripts/test/suite.sh etcdctl twins|scripts|access|certificates|careless|pasting|transfers FIRST-SEED SEEDS
 scripts/test/suite.sh etcdctl positions SEED [LINES]
 """
 
@@ -18,6 +18,7 @@ import sys
 from access import access
 from certificates import certificates, forgotten_peers, other_causes
 from command_line import contexts, inputs, one_cluster, positions, silence
+from defragmentation import one_pass, open_snapshot, running_compaction, small_gain, transfers, unread_leases
 from endings import living_leases, outlived_corruption, remaining_alarm
 from launcher import ETCDCTL, eventually, free_port, kill
 from link import careless, handover, risks
@@ -243,7 +244,8 @@ TRIALS = {
         keys, empty, watch, members, shortcuts, single, unlocked, lease_errors, twins, scripts, access, certificates,
         runs, backups, advice, pods, other_causes, positions, one_cluster, inputs, contexts, silence, handover, risks,
         careless, remaining_alarm, outlived_corruption, living_leases, pasting, retention, forgotten_peers,
-        late_cluster, writing_webhook, overlaps,
+        late_cluster, writing_webhook, overlaps, transfers, unread_leases, open_snapshot, running_compaction, one_pass,
+        small_gain,
     )
 }
 for chosen in sys.argv[1:2] or TRIALS:

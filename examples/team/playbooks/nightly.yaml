@@ -10,6 +10,7 @@ steps:
     with: {prefix: /jobs/done/}
   - include: built-in:rolling-defragmentation
     when: len(cluster.voters) >= 3
+    with: {min_reclaim_share: 10%}
   - include: ../lib/tenant-check.yaml
     for-each: ${{ inputs.tenants }}
     with: {tenant: "${{ item.name }}"}

@@ -15,7 +15,11 @@ struct Defragment: Action {
     static let discussion = """
         A member is unavailable while its database is rewritten. Members are therefore defragmented one at a time, \
         followers first, and the cluster must be healthy again before the next one starts. Only the leader renews \
-        leases, so it transfers leadership before its turn if another voter can lead as well.
+        leases, so it transfers leadership before its turn if a lease could end meanwhile, and another voter can lead \
+        as well. The followers show how long a rewrite takes; without them, any lease is a reason to transfer.
+
+        The step waits for up to member-timeout while a member compacts, or sends a snapshot to another program. If \
+        the snapshot is still open then, the step stops, except under a NOSPACE alarm.
 
         Learners cannot be defragmented and are skipped. Members that are down are skipped, too, unless they are \
         named. So are members that accept clients only from their own host, as on k0s; run the step on each host \
@@ -24,7 +28,7 @@ struct Defragment: Action {
 
         Members that would reclaim less than min-reclaim are skipped. After delete and compact in one run, \
         etcd 3.4 cannot tell how much is free, so all of its file counts as free. \
-        Without where and min-reclaim, every member is rewritten, \
+        Without where and the two thresholds, every member is rewritten, \
         which also removes compacted values from its file. A member is still skipped if it would reclaim less than \
         1MiB and there has been no compaction since its last defragmentation, as recorded in the state directory, or \
         no compaction at all. To defragment the member anyway, set min-reclaim: 0B.
@@ -52,10 +56,12 @@ struct Defragment: Action {
 
     @Argument("The members: all, or a list.") var members: AllOrList<MemberSelector> = .all
     @Argument(
-        "leader-last defragments the leader last; move-leader also fails if no other voter can take over leadership.")
+        "leader-last defragments the leader last; move-leader also always transfers leadership, or fails.")
     var order: Order = .leaderLast
     @Argument("Only members for which this is true; it can use member.") var `where`: MemberExpression?
     @Argument("Skip members that would reclaim less than this.") var minReclaim: ByteSize?
+    @Argument("Skip members that would reclaim less than this share of their file, unless it fills 80% of the quota.")
+    var minReclaimShare: Percent?
     @Argument("The timeout for one member.") var memberTimeout = PlaybookDuration.minutes(5)
     @Argument(
         "How long to wait after one member is healthy again, before the next one; also between the turns of a loop.")
@@ -79,6 +85,9 @@ struct Defragment: Action {
     }
 
     func validate() -> [FieldProblem] {
+        if let minReclaimShare, !(0...100).contains(minReclaimShare.percentage) {
+            return [FieldProblem("min-reclaim-share", "min-reclaim-share must be between 0% and 100%")]
+        }
         guard memberTimeout.nanoseconds == 0 else { return [] }
         return [FieldProblem("member-timeout", "member-timeout must be greater than zero")]
     }
@@ -114,16 +123,20 @@ struct Defragment: Action {
         var compacted: Int64?
         /// Whether the observation is for a plan, which also says what the step needs.
         var isForPlan = true
+        /// The targets of a plan that qualify only if their running compaction frees enough.
+        var compacting: Set<UInt64> = []
+        /// Nil if there are no targets.
+        var leases: LeaseSurvey?
     }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
-        let view = try await cluster.viewOfVoters(quotas: `where`?.condition.mentionsQuota == true)
+        let (view, compacting) = try await viewAfterCompaction(cluster)
         var seen = Observation(view: view, targets: [], leftAlone: [])
         seen.remainingShare = await cluster.shareAfterCompaction(in: view)
         if seen.remainingShare == nil, !Self.runCompacts(cluster) {
             seen.longHistory = await cluster.longHistory(in: view)
         }
-        let isPlain = minReclaim == nil && `where` == nil && !view.hasAlarm(.noSpace)
+        let isPlain = !hasThreshold && `where` == nil && !view.hasAlarm(.noSpace)
         let history = isPlain && !Self.runCompacts(cluster) ? await cluster.history(in: view) : nil
         (seen.compacted, seen.isForPlan) = (history?.compacted, cluster.isPlanning)
         try view.expectInReach(try view.members(members).filter { !$0.isLearner })
@@ -136,7 +149,10 @@ struct Defragment: Action {
             // Releases differ in which of the small gains they skip, so a saved plan decides.
             let maySkip = isPlain && (cluster.isInSavedPlan(effect(on: member)).map { !$0 } ?? hasFreedNothing)
             let reason = try reasonToLeave(member, view, cluster) ?? (maySkip ? smallGain(member, view) : nil)
-            guard let reason else {
+            if reason != nil, compacting.contains(member.id), mayQualifyAfterCompaction(member, view, cluster) {
+                seen.compacting.insert(member.id)
+            }
+            guard let reason, !seen.compacting.contains(member.id) else {
                 try await cluster.expectOwnAddress(of: member, in: view)
                 seen.targets.append(member)
                 continue
@@ -147,18 +163,30 @@ struct Defragment: Action {
             let mayQualify = seen.remainingShare != nil && isLargeEnough && !member.isLearner
             if !mayQualify { seen.leftAlone.append("\(member.reference): \(reason)") }
         }
+        if !seen.targets.isEmpty { seen.leases = await LeaseSurvey(cluster) }
         return seen
+    }
+
+    /// A run waits for a compaction before it reads the sizes. A plan does not, and gets the members that still compact.
+    private func viewAfterCompaction(_ cluster: ClusterReader) async throws(StepFailure) -> (ClusterView, [UInt64]) {
+        let quotas = `where`?.condition.mentionsQuota == true
+        let view = try await cluster.viewOfVoters(quotas: quotas)
+        let busy = BusyDatabase(cluster: cluster, limit: memberTimeout)
+        let compacting = await busy.compacting(among: try view.members(members))
+        guard !cluster.isPlanning, !compacting.isEmpty else { return (view, compacting.map(\.id)) }
+        try await busy.finishCompaction(on: compacting.filter { cluster.isInSavedPlan(effect(on: $0)) != false })
+        return (try await cluster.viewOfVoters(quotas: quotas), [])
     }
 
     func predict(_ seen: Observation) throws(StepFailure) -> Prediction<Outputs> {
         var prediction = Prediction<Outputs>(notes: seen.leftAlone.map { "skipped: \($0)" })
         if `where` == nil {
             let sizes = reads(in: seen.view).filter { $0 != .members && $0 != .leader }
-            prediction.restsOn = minReclaim != nil || seen.skipsSmallGains ? sizes : []
+            prediction.restsOn = hasThreshold || seen.skipsSmallGains ? sizes : []
         }
         if seen.remainingShare != nil {
             prediction.notes.append(
-                "the sizes are estimates for after the compaction; the leader transfers leadership first, if possible")
+                "the sizes are estimates for after the compaction; the leader transfers leadership first, if needed")
         }
         guard !seen.targets.isEmpty else {
             prediction.notes += Self.historyNote(seen)
@@ -167,12 +195,12 @@ struct Defragment: Action {
             return prediction
         }
         for member in inOrder(seen.targets, leader: seen.view.leader) {
-            if member.id == seen.view.leader?.id {
-                let move = try leadershipMove(from: member, seen.view)
-                prediction.effects += move
-                if move.isEmpty { prediction.notes.append(Self.leasesEnd(member)) }
+            if member.id == seen.view.leader?.id { try predictTransfer(from: member, seen, in: &prediction) }
+            var effect = effect(on: member, keeping: seen.remainingShare)
+            if seen.compacting.contains(member.id) {
+                effect.certainty = .may("a compaction is still running, and the run waits to see what it frees")
             }
-            prediction.effects.append(effect(on: member, keeping: seen.remainingShare))
+            prediction.effects.append(effect)
         }
         prediction.notes += Self.notes(of: seen)
         prediction.notes += ReadinessCheck.notes(on: rest, between: seen.targets.count)
@@ -193,11 +221,14 @@ struct Defragment: Action {
         var done: [DefragmentedMember] = []
         var leadership = performer.reader.leadership
         var view = try await performer.reader.view()
+        let busy = BusyDatabase(cluster: performer.reader, limit: memberTimeout)
         while !rest.isEmpty {
             if try await performer.reader.rest(for: self.rest) { view = try await performer.reader.view() }
             leadership.see(view, at: .now)
             let next = rest.remove(at: indexOfNext(rest, leader: view.leader))
-            if next.id == view.leader?.id, try await moveLeader(from: next, performer) {
+            if try await busy.waitUntilFree(next, in: view) { view = try await performer.reader.view() }
+            let finished = seen.targets.filter { target in done.contains { $0.id == target.hexID } }
+            if next.id == view.leader?.id, try await moveLeader(from: next, after: finished, performer) {
                 view = try await performer.reader.view()
                 leadership.see(view, at: .now)
             }
@@ -211,6 +242,9 @@ struct Defragment: Action {
             if let compacted = seen.compacted {
                 await performer.reader.defragmentationCache?.add(next, of: view, compactedTo: compacted)
             }
+            var gate = (settle ?? Settle()).check
+            // The stable leader protects the next member.
+            if settle == nil, rest.isEmpty, !performer.reader.hasLaterWorkOnMembers { gate.leaderStable = .zero }
             view = try await gate.pass(after: next, before: view, &leadership, performer.reader)
             performer.reader.beginRest()
         }
@@ -249,7 +283,38 @@ struct Defragment: Action {
         if let minReclaim, max(status.dbSizeFree, 0) < minReclaim.bytes {
             return "it would reclaim \(ByteSize(status.dbSizeFree)), less than min-reclaim \(minReclaim)"
         }
+        if let minReclaimShare, Self.gainsLess(than: minReclaimShare, member, view) {
+            return "it would reclaim \(ByteSize(max(status.dbSizeFree, 0))) of \(ByteSize(status.dbSize)), less than "
+                + "min-reclaim-share \(minReclaimShare)"
+        }
         return nil
+    }
+
+    private var hasThreshold: Bool { minReclaim != nil || minReclaimShare != nil }
+
+    /// Whether less than this share of a member's file is free. Near the quota, every gain counts.
+    static func gainsLess(than share: Percent, _ member: MemberView, _ view: ClusterView) -> Bool {
+        guard let status = member.status, !view.hasAlarm(.noSpace) else { return false }
+        let quota = status.dbQuota ?? defaultQuota
+        guard quota <= 0 || status.dbSize < quota / 5 * 4 else { return false }
+        return Double(max(status.dbSizeFree, 0)) < share.fraction * Double(status.dbSize)
+    }
+
+    private static let defaultQuota: Int64 = 2 << 30
+
+    /// Whether a plan must announce a member that it would skip at its present size. A mere possibility never makes a
+    /// guard or a saved plan refuse the run.
+    private func mayQualifyAfterCompaction(_ member: MemberView, _ view: ClusterView, _ cluster: ClusterReader) -> Bool
+    {
+        guard cluster.isInSavedPlan(effect(on: member)) != false, passesGuards(member, view) else { return false }
+        var emptied = member
+        emptied.status?.dbSizeInUse = 0
+        do { return try reasonToLeave(emptied, view, cluster) == nil } catch { return false }
+    }
+
+    private func passesGuards(_ member: MemberView, _ view: ClusterView) -> Bool {
+        let effect = effect(on: member)
+        return effect.change.facts.guards.allSatisfy { $0.rule(on: effect, seeing: view).ruling != .refuses }
     }
 
     /// Whether an earlier step of the run or plan compacts.
@@ -269,10 +334,9 @@ struct Defragment: Action {
     ///
     /// Also nil if a guard refuses: the operator must learn that before the night on which the space is needed.
     private func smallGain(_ member: MemberView, _ view: ClusterView) -> String? {
-        let effect = effect(on: member)
-        guard let free = member.status?.dbSizeFree, free < Self.leastGain,
-            effect.change.facts.guards.allSatisfy({ $0.rule(on: effect, seeing: view).ruling != .refuses })
-        else { return nil }
+        guard let free = member.status?.dbSizeFree, free < Self.leastGain, passesGuards(member, view) else {
+            return nil
+        }
         return """
             it would reclaim less than \(ByteSize(Self.leastGain)); to defragment the member anyway, set min-reclaim \
             to 0B
@@ -291,7 +355,7 @@ struct Defragment: Action {
 
     // MARK: Effects
 
-    private static func effectID(of member: MemberView) -> String { "defragment:\(member.hexID)" }
+    static func effectID(of member: MemberView) -> String { "defragment:\(member.hexID)" }
 
     /// A member that was being defragmented when the run was interrupted does not respond until it has finished. The
     /// step waits for that and then defragments it again, which is harmless.
@@ -331,28 +395,6 @@ struct Defragment: Action {
             overrides: overrides)
     }
 
-    /// The leader transfer before the leader is defragmented; nil if no other member can lead.
-    private func leadershipMove(from leader: MemberView, _ view: ClusterView) throws(StepFailure) -> [Effect] {
-        guard let target = MoveLeader.successor(of: leader, in: view) else {
-            guard order == .moveLeader else { return [] }
-            throw StepFailure(
-                .failed,
-                "there is no other healthy voter to take over leadership while \(leader.reference) is defragmented")
-        }
-        guard order == .moveLeader || view.leadsAsWell(target) else { return [] }
-        return [MoveLeader.effect(from: leader, to: target, in: view)]
-    }
-
-    /// - Returns: whether another member leads now.
-    private func moveLeader(from leader: MemberView, _ performer: Performer) async throws(StepFailure) -> Bool {
-        let view = try await performer.reader.viewOfVoters()
-        guard let effect = try leadershipMove(from: leader, view).first, case .leader(let target) = effect.change else {
-            return false
-        }
-        try await MoveLeader.move(to: target, effect, from: view, performer)
-        return true
-    }
-
     private func defragment(
         _ member: MemberView, _ view: ClusterView, _ performer: Performer
     ) async throws(StepFailure) -> DefragmentedMember {
@@ -373,8 +415,6 @@ struct Defragment: Action {
         return DefragmentedMember(now, wasLeader: view.leader?.id == member.id, sizeAfter: after.dbSize, blocked)
     }
 
-    private var gate: ReadinessCheck { (settle ?? Settle()).check }
-
     private static func notReached(_ member: MemberView) -> StepFailure {
         StepFailure(
             .refused, "cannot reach \(member.reference) at any of its client URLs: \(member.healthProblem)",
@@ -388,54 +428,4 @@ struct Defragment: Action {
 
     // Used only for the estimate in a plan.
     private static let bytesRewrittenPerSecond = 30_000_000.0
-}
-
-/// Messages about the members in a defragmentation.
-extension Defragment {
-    /// A member's own error: it has given up, and continues with its old file. Nil if it did not respond.
-    static func failure(of member: MemberView, _ error: any Error) -> StepFailure? {
-        guard let error = error as? EtcdError, error.code == .serverError else { return nil }
-        let isFull = error.message.contains("no space left")
-        return StepFailure(
-            .failed, "\(member.reference) could not rewrite its database: \(error.message)",
-            help: isFull
-                ? "free disk space on its host; the files member/snap/db.tmp* in its data directory are left over from "
-                    + "interrupted defragmentations and can be deleted while none is running" : nil)
-    }
-
-    /// Why defragmenting the leader interrupts the cluster if no other member can lead.
-    static func leasesEnd(_ leader: MemberView) -> String {
-        let time = HumanValue.downtime(seconds(for: leader))
-        return
-            "\(leader.reference) is the leader and no other voter can take over: no lease is renewed for \(time), and leases "
-            + "that expire lose their keys"
-    }
-
-    /// Notes about the data in the members.
-    static func notes(of seen: Observation) -> [String] {
-        let largest = seen.targets.compactMap(\.status?.dbSizeInUse).max() ?? 0
-        let disk = "each member needs up to \(ByteSize(largest)) of free disk for a second copy"
-        return (seen.isForPlan ? [disk] : []) + clientsNote(seen) + historyNote(seen)
-    }
-
-    /// How clients could avoid a member while it is blocked, if that takes long enough to be felt.
-    private static func clientsNote(_ seen: Observation) -> [String] {
-        let silent = seen.targets.filter { $0.announcesDefragmentation != true && seconds(for: $0) >= 1 }
-        guard seen.view.voters.count > 1, let member = silent.first, let version = member.version,
-            ServerVersion.has(["3.5.14"], version)
-        else { return [] }
-        let flag =
-            ServerVersion.isOlder(version, "3.6.0")
-            ? "--experimental-stop-grpc-service-on-defrag" : "--feature-gates=StopGRPCServiceOnDefrag=true"
-        guard member.announcesDefragmentation == false else {
-            return ["clients of a blocked member wait, unless etcd has \(flag) and they use gRPC health checks"]
-        }
-        return ["clients of a blocked member wait; start etcd with \(flag), and use gRPC health checks in clients"]
-    }
-
-    /// The note that a compaction should come first.
-    static func historyNote(_ seen: Observation) -> [String] {
-        guard let history = seen.longHistory else { return [] }
-        return ["\(history.text); run compact first to reclaim the space of old revisions"]
-    }
 }

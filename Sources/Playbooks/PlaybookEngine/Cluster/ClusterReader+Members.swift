@@ -1,6 +1,7 @@
 package import ClusterObservation
 package import ClusterReading
 package import EtcdClient
+import PlaybookLanguage
 import PlaybookRecord
 import SystemTools
 
@@ -45,6 +46,22 @@ extension ClusterReader {
                 }
             }
         }
+    }
+
+    /// What a member is doing with its database; nil if that cannot be read.
+    package func work(of member: MemberView) async -> Set<DatabaseWork>? {
+        isRecorded || member.metricsGap != nil ? nil : await observer.work(of: member)
+    }
+
+    /// Whether this step runs again in a loop, or a later step can take a member away.
+    package var hasLaterWorkOnMembers: Bool {
+        context.execution?.path.iterations.isEmpty != true
+            || context.run.playbook.allSteps.contains { step in
+                guard step.number > context.step, let action = context.run.catalog.action(named: step.action) else {
+                    return false
+                }
+                return action.has(.countsVotes) || action.has(.waitsForOthers)
+            }
     }
 
     /// The member list as this member knows it.

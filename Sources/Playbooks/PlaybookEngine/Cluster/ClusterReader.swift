@@ -3,6 +3,7 @@ package import ClusterReading
 package import EtcdClient
 package import PlaybookLanguage
 package import PlaybookRecord
+import Synchronization
 
 /// The interface for observing and verifying: it has all reads and no changes.
 package final class ClusterReader: KeyReader {
@@ -60,10 +61,16 @@ package final class ClusterReader: KeyReader {
 
     /// The cluster as guards see it before a change of its voters or its leader: also with the links between the members,
     /// and the speed of their disks.
-    package func viewOfVoters(quotas: Bool = false) async throws(StepFailure) -> ClusterView {
+    ///
+    /// - Parameter blocked: the hexadecimal ID of a member that is only going to be blocked. The links between followers
+    ///   decide nothing while the leader serves, so an older test of them is enough if that member is a follower.
+    package func viewOfVoters(quotas: Bool = false, blocking blocked: String? = nil) async throws(StepFailure)
+        -> ClusterView
+    {
         var view = try await view(quotas: quotas, peers: true, votes: true)
         guard context.plan?.view == nil else { return view }
-        try await observer.addLinks(to: &view, remembering: context.log)
+        let blocksFollower = blocked != nil && blocked != view.leader?.hexID
+        try await observer.addLinks(to: &view, remembering: context.log, ofAnyAge: blocksFollower)
         return view
     }
 
@@ -113,6 +120,11 @@ package final class ClusterReader: KeyReader {
 
     /// The key of the run lock. Actions do not copy or overwrite it.
     package var lockKey: [UInt8]? { Array(context.run.lockKey.utf8) }
+
+    /// The lease of the run lock: its ID if the run holds the lock, and its time to live.
+    package var lockLease: (id: Int64?, ttl: Duration) {
+        (context.execution?.lock?.state.withLock { $0.held?.lease }, context.run.playbook.lock.ttl.value.duration)
+    }
 
     /// The revision at which a finished step has read. `resume` reads there again to restore values that the journal
     /// does not store.
@@ -189,6 +201,12 @@ package final class ClusterReader: KeyReader {
     /// The ids of all leases.
     package func leases() async throws(StepFailure) -> [Int64] {
         try await source.leases()
+    }
+
+    /// The same for a step that can do without them; nil if they cannot be read, or were not recorded.
+    package func leasesIfKnown() async -> [Int64]? {
+        if isRecorded, context.run.cluster.recorded?.state.leases == nil { return nil }
+        return try? await leases()
     }
 
     /// Whether this key exists.
@@ -451,8 +469,11 @@ package final class ClusterReader: KeyReader {
 
 extension ClusterObserver {
     /// Adds the missing links and the speed of the disks, which a run keeps for some seconds.
-    func addLinks(to view: inout ClusterView, remembering log: RunLog) async throws(StepFailure) {
-        do { log.links = try await addLinks(to: &view, known: log.links) } catch { throw StepFailure(error) }
+    func addLinks(to view: inout ClusterView, remembering log: RunLog, ofAnyAge: Bool = false) async throws(StepFailure)
+    {
+        do { log.links = try await addLinks(to: &view, known: log.links, ofAnyAge: ofAnyAge) } catch {
+            throw StepFailure(error)
+        }
     }
 }
 

@@ -132,6 +132,9 @@ package final class Performer: Sendable {
         context.log.report(.progress(step: context.step, progress))
     }
 
+    /// Takes a predicted effect out of the report, because it has turned out to be needless.
+    package func withdraw(_ effect: Effect) { context.log.withdraw(effect, step: context.step) }
+
     /// Skips `verify`, because the responses to the changes already prove what it would read.
     package func skipReadingBack() { isProven.set() }
 
@@ -156,8 +159,12 @@ package final class Performer: Sendable {
         let guarded = effects.map { ($0, $0.change.facts.guards) }.filter { !$0.1.isEmpty }
         guard !guarded.isEmpty else { return ([], nil, nil) }
         let countsVotes = effects.contains(where: \.change.facts.countsVotes)
+        var blocked: String?
+        if effects.count == 1, case .defragment(let member, _, _) = effects[0].change { blocked = member.id }
         let view =
-            if countsVotes { try await reader.viewOfVoters() } else if effects.allSatisfy(\.change.isOfAccess) {
+            if countsVotes {
+                try await reader.viewOfVoters(blocking: blocked)
+            } else if effects.allSatisfy(\.change.isOfAccess) {
                 try await reader.viewForAccessChange()
             } else {
                 try await reader.view(peers: context.demand.need == .members)

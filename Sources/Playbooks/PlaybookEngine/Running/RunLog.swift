@@ -46,6 +46,8 @@ package final class RunLog: Sendable {
         /// The effects that were started, in order, each one once.
         fileprivate(set) var begun: [Effect] = []
         fileprivate var begunIDs: Set<String> = []
+        /// The predicted effects that were not needed.
+        fileprivate var withdrawn: Set<String> = []
         package var notes: [String] = []
         package var changed = false
         /// The effects that the step is making with several calls.
@@ -92,7 +94,7 @@ package final class RunLog: Sendable {
             return begun.filter { effect in
                 !ids.contains(effect.id) && (outcomes[effect.id] == .done || outcomes[effect.id] == .unknown)
             }
-                + predicted.map { effect in
+                + predicted.lazy.filter { !withdrawn.contains($0.id) || begunIDs.contains($0.id) }.map { effect in
                     // The next leader is chosen again just before the transfer.
                     effect.change.isOfLeadership ? begun.first { $0.id == effect.id } ?? effect : effect
                 }
@@ -106,6 +108,10 @@ package final class RunLog: Sendable {
     package var hasChanged: Bool { state.withLock { $0.hasChanged } }
 
     package func log(of step: Int) -> StepLog { state.withLock { $0.steps[step] ?? StepLog() } }
+
+    func withdraw(_ effect: Effect, step: Int) {
+        state.withLock { _ = $0.steps[step, default: StepLog()].withdrawn.insert(effect.id) }
+    }
 
     /// Clears the log of a step that runs again.
     package func restart(_ step: Int) { state.withLock { $0.steps[step] = nil } }

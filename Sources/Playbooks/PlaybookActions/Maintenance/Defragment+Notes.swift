@@ -1,0 +1,81 @@
+import ClusterObservation
+import ClusterReading
+import EtcdClient
+import PlaybookEngine
+import PlaybookLanguage
+import PlaybookRecord
+
+/// Messages about the members in a defragmentation.
+extension Defragment {
+    /// A member's own error: it has given up, and continues with its old file. Nil if it did not respond.
+    static func failure(of member: MemberView, _ error: any Error) -> StepFailure? {
+        guard let error = error as? EtcdError, error.code == .serverError else { return nil }
+        let isFull = error.message.contains("no space left")
+        return StepFailure(
+            .failed, "\(member.reference) could not rewrite its database: \(error.message)",
+            help: isFull
+                ? "free disk space on its host; the files member/snap/db.tmp* in its data directory are left over from "
+                    + "interrupted defragmentations and can be deleted while none is running" : nil)
+    }
+
+    /// Why defragmenting the leader interrupts the cluster if no other member can lead.
+    static func leasesEnd(_ leader: MemberView) -> String {
+        let time = HumanValue.downtime(seconds(for: leader))
+        return
+            "\(leader.reference) is the leader and no other voter can take over: no lease is renewed for \(time), and leases "
+            + "that expire lose their keys"
+    }
+
+    /// Notes about the data in the members.
+    static func notes(of seen: Observation) -> [String] {
+        let largest = seen.targets.compactMap(\.status?.dbSizeInUse).max() ?? 0
+        let disk = "each member needs up to \(ByteSize(largest)) of free disk for a second copy"
+        return (seen.isForPlan ? [disk] : []) + shortLeases(seen) + poorGain(seen) + clientsNote(seen)
+            + historyNote(seen)
+    }
+
+    /// A blocked follower renews no leases for its own clients either.
+    private static func shortLeases(_ seen: Observation) -> [String] {
+        let longest = (seen.targets.map(seconds).max() ?? 0) * (seen.remainingShare ?? 1)
+        guard let shortest = seen.leases?.shortest, Double(shortest) < longest else { return [] }
+        return [
+            "\(StepNote.warning)a member is blocked for \(HumanValue.downtime(longest)), and the shortest lease lasts "
+                + "\(shortest)s. Clients that renew such a lease through the blocked member can lose it, with its keys"
+        ]
+    }
+
+    /// Warns if clients would feel the block of a member that has little to gain.
+    private static func poorGain(_ seen: Observation) -> [String] {
+        guard seen.isForPlan, seen.remainingShare == nil else { return [] }
+        let poor = seen.targets.filter {
+            seconds(for: $0) >= 1 && !seen.compacting.contains($0.id) && gainsLess(than: Percent(10), $0, seen.view)
+        }
+        guard let longest = poor.map(seconds).max() else { return [] }
+        return [
+            "\(StepNote.warning)\(HumanValue.list(poor.map(\.shortName))) would be blocked for "
+                + "\(HumanValue.downtime(longest)) to reclaim less than 10% of the file. To skip such members, set "
+                + "min-reclaim-share to 10% (min_reclaim_share in rolling-defragmentation and kubeadm-weekly)"
+        ]
+    }
+
+    /// How clients could avoid a member while it is blocked, if that takes long enough to be felt.
+    private static func clientsNote(_ seen: Observation) -> [String] {
+        let silent = seen.targets.filter { $0.announcesDefragmentation != true && seconds(for: $0) >= 1 }
+        guard seen.view.voters.count > 1, let member = silent.first, let version = member.version,
+            ServerVersion.has(["3.5.14"], version)
+        else { return [] }
+        let flag =
+            ServerVersion.isOlder(version, "3.6.0")
+            ? "--experimental-stop-grpc-service-on-defrag" : "--feature-gates=StopGRPCServiceOnDefrag=true"
+        guard member.announcesDefragmentation == false else {
+            return ["clients of a blocked member wait, unless etcd has \(flag) and they use gRPC health checks"]
+        }
+        return ["clients of a blocked member wait; start etcd with \(flag), and use gRPC health checks in clients"]
+    }
+
+    /// The note that a compaction should come first.
+    static func historyNote(_ seen: Observation) -> [String] {
+        guard let history = seen.longHistory else { return [] }
+        return ["\(history.text); run compact first to reclaim the space of old revisions"]
+    }
+}

@@ -1,0 +1,148 @@
+"""What a defragmentation does to other clients. etcd's terms, logs, metrics and files are the judges."""
+
+import base64
+import http.client
+import json
+import random
+import re
+import subprocess
+import urllib.request
+
+from launcher import ETCD, ETCDCTL, eventually
+from world import TOOL, Cluster
+
+REWRITE = "do", "defragment", "min-reclaim=0B"
+
+
+class Tuned(Cluster):
+    def __init__(self, members, flags=None):
+        super().__init__(members, election=3000 if members > 1 else 1000)
+        self.log = self.folder / "log"
+        self.extra = flags or {}
+
+    def flags(self, _name):
+        return self.extra
+
+    def statuses(self):
+        return [one["Status"] for one in self.read("endpoint", "status")]
+
+    def leader(self):
+        return next(f"m{n}" for n, one in enumerate(self.statuses()) if one["leader"] == one["header"]["member_id"])
+
+    def count(self, text):
+        return self.log.read_text().count(text)
+
+    def post(self, path, body):
+        with urllib.request.urlopen(f"{self.urls[0]}/v3/{path}", json.dumps(body).encode()) as response:
+            return json.load(response)
+
+    def fill(self, keys):
+        """Writes a megabyte to each of these keys."""
+        for key in keys:
+            self.post("kv/put", {"key": encoded(f"large/{key}"), "value": encoded("x" * 1_000_000)})
+
+    def hashes(self):
+        with urllib.request.urlopen(f"{self.urls[0]}/metrics") as page:
+            return int(re.search(rb'grpc_server_started_total{grpc_method="HashKV".* (\d+)', page.read())[1])
+
+
+def encoded(text):
+    return base64.b64encode(text.encode()).decode()
+
+
+def transfers(first=0, seeds=8):
+    """The leader moves exactly if a lease is at risk or the playbook asks for it, and each plan announces that."""
+    with Tuned(3) as cluster:
+        for seed in range(first, first + seeds):
+            dice = random.Random(seed)
+            leases, choice = dice.choice([0, 1, 3]), dice.choice(["all", "leader", "loop", "forced"])
+            ids = [cluster.post("lease/grant", {"TTL": 3600})["ID"] for _ in range(leases)]
+            leader = cluster.leader()
+            step = {"action": "defragment", "with": {"min-reclaim": "0B"}}
+            step["with"] |= {
+                "all": {}, "leader": {"members": [leader]}, "forced": {"order": "move-leader"},
+                "loop": {"members": ["${{ member.name }}"]},
+            }[choice]
+            if choice == "loop":
+                step["for-each"] = {"members": "all", "order": "leader-last"}
+            (cluster.folder / "p.yaml").write_text(json.dumps({"version": 2, "name": "p", "steps": [step]}))
+            plan = cluster.tool("plan", "p.yaml", "--out", f"{seed}.plan")
+            before = cluster.count("finished defragmenting directory")
+            report = json.loads(cluster.tool("run", dice.choice(["p.yaml", f"{seed}.plan"]), "--format", "json"))
+            moves = choice == "forced" or choice == "leader" and leases > 0
+            assert (cluster.leader() != leader) == moves, (seed, leases, choice)
+            assert (b"stays the leader" in plan) == (not leases and choice != "forced"), (seed, plan)
+            rewrites = cluster.count("finished defragmenting directory") - before
+            assert rewrites == (1 if choice == "leader" else 3), (seed, rewrites)
+            outcomes = [effect["outcome"] for one in report["steps"] for effect in one["effects"]]
+            assert outcomes == ["done"] * (rewrites + moves), (seed, report)
+            for lease in ids:
+                cluster.post("lease/revoke", {"ID": lease})
+
+
+def unread_leases():
+    """Leases that were not read may be short."""
+    with Tuned(3, {"unsafe-no-fsync": "true"}) as cluster:
+        for _ in range(1001):
+            cluster.post("lease/grant", {"TTL": 3600})
+        leader = cluster.leader()
+        cluster.tool(*REWRITE)
+        assert cluster.leader() != leader
+
+
+def open_snapshot():
+    with Tuned(1) as cluster:
+        cluster.fill(range(40))
+        backup = http.client.HTTPConnection(cluster.urls[0].removeprefix("http://"))
+        backup.request("POST", "/v3/maintenance/snapshot", "{}")
+        response = backup.getresponse()
+        response.read(100)
+        cluster.tool(*REWRITE, "allow-downtime=true", "member-timeout=1s", code=1, says="still sending a snapshot")
+        run, output = cluster.follow(TOOL, *REWRITE, "allow-downtime=true", "--progress", "plain")
+        eventually("the run waits", lambda: "sending a snapshot" in output.with_suffix(".errors").read_text())
+        cluster.ctl("put", "a", "1")
+        assert not cluster.count("starting defragment")
+        response.read()
+        assert run.wait(200) == 0 and cluster.count("starting defragment") == 1
+
+
+def running_compaction():
+    usage = subprocess.run([ETCD, "--help"], capture_output=True, text=True)
+    prefix = "" if " --compaction-batch-limit" in usage.stdout + usage.stderr else "experimental-"
+    with Tuned(1, {f"{prefix}compaction-batch-limit": 1, "unsafe-no-fsync": "true"}) as cluster:
+        # etcd pauses after each revision, and frees the large values last.
+        for _ in range(8):
+            cluster.post("kv/txn", {"success": [{"requestPut": {"key": encoded(f"k{n}")}} for n in range(100)]})
+        cluster.fill([0] * 12)
+        cluster.ctl("defrag")
+        cluster.ctl("compact", str(cluster.revision()))
+        cluster.tool("run", "rolling-defragmentation", "--set", "allow_downtime=true", "--set", "min_reclaim=5MB")
+        assert cluster.statuses()[0]["dbSize"] < 4_000_000
+
+
+def one_pass():
+    with Tuned(3) as cluster:
+        cluster.fill([0] * 8)
+        cluster.tool("do", "compact", "keep-revisions=1", "--confirm", "compact")
+        assert cluster.count("finished scheduled compaction") == 3
+        assert all(one["dbSizeInUse"] < 3_000_000 for one in cluster.statuses())
+
+
+def small_gain():
+    """The plan names the price, and the threshold spares the clients until the quota is near."""
+    with Tuned(1, {"quota-backend-bytes": 130_000_000}) as cluster:
+        cluster.fill(range(90))
+        cluster.ctl("defrag")
+        job = "rolling-defragmentation", "--set", "allow_downtime=true", "--set", "min_reclaim=0B"
+        assert b"shortest lease" not in cluster.tool("plan", *job, says="min-reclaim-share")
+        lease = cluster.ctl("lease", "grant", "2").decode().split()[1]
+        cluster.follow(ETCDCTL, "lease", "keep-alive", lease)
+        cluster.tool("plan", *job, says="the shortest lease lasts 2s")
+
+        job += "--set", "min_reclaim_share=30%"
+        cluster.tool("run", *job, says="less than min-reclaim-share")
+        assert cluster.count("starting defragment") == 1 and cluster.hashes() == 1
+        cluster.fill(range(90, 106))
+        cluster.tool("run", *job)
+        assert cluster.count("starting defragment") == 2
+        cluster.tool(*REWRITE, "min-reclaim-share=120%", code=65)
