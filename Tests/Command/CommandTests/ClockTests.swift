@@ -48,7 +48,7 @@ extension Command {
             }
             """
 
-        @Test("F11: a clock that jumps for hours ends no wait, costs no lock and is no reason to stop")
+        @Test("A clock that jumps for hours ends no wait, costs no lock and is no reason to stop")
         func jumps() async throws {
             let library = try await PreloadedLibrary("jumping-clock", Self.jumping, in: folder)
             let endpoints = try TestCluster.current.endpoints

@@ -217,7 +217,7 @@ extension Command {
             #expect(quiet.output.contains("\u{1B}[32m✓\u{1B}[0m"))
         }
 
-        @Test("F7: a disk that is full before anything changed is 73, after a change 1, and leaves the old report")
+        @Test("A disk that is full before anything changed is 73, after a change 1, and leaves the old report")
         func fullDisk() async throws {
             try folder.write("old", to: "r.json")
             let address = try endpoints[0]
@@ -239,7 +239,7 @@ extension Command {
             #expect(folder.names.allSatisfy { !$0.hasSuffix(".part") })
         }
 
-        @Test("F29: Endpoints of two clusters are refused before anything changes")
+        @Test("Endpoints of two clusters are refused before anything changes")
         func twoClusters() async throws {
             let other = try await EtcdCluster.start(.one)
             let both = try endpoints + other.endpoints

@@ -37,7 +37,7 @@ extension Command {
         private static let longPath = String(repeating: "a/", count: 2100) + "x"
 
         @Test(
-            "F26: what is no place for a file is refused before the first change, by its name, and left as it is",
+            "What is no place for a file is refused before the first change, by its name, and left as it is",
             arguments: [
                 (
                     "snapshot",
@@ -77,7 +77,7 @@ extension Command {
         }
 
         @Test(
-            "F26: nothing takes the place of a step writes the file, however it is spelt, nor that of the playbook")
+            "Nothing takes the place of a step writes the file, however it is spelt, nor that of the playbook")
         func samePlace() async throws {
             let before = try await revision([address])
             for (place, other) in [("target", "./target"), ("folder/inside", "other/inside"), ("new.db", "new.db")] {
@@ -98,7 +98,7 @@ extension Command {
             #expect(try await revision([address]) == before)
         }
 
-        @Test("F26: where only the run can tell a step's file, its report gives way, and the snapshot stays")
+        @Test("Where only the run can tell a step's file, its report gives way, and the snapshot stays")
         func sameLater() async throws {
             try folder.playbook(
                 "later",
@@ -117,7 +117,7 @@ extension Command {
             #expect(!folder.names.contains { $0.hasSuffix(".part") })
         }
 
-        @Test("F26: a path with .. means the file it means to everybody, and no other")
+        @Test("A path with .. means the file it means to everybody, and no other")
         func parents() async throws {
             (try await snapshot(to: "folder/../up.db", ["run", "--yes", "--report", "json=folder/../up.json"])).expect(
                 0)
@@ -126,7 +126,7 @@ extension Command {
             #expect(folder.names.contains("through.db"))
         }
 
-        @Test("F27: whatever the umask, and whatever stood there: for the owner alone", arguments: ["000", "077"])
+        @Test("Whatever the umask, and whatever stood there: for the owner alone", arguments: ["000", "077"])
         func modes(umask: String) async throws {
             let outputs = ["s.db", "r.json", "e.jsonl", "p.plan"]
             for name in outputs.dropFirst() {
@@ -154,7 +154,7 @@ extension Command {
         }
 
         @Test(
-            "F7: a disk that is full or read-only, or a limit on files: an error with the path, and the old file stays",
+            "A disk that is full or read-only, or a limit on files: an error with the path, and the old file stays",
             .enabled("mounting a disk needs root or user namespaces") {
                 try await PlaybookFolder().shell("\(Self.unshare) mount -t tmpfs none .").code == 0
             },

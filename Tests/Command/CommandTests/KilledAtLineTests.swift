@@ -171,7 +171,7 @@ extension Command {
         }
 
         @Test(
-            "F12: killed at any line of its journal, it goes on to the end of an undisturbed run, and repeats nothing")
+            "Killed at any line of its journal, it goes on to the end of an undisturbed run, and repeats nothing")
         func everyLine() async throws {
             let killer = try await LineKiller(in: folder)
             try await withEtcdClient(try TestCluster.current.clientConfiguration) { client in

@@ -117,7 +117,7 @@ struct KilledInCalls {
     }
 
     @Test(
-        "F12: killed before or behind the server in each of its calls, a run ends as one that nobody disturbed",
+        "Killed before or behind the server in each of its calls, a run ends as one that nobody disturbed",
         arguments: Repetitions.first(1, of: CallKiller.Moment.allCases))
     func everyCall(_ first: CallKiller.Moment) async throws {
         try await withEtcdCluster(.one) { cluster in
@@ -175,7 +175,7 @@ struct KilledInCalls {
         """
 
     @Test(
-        "F12: killed in each call that sets authentication up, a run goes on",
+        "Killed in each call that sets authentication up, a run goes on",
         arguments: Repetitions.first(1, of: CallKiller.Moment.allCases))
     func authentication(_ first: CallKiller.Moment) async throws {
         try await withEtcdCluster(.one) { cluster in

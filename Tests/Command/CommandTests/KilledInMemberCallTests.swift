@@ -45,7 +45,7 @@ extension Command {
         }
 
         @Test(
-            "F12: killed in each call on members, a run ends as one that nobody disturbed, and repeats nothing",
+            "Killed in each call on members, a run ends as one that nobody disturbed, and repeats nothing",
             arguments: Repetitions.first(1, of: CallKiller.Moment.allCases))
         func members(_ first: CallKiller.Moment) async throws {
             try await withEtcdCluster(.three) { cluster in

@@ -71,7 +71,7 @@ extension Command {
         }
 
         @Test(
-            "F12: it is resumed, and its lease is kept alive again, to the group's end")
+            "It is resumed, and its lease is kept alive again, to the group's end")
         func resumed() async throws {
             let name = "resumed"
             try await withEtcdClient(TestCluster.current.clientConfiguration) { client in
@@ -93,7 +93,7 @@ extension Command {
         }
 
         @Test(
-            "F12: where the lease has ended meanwhile the group has failed, and what always comes is done")
+            "Where the lease has ended meanwhile the group has failed, and what always comes is done")
         func lost() async throws {
             let name = "lost"
             try await withEtcdClient(TestCluster.current.clientConfiguration) { client in

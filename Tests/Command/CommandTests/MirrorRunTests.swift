@@ -154,7 +154,7 @@ extension Command {
             (try await folder.run(arguments)).expect(0)
         }
 
-        @Test("F12: killed between and in the middle of its transactions, it copies the rest, and nothing twice")
+        @Test("Killed between and in the middle of its transactions, it copies the rest, and nothing twice")
         func killed() async throws {
             try await withEtcdClient(TestCluster.of(.v35).clientConfiguration) { source in
                 for number in 0..<600 { try await source.put(PutRequest(key: "src/\(number)", value: "\(number)")) }
@@ -190,7 +190,7 @@ extension Command {
             }
         }
 
-        @Test("F12: killed while it follows, it catches up with what was written and deleted meanwhile")
+        @Test("Killed while it follows, it catches up with what was written and deleted meanwhile")
         func killedFollowing() async throws {
             try await withEtcdClient(TestCluster.of(.v35).clientConfiguration) { source in
                 for number in 0..<20 { try await source.put(PutRequest(key: "live/\(number)", value: "0")) }

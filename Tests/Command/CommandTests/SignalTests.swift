@@ -23,7 +23,7 @@ extension Command {
 
         private static let endless = "- action: watch\n  with: {key: never}\n  timeout: 1h\n"
 
-        @Test("F13: the second signal ends a run at once, and leaves no lock behind", arguments: [SIGINT, SIGTERM])
+        @Test("The second signal ends a run at once, and leaves no lock behind", arguments: [SIGINT, SIGTERM])
         func second(signal: Int32) async throws {
             let waiting = WaitingRun("twice\(signal)", folder, try endpoints)
             try waiting.write(always: Self.endless)
@@ -39,7 +39,7 @@ extension Command {
             (try await folder.run(["show"] + state)).expect(0, "INTERRUPTED between changes", "etcd-playbook resume")
         }
 
-        @Test("F13: a signal in the midst of what always comes cuts nothing of it off")
+        @Test("A signal in the midst of what always comes cuts nothing of it off")
         func inAlways() async throws {
             let waiting = WaitingRun("cleanup", folder, try endpoints)
             try folder.playbook(
@@ -65,7 +65,7 @@ extension Command {
             #expect(try await client(waiting.keys) == ["cleanup/first", waiting.go, "cleanup/second"])
         }
 
-        @Test("F13: a run in a cancelled job of GitHub, which gets SIGINT and then SIGTERM, stops gracefully")
+        @Test("A run in a cancelled job of GitHub, which gets SIGINT and then SIGTERM, stops gracefully")
         func cancelledJob() async throws {
             let waiting = WaitingRun("cancelled", folder, try endpoints)
             try waiting.write(always: "- action: watch\n  with: {key: cancelled/last}\n  timeout: 1h\n")
@@ -93,7 +93,7 @@ extension Command {
             return await run.wait()?.code
         }
 
-        @Test("F13: the second signal ends a run at once also where the cluster is silent")
+        @Test("The second signal ends a run at once also where the cluster is silent")
         func silent() async throws {
             let proxy = try FaultProxy(to: try endpoints[0])
             defer { proxy.stop() }
@@ -106,7 +106,7 @@ extension Command {
             #expect(try await Self.end(run, by: SIGINT) == 130, "\(run.errors)")
         }
 
-        @Test("F24: The memory of a run that dies is not written to the disk")
+        @Test("The memory of a run that dies is not written to the disk")
         func core() async throws {
             var limit = rlimit()
             getrlimit(__rlimit_resource_t(RLIMIT_CORE.rawValue), &limit)
@@ -122,7 +122,7 @@ extension Command {
             _ = await run.wait()
         }
 
-        @Test("F13: SIGHUP and SIGPIPE harm nothing", arguments: [SIGHUP, SIGPIPE])
+        @Test("SIGHUP and SIGPIPE harm nothing", arguments: [SIGHUP, SIGPIPE])
         func hungUp(signal: Int32) async throws {
             let waiting = WaitingRun("hup\(signal)", folder, try endpoints)
             try waiting.write(then: Self.put(waiting.name))
@@ -133,7 +133,7 @@ extension Command {
             #expect(try await client(waiting.keys) == [waiting.name + "/first", waiting.go, waiting.name + "/second"])
         }
 
-        @Test("F13: a run whose terminal is closed goes on to its end, with its journal and its report")
+        @Test("A run whose terminal is closed goes on to its end, with its journal and its report")
         func closedTerminal() async throws {
             let waiting = WaitingRun("closed", folder, try endpoints)
             try waiting.write(then: Self.put(waiting.name))
@@ -161,7 +161,7 @@ extension Command {
             (try await folder.run("history", "--state-dir", "state-closed")).expect(0, "done")
         }
 
-        @Test("F13: where nobody reads what it prints, a run is carried out all the same")
+        @Test("Where nobody reads what it prints, a run is carried out all the same")
         func closedOutput() async throws {
             try folder.playbook("unread", "  - action: put\n    with: {key: unread, value: x, always: true}")
             let address = try endpoints[0]
@@ -173,7 +173,7 @@ extension Command {
             (try await folder.run("history", "--state-dir", "state")).expect(0, "done")
         }
 
-        @Test("F11: a run that stood still for longer than its lock lives changes nothing more, and can be resumed")
+        @Test("A run that stood still for longer than its lock lives changes nothing more, and can be resumed")
         func stoodStill() async throws {
             let changes = [
                 "put": "  - action: put\n    with: {key: still-put/second, value: x, always: true}\n",
@@ -212,7 +212,7 @@ extension Command {
             #expect(try await client { try await $0.leases().leases.count } == leases + 1)
         }
 
-        @Test("F11: a run that stood still for less than that goes on")
+        @Test("A run that stood still for less than that goes on")
         func stoodStillShortly() async throws {
             let waiting = WaitingRun("shortly", folder, try endpoints)
             try waiting.write(then: Self.put(waiting.name))

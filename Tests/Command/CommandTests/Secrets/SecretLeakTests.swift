@@ -7,12 +7,12 @@ import TestSupport
 import Testing
 
 extension Command {
-    @Suite("F24: secrets", .cluster(.one), .serialized)
+    @Suite("Secrets", .cluster(.one), .serialized)
     struct Secrets {
         private static let reports = ["text", "json", "junit", "markdown", "github", "html"]
         private static let asRoot = "username: root, password: {env: LEAK_ROOT}"
 
-        @Test("F24: no piece of a secret is in anything that commands say or leave behind, in any form")
+        @Test("No piece of a secret is in anything that commands say or leave behind, in any form")
         func nowhere() async throws {
             let scene = try LeakScene(TestCluster.current.endpoints)
             try await bootstrap(scene)
@@ -24,7 +24,7 @@ extension Command {
             #expect(leaks == [], "\(leaks.count)")
         }
 
-        @Test("F24: the search itself finds a secret that was encoded, cut, or broken into lines")
+        @Test("The search itself finds a secret that was encoded, cut, or broken into lines")
         func search() throws {
             let secret = LeakScene.Planted.root
             let search = LeakSearch([Array(secret.utf8), LeakScene.Planted.binary])
