@@ -1,3 +1,4 @@
+import ClusterObservation
 import ClusterReading
 import EtcdClient
 import PlaybookLanguage
@@ -77,15 +78,21 @@ extension Planner {
     /// A read that fails is made again by its step, which reports the failure.
     private mutating func read(_ reads: Reads, for step: PlaybookStep) async {
         guard reads.count > 1, let cluster = try? ClusterReader(context(of: step)) else { return }
-        let responses = await Self.responses(to: reads.map(\.request), cluster)
+        let responses = await self.responses(to: reads.map(\.request), cluster)
         for ((turn, request), response) in zip(reads, responses) {
             ahead.ready[turn]?.read = response.map { (request, $0) }
         }
     }
 
+    /// Older servers can crash if a read-only transaction is cancelled.
+    private var mayReadInTransactions: Bool {
+        let versions = view?.members.compactMap(\.version) ?? []
+        return !versions.isEmpty && !versions.contains { ServerVersion.isOlder($0, "3.5.7") }
+    }
+
     /// Many reads share one transaction. The server rejects it as a whole if it is too large, or if one key is denied.
-    private static func responses(to requests: [GetRequest], _ cluster: ClusterReader) async -> [GetResponse?] {
-        guard requests.count > LookAhead.window / 2,
+    private func responses(to requests: [GetRequest], _ cluster: ClusterReader) async -> [GetResponse?] {
+        guard requests.count > LookAhead.window / 2, mayReadInTransactions,
             let together = try? await cluster.evaluate(Txn(then: requests.map { .get($0) }))
         else { return await concurrently(requests) { try? await cluster.get($0) } }
         return together.responses.map { response in

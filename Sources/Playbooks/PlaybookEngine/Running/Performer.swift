@@ -159,11 +159,9 @@ package final class Performer: Sendable {
         let guarded = effects.map { ($0, $0.change.facts.guards) }.filter { !$0.1.isEmpty }
         guard !guarded.isEmpty else { return ([], nil, nil) }
         let countsVotes = effects.contains(where: \.change.facts.countsVotes)
-        var blocked: String?
-        if effects.count == 1, case .defragment(let member, _, _) = effects[0].change { blocked = member.id }
         let view =
             if countsVotes {
-                try await reader.viewOfVoters(blocking: blocked)
+                try await reader.viewOfVoters(blocking: effects.onlyBlocked?.id)
             } else if effects.allSatisfy(\.change.isOfAccess) {
                 try await reader.viewForAccessChange()
             } else {
@@ -189,6 +187,14 @@ package final class Performer: Sendable {
     private func conclude(_ effect: Effect, _ outcome: EffectRecord.Outcome, since start: ContinuousClock.Instant) {
         let elapsed = start.duration(to: .now) / .seconds(1)
         context.log.conclude(effect, outcome, step: context.step, seconds: elapsed)
+    }
+}
+
+extension [Effect] {
+    /// The member that is blocked, if that is all that these effects do.
+    fileprivate var onlyBlocked: MemberReference? {
+        guard count == 1, case .defragment(let member, _, _) = self[0].change else { return nil }
+        return member
     }
 }
 

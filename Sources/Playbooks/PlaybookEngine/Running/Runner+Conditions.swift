@@ -75,7 +75,7 @@ extension Runner {
     /// Why a run that started only for its backups stops before its first change: the plan knows that the run would
     /// fail.
     private func badEnd(before path: StepPath) -> StepFailure? {
-        guard configuration.history == nil, !configuration.log.hasChanged, !locking.leavesWork,
+        guard configuration.history == nil, !configuration.log.hasChanged,
             let failure = outcome.plannedFailure,
             let planned = plan.steps.first(where: { $0.path == path }),
             planned.changesCluster || planned.certainFailure?.kind == .unreachable

@@ -145,6 +145,7 @@ package struct Runner: PlaybookWalk {
     /// - Returns: why the run must not start; nil if it has the lock and its journal.
     private mutating func admit() async -> StepFailure? {
         await locking.leaveWorkIfLocked()
+        if locking.leavesWork { outcome.plannedFailure = nil }
         if let blocker = locking.leavesWork ? plan.failure : plan.blocker { return blocker }
         do throws(StepFailure) { end = try configuration.deadline() } catch { return error }
         if let unanswered = StepPrompts(configuration).unanswered(in: plan) {
@@ -170,7 +171,10 @@ package struct Runner: PlaybookWalk {
     private mutating func begin() async -> StepFailure? {
         let journal = course.journal
         let first: JournalRecord? = configuration.history == nil ? .begun(header) : nil
+        let hadLeftWork = locking.leavesWork
         let (problem, lockFailure) = await both({ await Self.write(first, to: journal) }, { await locking.take() })
+        // The run that holds the lock does the steps that would fail here.
+        if locking.leavesWork, !hadLeftWork { outcome.plannedFailure = nil }
         predictions.areOutdated = locking.hasWaited
         if let failure = lockFailure ?? problem { return failure }
         // Written only now: a run that did not get the lock has not been resumed.
