@@ -15,6 +15,7 @@ package struct RunRecord: Sendable, Codable {
     package var run: RunIdentity
     /// The lowest quorum margin of the plan; nil if no cluster was reached.
     package var quorum: QuorumMargin?
+    /// All steps in the order of the run, including the groups and each iteration of a loop.
     package var steps: [StepRecord] {
         didSet { if kind == .run { changed = Self.haveChanged(steps) } }
     }

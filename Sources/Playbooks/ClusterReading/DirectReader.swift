@@ -50,7 +50,10 @@ package struct DirectReader: KeyReader {
     }
 
     package func evaluate(_ txn: Txn, over ranges: [KeyRange]) async throws(StepFailure) -> TxnResponse {
-        try await reading { () async throws(EtcdError) in try await client.txn(txn, options: options(for: ranges)) }
+        try txn.expectReadOnly()
+        return try await reading { () async throws(EtcdError) in
+            try await client.txn(txn, options: options(for: ranges))
+        }
     }
 
     package func hasLease(_ id: Int64) async throws(StepFailure) -> Bool {
@@ -128,5 +131,15 @@ extension DirectReader {
             return nil
         }
         if let failure = failures.compactMap(\.self).first { throw StepFailure(reading: failure) }
+    }
+}
+
+extension Txn {
+    /// Keeps a reader from sending a transaction that could write.
+    package func expectReadOnly() throws(StepFailure) {
+        guard isReadOnly else {
+            throw StepFailure(
+                .failed, "only a read-only transaction can be evaluated here, but this transaction writes")
+        }
     }
 }

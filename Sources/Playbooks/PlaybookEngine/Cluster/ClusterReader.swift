@@ -178,10 +178,7 @@ package final class ClusterReader: KeyReader {
     /// - Parameter ranges: the ranges that it reads, unless it reads only single keys.
     /// - Throws: `failed` if the transaction could write.
     package func evaluate(_ txn: Txn, over ranges: [KeyRange]) async throws(StepFailure) -> TxnResponse {
-        guard txn.isReadOnly else {
-            throw StepFailure(
-                .failed, "only a read-only transaction can be evaluated here, but this transaction writes")
-        }
+        try txn.expectReadOnly()
         return try await source.evaluate(txn, over: ranges)
     }
 

@@ -19,7 +19,7 @@ package struct RunHistory: Sendable {
     private(set) var quorum: QuorumMargin?
     /// The steps that had succeeded, and that a resumption comes to again.
     private(set) var repeated: [StepPath: JournalStep] = [:]
-    /// The index in `course` of each step's record.
+    /// The index in `entries` of each step's record.
     private var places: [StepPath: Int] = [:]
 
     /// One entry of the journal.

@@ -25,7 +25,7 @@ extension Performer {
         intent.repeatsOutputs = repeatsOutputs ? true : nil
         (intent.quorum, intent.after, intent.keys) = (margin, context.log.newestRevision, keys)
         do throws(FileProblem) {
-            let durably = !isIdempotent || effects.outliveTheMachine
+            let durably = !isIdempotent || effects.needSync
             try await step.journal?.write(.intent(intent), durably: durably)
             step.calls?.add(intent)
             predictedOutputs.areWritten = true
@@ -47,7 +47,7 @@ extension Performer {
             JournalOutcome(
                 step.path, Dictionary(outcomes, uniquingKeysWith: { first, _ in first }),
                 seconds: start.duration(to: .now) / .seconds(1)))
-        guard effects.outliveTheMachine else { return journal.append(record) }
+        guard effects.needSync else { return journal.append(record) }
         do throws(FileProblem) { try await journal.write(record, durably: true) } catch {
             context.log.addNote("the outcome could not be written to the journal: \(error)", step: context.step)
         }
@@ -80,7 +80,7 @@ extension StepContext {
     /// - Parameters:
     ///   - unpredicted: effects of the last call that were not predicted.
     ///   - outcome: returns the outcome of an effect, by its id, that was unknown before.
-    func settle(_ unpredicted: [Effect] = [], _ outcome: (String) -> EffectRecord.Outcome) {
+    func recordOutcomes(_ unpredicted: [Effect] = [], _ outcome: (String) -> EffectRecord.Outcome) {
         for effect in unpredicted { log.recall(effect, as: .done, step: step) }
         for (index, intent) in recovery.before.calls.enumerated() {
             let open = intent.outcomes.filter { $0.value == .unknown }
@@ -146,7 +146,7 @@ extension [Effect] {
     /// Whether the journal must be synced to disk before and after these effects. Key writes do not need it: they
     /// compare what they overwrite, and can be checked afterwards. So a playbook of a thousand puts does not wait for
     /// two thousand syncs.
-    fileprivate var outliveTheMachine: Bool { !allSatisfy { $0.change.facts.rights == .keys } }
+    fileprivate var needSync: Bool { !allSatisfy { $0.change.facts.rights == .keys } }
 }
 
 extension StepFailure {

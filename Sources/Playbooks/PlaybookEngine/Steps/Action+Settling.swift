@@ -14,14 +14,14 @@ extension Action {
             switch (settlement, context.recovery.assumption) {
             case (.lookAgain, _): return try await lookedAgain(in: context)
             case (.notMade, _), (.open, .undone):
-                context.settle { _ in .notReached }
+                context.recordOutcomes { _ in .notReached }
                 return nil
             case (.partly(let made), _):
-                context.settle { made.contains($0) ? .done : .notReached }
+                context.recordOutcomes { made.contains($0) ? .done : .notReached }
                 return nil
             case (.made(let outputs, let effects), _): return made(outputs, effects, context.carriedOut, in: context)
             case (.open(_, hasRest: true), .done):
-                context.settle { _ in .done }
+                context.recordOutcomes { _ in .done }
                 return nil
             case (.open, .done): return made([:], nil, assumed, in: context)
             case (.open(let question, _), nil): throw context.question(question)
@@ -32,7 +32,7 @@ extension Action {
     /// An effect that is no longer needed has been applied. If the action is not safe to repeat, none has.
     private func lookedAgain(in context: StepContext) async throws(StepFailure) -> StepResult? {
         guard Self.isIdempotent else {
-            context.settle { _ in .notReached }
+            context.recordOutcomes { _ in .notReached }
             return nil
         }
         let plan = try await plan(in: context)
@@ -42,7 +42,7 @@ extension Action {
             throw context.question(plan.notes.joined(separator: "; "))
         }
         let undone = context.recovery.assumption == .undone ? left.union(others) : left
-        context.settle { undone.contains($0) ? .notReached : .done }
+        context.recordOutcomes { undone.contains($0) ? .notReached : .done }
         // An attempt that failed after its calls has not finished the step.
         guard undone.isEmpty,
             context.recovery.before.calls.contains(where: { $0.isOpen || $0.isMade && !context.recovery.isRetry })
@@ -61,7 +61,7 @@ extension Action {
     ) -> StepResult {
         let earlier = context.earlierEffects
         let unpredicted = effects?.filter { effect in !earlier.contains { $0.id == effect.id } } ?? []
-        context.settle(unpredicted) { id in effects?.contains { $0.id == id } == false ? .notReached : .done }
+        context.recordOutcomes(unpredicted) { id in effects?.contains { $0.id == id } == false ? .notReached : .done }
         let predicted = context.recovery.before.calls.last?.intent.outputs.compactMapValues(\.value) ?? [:]
         return StepResult(effects: earlier + unpredicted, outputs: predicted.merging(outputs) { $1 }, notes: [note])
     }
