@@ -138,9 +138,13 @@ HEALTH = ["endpoint health", "endpoint status", "member list", "alarm list"]
 
 
 def bench_large_defragmentation(table, options, folder):
+    compare_defragmentations(table, options, folder, objects=9 * OBJECTS)
+
+
+def compare_defragmentations(table, options, folder, objects):
     """The time of each tool, and the slow writes of a client that knows all members."""
     server = Server(folder, members=3)
-    fill(server, options, folder, objects=9 * OBJECTS, times=1)
+    fill(server, options, folder, objects=objects, times=1)
     tools = {
         "ours": [options.command, "run", f"{PLAYBOOKS}/rolling-defragmentation.yaml", "--set", "min_reclaim=0B", "--yes"],
         "a script of etcdctl": ["bash", "-eo", "pipefail", "-c", DEFRAGMENTATION],
@@ -158,15 +162,17 @@ def bench_large_defragmentation(table, options, folder):
             slow_writes[name].append(writer.result["slow"])
     size = os.path.getsize(f"{server.folder}/m0/member/snap/db")
     for name in list(tools)[1:]:
-        table.add(f"`rolling-defragmentation` of 3 members with {size / 1e9:.1f} GB", "s", times["ours"], times[name], theirs=name)
+        table.add(f"`rolling-defragmentation` of 3 members with {size / 1e6:,.0f} MB", "s", times["ours"], times[name], theirs=name)
         table.add("the slowest write of another client meanwhile", "s", pauses["ours"], pauses[name], theirs=name)
     # etcd's request timeout limits the slowest write, so that figure alone may not tell the tools apart.
     for name, counts in slow_writes.items():
-        table.note(f"With {name}, {statistics.median(counts):.0f} writes failed or took over a second.")
+        table.note(f"At {size / 1e6:,.0f} MB with {name}, {statistics.median(counts):.0f} writes failed or took over a second.")
     server.stop()
 
 
 def bench_defragmentation(table, options, folder):
+    for objects in 200, OBJECTS:
+        compare_defragmentations(table, options, folder, objects)
     is_35 = " 3.5." in measure(["etcd", "--version"])[2]
     flag = "--experimental-stop-grpc-service-on-defrag" if is_35 else "--feature-gates=StopGRPCServiceOnDefrag=true"
     server = Server(folder, members=3, flags=[flag])

@@ -42,7 +42,9 @@ struct EtcdctlTests {
 
     @Test(
         "Maintenance disturbs clients no more than it must", .needs(.v35),
-        arguments: ["unread_leases", "open_snapshot", "running_compaction", "one_pass", "small_gain"])
+        arguments: [
+            "unread_leases", "open_snapshot", "running_compaction", "one_pass", "small_gain", "urgent_snapshot",
+        ])
     func maintenance(name: String) async throws { try await EtcdctlTrial.run(name) }
 
     @Test("A connection flag reaches the same cluster in each position, once or twice", .needs(.v35))

@@ -41,6 +41,13 @@ class Tuned(Cluster):
         for key in keys:
             self.post("kv/put", {"key": encoded(f"large/{key}"), "value": encoded("x" * 1_000_000)})
 
+    def stalled_snapshot(self, number):
+        backup = http.client.HTTPConnection(self.urls[number].removeprefix("http://"))
+        backup.request("POST", "/v3/maintenance/snapshot", "{}")
+        response = backup.getresponse()
+        response.read(100)
+        return response
+
     def hashes(self):
         with urllib.request.urlopen(f"{self.urls[0]}/metrics") as page:
             return int(re.search(rb'grpc_server_started_total{grpc_method="HashKV".* (\d+)', page.read())[1])
@@ -93,10 +100,7 @@ def unread_leases():
 def open_snapshot():
     with Tuned(1) as cluster:
         cluster.fill(range(40))
-        backup = http.client.HTTPConnection(cluster.urls[0].removeprefix("http://"))
-        backup.request("POST", "/v3/maintenance/snapshot", "{}")
-        response = backup.getresponse()
-        response.read(100)
+        response = cluster.stalled_snapshot(0)
         cluster.tool(*REWRITE, "allow-downtime=true", "member-timeout=1s", code=1, says="still sending a snapshot")
         run, output = cluster.follow(TOOL, *REWRITE, "allow-downtime=true", "--progress", "plain")
         eventually("the run waits", lambda: "sending a snapshot" in output.with_suffix(".errors").read_text())
@@ -104,6 +108,19 @@ def open_snapshot():
         assert not cluster.count("starting defragment")
         response.read()
         assert run.wait(200) == 0 and cluster.count("starting defragment") == 1
+
+
+def urgent_snapshot():
+    """NOSPACE does not wait for a backup. A leader that is blocked for an unknown time must hand over first."""
+    with Tuned(3) as cluster:
+        cluster.fill(range(40))
+        leader = cluster.leader()
+        response = cluster.stalled_snapshot(int(leader[1]))
+        cluster.raise_alarm("NOSPACE", cluster.statuses()[0]["leader"])
+        run, _ = cluster.follow(TOOL, *REWRITE)
+        eventually("each rewrite has begun", lambda: cluster.count("starting defragment") == 3)
+        response.read()
+        assert run.wait(200) == 0 and cluster.leader() != leader
 
 
 def running_compaction():
@@ -140,8 +157,9 @@ def small_gain():
         cluster.tool("plan", *job, says="the shortest lease lasts 2s")
 
         job += "--set", "min_reclaim_share=30%"
+        hashes = cluster.hashes()
         cluster.tool("run", *job, says="less than min-reclaim-share")
-        assert cluster.count("starting defragment") == 1 and cluster.hashes() == 1
+        assert cluster.count("starting defragment") == 1 and cluster.hashes() == hashes + 1
         cluster.fill(range(90, 106))
         cluster.tool("run", *job)
         assert cluster.count("starting defragment") == 2

@@ -18,7 +18,15 @@ import sys
 from access import access
 from certificates import certificates, forgotten_peers, other_causes
 from command_line import contexts, inputs, one_cluster, positions, silence
-from defragmentation import one_pass, open_snapshot, running_compaction, small_gain, transfers, unread_leases
+from defragmentation import (
+    one_pass,
+    open_snapshot,
+    running_compaction,
+    small_gain,
+    transfers,
+    unread_leases,
+    urgent_snapshot,
+)
 from endings import living_leases, outlived_corruption, remaining_alarm
 from launcher import ETCDCTL, eventually, free_port, kill
 from link import careless, handover, risks
@@ -245,7 +253,7 @@ TRIALS = {
         runs, backups, advice, pods, other_causes, positions, one_cluster, inputs, contexts, silence, handover, risks,
         careless, remaining_alarm, outlived_corruption, living_leases, pasting, retention, forgotten_peers,
         late_cluster, writing_webhook, overlaps, transfers, unread_leases, open_snapshot, running_compaction, one_pass,
-        small_gain,
+        small_gain, urgent_snapshot,
     )
 }
 for chosen in sys.argv[1:2] or TRIALS:

@@ -60,9 +60,19 @@ ACCEPTED = [
         "these were checks of the cluster without the new member, whose data no plan can compare",
     ),
     Accepted(
-        r"^a4e2f9e",
-        r"\.steps\[\d+\]\.(effects \(length\): was 3, is 4|effects\[2\]\.|outputs\.members\[\d\]\.leader: was true)",
-        "since 4b2da17, `defragment` moves the leadership before the leader's turn, which is one more effect",
+        r"",
+        r"\(transfer of leadership\): was",
+        "without leases, the transfer before a defragmentation protected nothing, and dropped the writes in flight",
+    ),
+    Accepted(
+        r"rolling-defragmentation\S* --out",
+        r"\.content\.(\w+Digests|reviewedRevisions|review\.steps\[1\]\.effects) \(length\): was 4, is 3",
+        "a saved plan has no entry for the transfer of leadership that is left out",
+    ),
+    Accepted(
+        r"rolling-defragmentation|kubeadm-weekly|docs/team.md",
+        r"\.steps\[\d+\]\.place\.line: ",
+        "these built-in playbooks have one more input, which moves their steps down",
     ),
     Accepted(
         r"^a4e2f9e protection: a defragmentation would cost the quorum",

@@ -1,5 +1,6 @@
 """Finds what today's command does differently. It may add fields to JSON, and nothing else."""
 
+import copy
 import json
 import re
 from collections.abc import Iterator
@@ -91,6 +92,9 @@ def kept(old: Any, new: Any, place: str, ignored: set[str], grows: bool = False)
     if _kind(old) != _kind(new):
         yield Difference(place, old, new)
     elif isinstance(old, dict):
+        if old.get("action") == "defragment" and _transfers(old) and not _transfers(new):
+            yield Difference(f"{place} (transfer of leadership)", "made", "left out")
+            old = _without_transfer(old, new)
         for key in sorted(old.keys() - ignored):
             if key in new:
                 yield from kept(old[key], new[key], f"{place}.{key}", ignored, grows)
@@ -109,6 +113,22 @@ def kept(old: Any, new: Any, place: str, ignored: set[str], grows: bool = False)
             yield from kept(before, now, f"{place}[{index}]", ignored)
     else:
         yield from equal(old, new, place)
+
+
+def _transfers(step: dict[str, Any]) -> list[Any]:
+    return [effect for effect in step.get("effects", []) if effect["change"]["type"] == "leader"]
+
+
+def _without_transfer(step: dict[str, Any], today: dict[str, Any]) -> dict[str, Any]:
+    """The step as it must be if the leader stays, so that its other effects are still compared one by one."""
+    step = copy.deepcopy(step)
+    step["effects"] = [effect for effect in step["effects"] if effect not in _transfers(step)]
+    step["guards"] = [guard for guard in step["guards"] if guard["name"] not in ("leader-and-quorum", "can-lead")]
+    # The copy of a rehearsal elects any leader, which then has the last turn.
+    last = [member["name"] for member in today["outputs"].get("members", [])[-1:]]
+    for member in step["outputs"].get("members", []):
+        member["leader"] = member["name"] in last
+    return step
 
 
 def explanation(call: Call) -> str:

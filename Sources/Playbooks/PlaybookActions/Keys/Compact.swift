@@ -194,7 +194,7 @@ struct Compact: Action, AcceptsStandIns {
         let members = physical ? (try? await performer.reader.view(votes: true).members.filter(\.isServing)) ?? [] : nil
         let calls = CompactionCalls(to: target, waitingFor: members, isMeasured: below != nil)
         try await performer.perform(effect) { client in try await calls.make(with: client) }
-        await performer.reader.refreshSizes(of: members ?? [])
+        await performer.reader.refreshSizes(of: members ?? [], within: .seconds(600))
     }
 
     func verify(

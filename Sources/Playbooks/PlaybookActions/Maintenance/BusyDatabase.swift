@@ -13,60 +13,59 @@ struct BusyDatabase {
     let cluster: ClusterReader
     let limit: PlaybookDuration
 
-    /// The members that are still working on a compaction.
-    func compacting(among members: [MemberView]) async -> [MemberView] {
-        await concurrently(members.filter { $0.isServing && !$0.isLearner }) { member in
-            await cluster.work(of: member)?.contains(.compaction) == true ? member : nil
-        }.compactMap(\.self)
+    /// What these members are doing, by their IDs, as far as that can be read.
+    func work(of members: [MemberView]) async -> [UInt64: DatabaseWork] {
+        let found = await concurrently(members.filter { $0.isServing && !$0.isLearner }) { member in
+            await cluster.work(of: member).map { (member.id, $0) }
+        }
+        return Dictionary(found.compactMap(\.self)) { first, _ in first }
     }
 
-    /// Waits until these members have finished their compaction, and makes them count the space that it has freed.
-    func finishCompaction(on members: [MemberView]) async throws(StepFailure) {
+    /// Waits until these members have finished their present compaction, and makes them count the freed space.
+    func finishCompaction(on members: [MemberView], seen: [UInt64: DatabaseWork]) async throws(StepFailure) {
         let end = ContinuousClock.now + limit.duration
         var busy = members
-        while let first = busy.first {
-            guard ContinuousClock.now < end else { return warnOfCompaction(on: first) }
-            cluster.wait(for: "\(first.reference) to finish a compaction")
+        while !busy.isEmpty {
+            let names = HumanValue.list(busy.map(\.shortName))
+            guard ContinuousClock.now < end else {
+                return cluster.warn(
+                    "a compaction is still running on \(names) after \(limit); defragment again when it has ended")
+            }
+            cluster.wait(for: "\(names) to finish a compaction")
             try await cluster.sleep(Self.interval)
-            busy = await compacting(among: busy)
+            let now = await work(of: busy)
+            busy.removeAll { now[$0.id]?.compaction != seen[$0.id]?.compaction }
         }
-        await cluster.refreshSizes(of: members)
+        // The refresh would wait for a compaction that has begun since.
+        let now = await work(of: members)
+        await cluster.refreshSizes(of: members.filter { now[$0.id].map { $0.compaction == nil } == true })
     }
 
-    /// Waits until a member neither sends a snapshot nor compacts.
+    /// Waits until a member sends no snapshot.
     ///
     /// - Returns: whether it had to wait.
-    /// - Throws: `timedOut` if a snapshot is still open at the limit, unless the cluster needs the space to take writes.
-    func waitUntilFree(_ member: MemberView, in view: ClusterView) async throws(StepFailure) -> Bool {
+    /// - Throws: `timedOut` at the limit. If the cluster needs the space to take writes, it only warns, and sooner.
+    func waitForSnapshot(of member: MemberView, in view: ClusterView) async throws(StepFailure) -> Bool {
+        guard await cluster.work(of: member)?.sendsSnapshot == true else { return false }
+        let isUrgent = view.hasAlarm(.noSpace)
+        let limit = isUrgent ? min(limit, .seconds(5)) : limit
         let end = ContinuousClock.now + limit.duration
-        var work = await cluster.work(of: member) ?? []
-        guard !work.isEmpty else { return false }
-        while !work.isEmpty, ContinuousClock.now < end {
-            let what = work.contains(.snapshot) ? "sending a snapshot to another program" : "a compaction"
-            cluster.wait(for: "\(member.reference) to finish \(what)")
+        while ContinuousClock.now < end {
+            cluster.wait(for: "\(member.reference) to finish sending a snapshot to another program")
             try await cluster.sleep(Self.interval)
-            if let now = await cluster.work(of: member) {
-                work = now
-            } else if (try? await cluster.status(of: member)) == nil {
-                // The member has stopped, which is for the guards to judge.
-                return true
-            }
+            let work = await cluster.work(of: member)
+            if work?.sendsSnapshot == false { return true }
+            // A member that has stopped is for the guards to judge.
+            if work == nil, (try? await cluster.status(of: member)) == nil { return true }
         }
-        if work.contains(.compaction) { warnOfCompaction(on: member) }
-        guard work.contains(.snapshot) else { return true }
         let cause = "\(member.reference) is still sending a snapshot to another program after \(limit)"
-        guard view.hasAlarm(.noSpace) else {
+        guard isUrgent else {
             throw StepFailure(
                 .timedOut, "\(cause), and a defragmentation would block the member until that snapshot has ended",
                 help: "let that backup finish or stop it, then resume; finished members are skipped", next: .resume)
         }
         cluster.warn("\(cause). The cluster needs the space, so the member is blocked until that snapshot has ended")
         return true
-    }
-
-    private func warnOfCompaction(on member: MemberView) {
-        cluster.warn(
-            "a compaction is still running on \(member.reference) after \(limit); defragment again when it has ended")
     }
 
     private static let interval = Duration.milliseconds(250)

@@ -18,11 +18,11 @@ extension Defragment {
         guard !mustMove(in: seen.view) else { return prediction.effects.append(move) }
         guard seen.leases?.outlastBlock(measured: nil, estimated: Self.seconds(for: leader)) != true else {
             if seen.isForPlan {
-                prediction.notes.append("\(leader.reference) stays the leader, because no client has a lease")
+                prediction.notes.append("\(leader.reference) stays the leader, unless a client has a lease by then")
             }
             return
         }
-        move.certainty = .may("the leader stays if the followers show that no lease can end while it is blocked")
+        move.certainty = .may("the leader hands over only if a lease could end during its turn")
         prediction.effects.append(move)
     }
 
@@ -37,11 +37,14 @@ extension Defragment {
         }
         let estimated = Self.seconds(for: leader)
         let measured = Self.measuredBlock(estimatedAt: estimated, after: done, performer)
-        if !mustMove(in: view),
-            await LeaseSurvey(performer.reader).outlastBlock(measured: measured, estimated: estimated)
-        {
-            performer.withdraw(effect)
-            return false
+        if !mustMove(in: view) {
+            let isShort = await LeaseSurvey(performer.reader).outlastBlock(measured: measured, estimated: estimated)
+            // Behind an open snapshot, the block can take any time.
+            if isShort, await performer.reader.work(of: leader)?.sendsSnapshot == false {
+                performer.withdraw(effect)
+                return false
+            }
+            performer.note("\(leader.reference) hands over, because a lease could end while the leader is blocked")
         }
         try await MoveLeader.move(to: target, effect, from: view, performer)
         return true

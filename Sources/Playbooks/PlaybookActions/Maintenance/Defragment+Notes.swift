@@ -30,17 +30,25 @@ extension Defragment {
     static func notes(of seen: Observation) -> [String] {
         let largest = seen.targets.compactMap(\.status?.dbSizeInUse).max() ?? 0
         let disk = "each member needs up to \(ByteSize(largest)) of free disk for a second copy"
-        return (seen.isForPlan ? [disk] : []) + shortLeases(seen) + poorGain(seen) + clientsNote(seen)
+        return (seen.isForPlan ? [disk] : []) + openSnapshots(seen) + shortLeases(seen) + poorGain(seen)
+            + clientsNote(seen)
             + historyNote(seen)
     }
 
-    /// A blocked follower renews no leases for its own clients either.
+    private static func openSnapshots(_ seen: Observation) -> [String] {
+        seen.sendingSnapshots.map {
+            "\($0.reference) is sending a snapshot to another program, for which the run waits"
+        }
+    }
+
+    /// A blocked follower renews no leases for its own clients either, and only a third of their time may be left.
     private static func shortLeases(_ seen: Observation) -> [String] {
         let longest = (seen.targets.map(seconds).max() ?? 0) * (seen.remainingShare ?? 1)
-        guard let shortest = seen.leases?.shortest, Double(shortest) < longest else { return [] }
+        guard let shortest = seen.leases?.shortest, Double(shortest) / 3 < longest else { return [] }
         return [
-            "\(StepNote.warning)a member is blocked for \(HumanValue.downtime(longest)), and the shortest lease lasts "
-                + "\(shortest)s. Clients that renew such a lease through the blocked member can lose it, with its keys"
+            "\(StepNote.warning)a member may be blocked for \(HumanValue.downtime(longest)), and the shortest lease lasts "
+                + "\(shortest)s. Clients that renew such a lease through the blocked member can lose it, with its keys; "
+                + "choose a time at which that is acceptable"
         ]
     }
 

@@ -19,7 +19,7 @@ struct Defragment: Action {
         as well. The followers show how long a rewrite takes; without them, any lease is a reason to transfer.
 
         The step waits for up to member-timeout while a member compacts, or sends a snapshot to another program. If \
-        the snapshot is still open then, the step stops, except under a NOSPACE alarm.
+        the snapshot is still open then, the step stops. Under a NOSPACE alarm, it goes on after five seconds.
 
         Learners cannot be defragmented and are skipped. Members that are down are skipped, too, unless they are \
         named. So are members that accept clients only from their own host, as on k0s; run the step on each host \
@@ -125,12 +125,14 @@ struct Defragment: Action {
         var isForPlan = true
         /// The targets of a plan that qualify only if their running compaction frees enough.
         var compacting: Set<UInt64> = []
+        /// The targets of a plan that have an open snapshot.
+        var sendingSnapshots: [MemberView] = []
         /// Nil if there are no targets.
         var leases: LeaseSurvey?
     }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
-        let (view, compacting) = try await viewAfterCompaction(cluster)
+        let (view, work) = try await viewAfterCompaction(cluster)
         var seen = Observation(view: view, targets: [], leftAlone: [])
         seen.remainingShare = await cluster.shareAfterCompaction(in: view)
         if seen.remainingShare == nil, !Self.runCompacts(cluster) {
@@ -149,7 +151,7 @@ struct Defragment: Action {
             // Releases differ in which of the small gains they skip, so a saved plan decides.
             let maySkip = isPlain && (cluster.isInSavedPlan(effect(on: member)).map { !$0 } ?? hasFreedNothing)
             let reason = try reasonToLeave(member, view, cluster) ?? (maySkip ? smallGain(member, view) : nil)
-            if reason != nil, compacting.contains(member.id), mayQualifyAfterCompaction(member, view, cluster) {
+            if reason != nil, work[member.id]?.compaction != nil, mayQualifyAfterCompaction(member, view, cluster) {
                 seen.compacting.insert(member.id)
             }
             guard let reason, !seen.compacting.contains(member.id) else {
@@ -163,19 +165,25 @@ struct Defragment: Action {
             let mayQualify = seen.remainingShare != nil && isLargeEnough && !member.isLearner
             if !mayQualify { seen.leftAlone.append("\(member.reference): \(reason)") }
         }
-        if !seen.targets.isEmpty { seen.leases = await LeaseSurvey(cluster) }
+        seen.sendingSnapshots = seen.targets.filter { work[$0.id]?.sendsSnapshot == true }
+        if !seen.targets.isEmpty { seen.leases = await LeaseSurvey(cluster, readingTimes: cluster.isPlanning) }
         return seen
     }
 
-    /// A run waits for a compaction before it reads the sizes. A plan does not, and gets the members that still compact.
-    private func viewAfterCompaction(_ cluster: ClusterReader) async throws(StepFailure) -> (ClusterView, [UInt64]) {
+    /// A run waits for a compaction before it reads the sizes. A plan does not, and gets what the members are doing.
+    private func viewAfterCompaction(_ cluster: ClusterReader) async throws(StepFailure) -> (
+        ClusterView, [UInt64: DatabaseWork]
+    ) {
         let quotas = `where`?.condition.mentionsQuota == true
         let view = try await cluster.viewOfVoters(quotas: quotas)
         let busy = BusyDatabase(cluster: cluster, limit: memberTimeout)
-        let compacting = await busy.compacting(among: try view.members(members))
-        guard !cluster.isPlanning, !compacting.isEmpty else { return (view, compacting.map(\.id)) }
-        try await busy.finishCompaction(on: compacting.filter { cluster.isInSavedPlan(effect(on: $0)) != false })
-        return (try await cluster.viewOfVoters(quotas: quotas), [])
+        let chosen = try view.members(members)
+        let work = await busy.work(of: chosen)
+        let awaited = chosen.filter { work[$0.id]?.compaction != nil && mayQualifyAfterCompaction($0, view, cluster) }
+        guard !cluster.isPlanning else { return (view, work) }
+        guard !awaited.isEmpty else { return (view, [:]) }
+        try await busy.finishCompaction(on: awaited, seen: work)
+        return (try await cluster.viewOfVoters(quotas: quotas), [:])
     }
 
     func predict(_ seen: Observation) throws(StepFailure) -> Prediction<Outputs> {
@@ -226,16 +234,16 @@ struct Defragment: Action {
             if try await performer.reader.rest(for: self.rest) { view = try await performer.reader.view() }
             leadership.see(view, at: .now)
             let next = rest.remove(at: indexOfNext(rest, leader: view.leader))
-            if try await busy.waitUntilFree(next, in: view) { view = try await performer.reader.view() }
+            performer.progress(
+                .init(
+                    what: "member", done: Int64(done.count), total: Int64(seen.targets.count),
+                    isBytes: false))
+            if try await busy.waitForSnapshot(of: next, in: view) { view = try await performer.reader.view() }
             let finished = seen.targets.filter { target in done.contains { $0.id == target.hexID } }
             if next.id == view.leader?.id, try await moveLeader(from: next, after: finished, performer) {
                 view = try await performer.reader.view()
                 leadership.see(view, at: .now)
             }
-            performer.progress(
-                .init(
-                    what: "member", done: Int64(done.count), total: Int64(seen.targets.count),
-                    isBytes: false))
             let result = try await defragment(next, view, performer)
             done.append(result)
             result.add(to: performer.reader)
@@ -302,7 +310,7 @@ struct Defragment: Action {
 
     private static let defaultQuota: Int64 = 2 << 30
 
-    /// Whether a plan must announce a member that it would skip at its present size. A mere possibility never makes a
+    /// Whether a running compaction can decide what the step does with a member. A mere possibility never makes a
     /// guard or a saved plan refuse the run.
     private func mayQualifyAfterCompaction(_ member: MemberView, _ view: ClusterView, _ cluster: ClusterReader) -> Bool
     {

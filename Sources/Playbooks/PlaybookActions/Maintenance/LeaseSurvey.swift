@@ -15,11 +15,12 @@ struct LeaseSurvey: Sendable {
     /// Each lease costs a call to the leader.
     private static let mostRead = 1_000
 
-    init(_ cluster: ClusterReader) async {
+    /// - Parameter readingTimes: false if it only matters whether there are leases.
+    init(_ cluster: ClusterReader, readingTimes: Bool = true) async {
         let lock = cluster.lockLease
         guard let ids = await cluster.leasesIfKnown()?.filter({ $0 != lock.id }) else { return }
         mayHaveLeases = !ids.isEmpty
-        guard ids.isEmpty || !cluster.isRecorded else { return }
+        guard ids.isEmpty || readingTimes && !cluster.isRecorded else { return }
         let read = try? await concurrently(Array(ids.prefix(Self.mostRead)), atMost: 16) {
             id async throws(StepFailure) in
             try await cluster.live.times(ofLease: id)

@@ -34,9 +34,9 @@ extension ClusterReader {
     ///
     /// A member counts free pages only some commits after it has freed them, and a quiet or full cluster commits nothing.
     /// etcd rejects a compaction to revision 0, but first waits for the one in progress, and from 3.5 on it commits.
-    package func refreshSizes(of members: [MemberView]) async {
+    package func refreshSizes(of members: [MemberView], within limit: Duration = .seconds(60)) async {
         _ = await concurrently(members.filter { !$0.isLearner }.compactMap(\.endpoint)) { [self] endpoint in
-            let options = CallOptions(timeout: .seconds(600), endpoint: endpoint)
+            let options = CallOptions(timeout: limit, endpoint: endpoint)
             for _ in 0..<4 {
                 do throws(EtcdError) {
                     try await client.compact(CompactRequest(revision: 0, physical: true), options: options)
@@ -49,7 +49,7 @@ extension ClusterReader {
     }
 
     /// What a member is doing with its database; nil if that cannot be read.
-    package func work(of member: MemberView) async -> Set<DatabaseWork>? {
+    package func work(of member: MemberView) async -> DatabaseWork? {
         isRecorded || member.metricsGap != nil ? nil : await observer.work(of: member)
     }
 
