@@ -10,7 +10,8 @@ struct DirectReaderTests {
         try await QuietCluster().withClient { client in
             let write = Txn(then: [.put(PutRequest(key: "a", value: "1"))])
             await #expect(throws: StepFailure.self) { try await DirectReader(client).evaluate(write, over: []) }
-            #expect(try await client.get(GetRequest(key: "a")).count == 0)
+            let found = try await client.get(GetRequest(key: "a"))
+            #expect(found.count == 0)
         }
     }
 }
