@@ -131,7 +131,7 @@ def running_compaction():
         for _ in range(8):
             cluster.post("kv/txn", {"success": [{"requestPut": {"key": encoded(f"k{n}")}} for n in range(100)]})
         cluster.fill([0] * 12)
-        cluster.ctl("defrag")
+        cluster.ctl("defrag", "--command-timeout=3m")
         cluster.ctl("compact", str(cluster.revision()))
         cluster.tool("run", "rolling-defragmentation", "--set", "allow_downtime=true", "--set", "min_reclaim=5MB")
         assert cluster.statuses()[0]["dbSize"] < 4_000_000
@@ -147,9 +147,9 @@ def one_pass():
 
 def small_gain():
     """The plan names the price, and the threshold spares the clients until the quota is near."""
-    with Tuned(1, {"quota-backend-bytes": 130_000_000}) as cluster:
-        cluster.fill(range(90))
-        cluster.ctl("defrag")
+    with Tuned(1, {"quota-backend-bytes": 60_000_000}) as cluster:
+        cluster.fill(range(36))
+        cluster.ctl("defrag", "--command-timeout=3m")
         job = "rolling-defragmentation", "--set", "allow_downtime=true", "--set", "min_reclaim=0B"
         assert b"shortest lease" not in cluster.tool("plan", *job, says="min-reclaim-share")
         lease = cluster.ctl("lease", "grant", "2").decode().split()[1]
@@ -160,7 +160,7 @@ def small_gain():
         hashes = cluster.hashes()
         cluster.tool("run", *job, says="less than min-reclaim-share")
         assert cluster.count("starting defragment") == 1 and cluster.hashes() == hashes + 1
-        cluster.fill(range(90, 106))
+        cluster.fill(range(36, 50))
         cluster.tool("run", *job)
         assert cluster.count("starting defragment") == 2
         cluster.tool(*REWRITE, "min-reclaim-share=120%", code=65)

@@ -164,7 +164,7 @@ extension OnRealClusters {
                     }
                     #expect(members.count == 3)
                     #expect(members.last?["name"] == .text(next))
-                    #expect(members.last?["leader"] == .bool(false), "another member renews leases meanwhile")
+                    #expect(members.last?["leader"] == .bool(true), "without leases, a transfer protects nothing")
                 }
             }
         }

@@ -77,7 +77,7 @@ extension OnRealClusters {
                   with: {until: cluster.healthy, interval: 100ms}
                   timeout: 1m
                 - action: defragment
-                  with: {min-reclaim: 0B, order: leader-last, settle: {leader-stable: 0s}}
+                  with: {min-reclaim: 0B, order: move-leader, settle: {leader-stable: 0s}}
                 - action: compact
                   with: {keep-revisions: 1}
                 - action: move-leader
