@@ -60,6 +60,11 @@ ACCEPTED = [
         "these were checks of the cluster without the new member, whose data no plan can compare",
     ),
     Accepted(
+        r"^a4e2f9e .* under-a-lease",
+        r"\.steps\[4\]\.(effects \(length\): was 3, is 4|effects\[2\]\.)",
+        "with a lease, the plan of `defragment` announces a transfer of leadership, which is one more effect",
+    ),
+    Accepted(
         r"",
         r"\(transfer of leadership\): was",
         "without leases, the transfer before a defragmentation protected nothing, and dropped the writes in flight",
