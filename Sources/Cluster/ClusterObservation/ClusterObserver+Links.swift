@@ -3,7 +3,7 @@ import SystemTools
 
 /// The links between followers, and the speed of the disks, at one time.
 package struct MeasuredLinks: Sendable {
-    var time: ContinuousClock.Instant
+    package var time: ContinuousClock.Instant
     /// The members that worked.
     var members: Set<UInt64>
     /// For each member, those that it may not reach.
@@ -11,6 +11,10 @@ package struct MeasuredLinks: Sendable {
     /// The followers whose heartbeats could not be counted.
     var untested: Set<UInt64> = []
     var disks: [UInt64: DiskSpeed] = [:]
+    /// The counters of the followers at the end of the test, unless their readings were late.
+    var counters: [UInt64: PeerTraffic.Reading] = [:]
+
+    var isRecent: Bool { time + .seconds(10) > .now }
 }
 
 /// Finds out which followers cannot reach each other. The cluster serves without such a link, until its leader fails or
@@ -39,15 +43,22 @@ extension ClusterObserver {
 
     /// Adds the missing links and the speed of the disks. That takes one to three seconds, and longer on busy hosts.
     ///
-    /// - Parameter earlier: what the last call has returned. It is used for ten seconds, unless `ofAnyAge` is set.
+    /// - Parameters:
+    ///   - earlier: what the last call has returned. It is used for ten seconds.
+    ///   - blocked: the hexadecimal ID of a member that is only going to be blocked. For a follower, an older test is
+    ///     enough, because these links decide nothing while the leader serves. For the leader, it is brought up to date.
     package func addLinks(
-        to view: inout ClusterView, known earlier: MeasuredLinks?, ofAnyAge: Bool = false
+        to view: inout ClusterView, known earlier: MeasuredLinks?, blocking blocked: String? = nil
     ) async throws(ObservationFailure) -> MeasuredLinks? {
         let working = view.members.filter(\.takesPart)
         guard view.leader != nil, working.count(where: { !$0.isLearner }) > 1 else { return earlier }
-        let known = earlier.flatMap { links in
-            (ofAnyAge || links.time + .seconds(10) > .now) && links.members == Set(working.map(\.id))
+        var known = earlier.flatMap { links in
+            links.members == Set(working.map(\.id))
                 && working.allSatisfy { $0.missingLinks.isSubset(of: links.missing[$0.id] ?? []) } ? links : nil
+        }
+        if let old = known, !old.isRecent {
+            if blocked == nil { known = nil }
+            if blocked == view.leader?.hexID { known = await update(old, in: view) }
         }
         let links = if let known { known } else { await measure(working, leader: view.leader?.id) }
         guard !Task.isCancelled else { throw .stopped }
@@ -57,6 +68,27 @@ extension ClusterObserver {
             view.members[index].disk = links.disks[member.id]
         }
         return links
+    }
+
+    /// The members go on counting heartbeats while the run works. If all of them have arrived, no wait is needed.
+    ///
+    /// - Returns: nil unless the counters prove that every link worked in the last ten seconds.
+    private func update(_ earlier: MeasuredLinks, in view: ClusterView) async -> MeasuredLinks? {
+        guard earlier.missing.isEmpty, earlier.untested.isEmpty, !earlier.counters.isEmpty,
+            let leader = view.leader, let version = leader.version,
+            view.members.allSatisfy({ $0.takesPart && $0.version == version })
+        else { return nil }
+        let traffic = await traffic(of: view.members, leader: leader.id, countingLinks: false)
+        var links = earlier
+        links.time = .now
+        links.disks = traffic.compactMapValues(\.disk)
+        for member in view.members where member.id != leader.id {
+            guard let start = earlier.counters[member.id],
+                let time = traffic[member.id]?.lastLinked(to: view.members.count - 1, since: start, version: version)
+            else { return nil }
+            links.time = min(links.time, time)
+        }
+        return links.isRecent ? links : nil
     }
 
     private func measure(_ working: [MemberView], leader: UInt64?) async -> MeasuredLinks {
@@ -82,6 +114,7 @@ extension ClusterObserver {
                     interrupted.append(member)
                 } else if hasLinks == true {
                     isLinked[member.id] = Self.overcounts(member, among: working) ? nil : true
+                    links.counters[member.id] = traffic.isPrompt ? traffic.readings.last : nil
                 }
             }
             // A full count at one end is enough for a link, unless the other end has missed heartbeats.

@@ -96,6 +96,29 @@ package struct PeerTraffic: Sendable {
         return last.count == 4 && last.allSatisfy { $0.isConnected.values.count { $0 } < members } ? false : nil
     }
 
+    /// A time at which this follower still had all its links, from the heartbeats since an earlier reading; nil if
+    /// some are missing.
+    ///
+    /// - Parameter version: the release of etcd on all members, which decides the size of a heartbeat.
+    package func lastLinked(to members: Int, since start: Reading, version: String) -> ContinuousClock.Instant? {
+        guard let end = readings.last, !end.isLeader else { return nil }
+        let size: Double =
+            ServerVersion.isOlder(version, "3.6.0") ? 30 : ServerVersion.isOlder(version, "3.7.0") ? 20 : 2
+        // Each link has two streams.
+        let bytesPerPeriod = 2 * size
+        let fewest = (start.arrival.duration(to: end.time) / Self.period).rounded(.down)
+        let most = (start.time.duration(to: end.arrival) / Self.period).rounded(.down) + 1
+        // What the member has sent itself confirms the size and the period.
+        guard fewest > 0, let sent = Self.sentToFollower(from: start, to: end),
+            (fewest...most).contains(sent / bytesPerPeriod)
+        else { return nil }
+        let received = (end.received[Self.links, default: 0] - start.received[Self.links, default: 0]) / bytesPerPeriod
+        guard (fewest...most).contains(received / Double(members)) else { return nil }
+        // At worst, the other links have sent as many as they could.
+        let ofWeakestLink = (received - most * Double(members - 1)).rounded(.down)
+        return start.time + Self.period * (ofWeakestLink - 1)
+    }
+
     /// After how many periods one heartbeat more or less from each member no longer hides a missing link.
     static func periods(for members: Int) -> Int { 2 * members + 1 }
 
@@ -128,12 +151,14 @@ package struct PeerTraffic: Sendable {
     // The size of a heartbeat differs between releases. In one period, a member receives as many bytes from each live
     // member as it sends to another follower.
     private static func senders(from start: Reading, to end: Reading) -> Double? {
-        func received(_ sender: String) -> Double {
-            end.received[sender, default: 0] - start.received[sender, default: 0]
-        }
-        let toFollowers = end.sent.filter { received($0.key) == 0 }.map { $0.value - start.sent[$0.key, default: 0] }
-        guard !end.isLeader, let each = toFollowers.max(), each > 0, received(links) > 0 else { return nil }
-        return received(links) / each
+        let received = end.received[links, default: 0] - start.received[links, default: 0]
+        guard !end.isLeader, let each = sentToFollower(from: start, to: end), each > 0, received > 0 else { return nil }
+        return received / each
+    }
+
+    private static func sentToFollower(from start: Reading, to end: Reading) -> Double? {
+        let toFollowers = end.sent.filter { end.received[$0.key, default: 0] == start.received[$0.key, default: 0] }
+        return toFollowers.map { $0.value - start.sent[$0.key, default: 0] }.max()
     }
 }
 

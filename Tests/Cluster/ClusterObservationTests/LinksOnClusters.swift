@@ -71,6 +71,24 @@ struct LinksOnClusters {
         }
     }
 
+    @Test("A link that fails during the followers' turns is found before the leader's turn", arguments: [true, false])
+    func duringWork(fails: Bool) async throws {
+        try await withScene(isBroken: false) { scene in
+            let observer = scene.observer
+            var view = scene.view
+            let leader = try #require(view.leader)
+            let follower = try #require(view.members.first { $0.id != leader.id })
+            let first = try await observer.addLinks(to: &view, known: nil)
+            if fails { try scene.cluster.separate(scene.followers[0], from: scene.followers[1]) }
+            try await Task.sleep(for: .seconds(11))
+            let reused = try await observer.addLinks(to: &view, known: first, blocking: follower.hexID)
+            #expect(reused?.time == first?.time)
+            let updated = try await observer.addLinks(to: &view, known: first, blocking: leader.hexID)
+            #expect(updated?.time != first?.time)
+            #expect(view.missingLinks.count == (fails ? 1 : 0))
+        }
+    }
+
     @Test("Without readings, a link is unknown, and a link that was seen closed stays broken")
     func noReadings() async throws {
         try await withScene(isBroken: false) { scene in

@@ -1,6 +1,7 @@
 import ClusterObservation
 import EtcdClient
 import PlaybookEngine
+import TestSupport
 import Testing
 
 @Suite("What a member's counters show of the others")
@@ -104,6 +105,39 @@ struct PeerTrafficTests {
         let start = ContinuousClock.now
         let traffic = PeerTraffic(arrivals.map { .init(ServerMetrics(text: ""), at: start + .milliseconds($0)) })
         #expect(traffic.hasPause(since: start) == isPause)
+    }
+
+    @Test("The heartbeats since an earlier test never show a link as working after it has failed")
+    func sinceEarlierTest() {
+        let origin = ContinuousClock.now
+        let period = 5.0 / 3
+        for seed in 0..<2_000 {
+            var random = SeededGenerator(seed: UInt64(seed))
+            let peers = random.number(2...6)
+            let (version, size) = [("3.5.16", 30), ("3.6.14", 20), ("3.7.1", 2)][seed % 3]
+            let end = Double.random(in: 20...300, using: &random)
+            let failure = random.once(in: 2) ? end - Double.random(in: 0...20, using: &random) : .infinity
+            // Each link has two streams. The first link is what the member sends, and the second one may fail.
+            let phases = (0..<2 * peers + 2).map { _ in Double.random(in: 0..<period, using: &random) }
+            func reading(at time: Double) -> PeerTraffic.Reading {
+                let counted = time + Double.random(in: 0...0.2, using: &random)
+                let bytes = phases.enumerated().map { stream, phase in
+                    size * Int((min(counted, stream / 2 == 1 ? failure : .infinity) + phase) / period)
+                }
+                let page = """
+                    etcd_network_peer_sent_bytes_total{To="b"} \(bytes[0] + bytes[1])
+                    etcd_network_peer_received_bytes_total{From="0"} \(bytes[2...].reduce(0, +))
+                    """
+                return .init(ServerMetrics(text: page), at: origin + .seconds(time), taking: .seconds(0.2))
+            }
+            let start = reading(at: 0)
+            let traffic = PeerTraffic([reading(at: end)])
+            let linked = traffic.lastLinked(to: peers, since: start, version: version)
+            let seconds = linked.map { origin.duration(to: $0) / .seconds(1) } ?? -.infinity
+            #expect(seconds <= min(failure, end + 0.2), "seed \(seed)")
+            if failure > end, peers == 2 { #expect(seconds > end - 10, "seed \(seed)") }
+            if size > 2 { #expect(traffic.lastLinked(to: peers, since: start, version: "3.7.1") == nil) }
+        }
     }
 
     @Test("A disk is much slower only if most of several syncs are slow")

@@ -44,6 +44,7 @@ struct EtcdctlTests {
         "Maintenance disturbs clients no more than it must", .needs(.v35),
         arguments: [
             "unread_leases", "open_snapshot", "running_compaction", "one_pass", "small_gain", "urgent_snapshot",
+            "endless_snapshot", "short_lease", "unread_metrics",
         ])
     func maintenance(name: String) async throws { try await EtcdctlTrial.run(name) }
 

@@ -19,7 +19,7 @@ extension Command {
                 with: {until: cluster.healthy, interval: 100ms}
                 timeout: 2m
               - action: defragment
-                with: {min-reclaim: 0B, settle: {leader-stable: 0s}}
+                with: {min-reclaim: 0B, order: move-leader, settle: {leader-stable: 0s}}
               - action: move-leader
               - action: member-promote
                 with: {member: "id:\(id)"}

@@ -7,8 +7,9 @@ import random
 import re
 import subprocess
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 
-from launcher import ETCD, ETCDCTL, eventually
+from launcher import ETCD, ETCDCTL, eventually, free_port
 from world import TOOL, Cluster
 
 REWRITE = "do", "defragment", "min-reclaim=0B"
@@ -101,13 +102,46 @@ def open_snapshot():
     with Tuned(1) as cluster:
         cluster.fill(range(40))
         response = cluster.stalled_snapshot(0)
-        cluster.tool(*REWRITE, "allow-downtime=true", "member-timeout=1s", code=1, says="still sending a snapshot")
+        late = cluster.run(TOOL, *REWRITE, "allow-downtime=true", "member-timeout=1h", "--max-duration", "3s")
+        assert b"safe point" in late.stdout + late.stderr, late
         run, output = cluster.follow(TOOL, *REWRITE, "allow-downtime=true", "--progress", "plain")
         eventually("the run waits", lambda: "sending a snapshot" in output.with_suffix(".errors").read_text())
         cluster.ctl("put", "a", "1")
         assert not cluster.count("starting defragment")
         response.read()
         assert run.wait(200) == 0 and cluster.count("starting defragment") == 1
+
+
+def endless_snapshot():
+    """After its limit, the run warns and goes on, because the tool's own backup gives way only to a blocked member."""
+    with Tuned(1) as cluster:
+        cluster.fill(range(40))
+        response = cluster.stalled_snapshot(0)
+        cluster.ctl("compact", str(cluster.read("del", "large/", "--prefix")["header"]["revision"]), "--physical")
+        run, output = cluster.follow(TOOL, *REWRITE, "allow-downtime=true", "member-timeout=10s")
+        eventually("the rewrite has begun", lambda: cluster.count("starting defragment"))
+        response.close()
+        assert run.wait(200) == 0 and "was still sending a snapshot" in " ".join(output.read_text().split())
+
+
+def short_lease():
+    """A lease that is about to end moves the leader, even if the saved plan has seen none."""
+    with Tuned(3) as cluster, ThreadPoolExecutor() as pool:
+        cluster.tool("plan", "rolling-defragmentation", "--set", "min_reclaim=0B", "--out", "p.plan", says="stays the")
+        # In each of the next 200 seconds, several leases have no whole second left.
+        list(pool.map(lambda ttl: cluster.post("lease/grant", {"TTL": ttl}), [*range(5, 205)] * 3))
+        eventually("the first lease ends", lambda: len(cluster.post("lease/leases", {})["leases"]) < 600)
+        leader = cluster.leader()
+        cluster.tool("run", "p.plan", says="hands over")
+        assert cluster.leader() != leader
+
+
+def unread_metrics():
+    """Without metrics, neither a snapshot nor, before etcd 3.6, the quota is known."""
+    with Tuned(1, {"listen-client-http-urls": f"http://127.0.0.1:{free_port()}"}) as cluster:
+        cluster.tool(*REWRITE, "allow-downtime=true", says="does not wait for a snapshot")
+        cluster.tool(*REWRITE, "allow-downtime=true", "min-reclaim-share=100%")
+        assert cluster.count("starting defragment") == (1 if cluster.statuses()[0].get("dbSizeQuota") else 2)
 
 
 def urgent_snapshot():

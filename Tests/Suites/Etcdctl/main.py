@@ -19,12 +19,15 @@ from access import access
 from certificates import certificates, forgotten_peers, other_causes
 from command_line import contexts, inputs, one_cluster, positions, silence
 from defragmentation import (
+    endless_snapshot,
     one_pass,
     open_snapshot,
     running_compaction,
+    short_lease,
     small_gain,
     transfers,
     unread_leases,
+    unread_metrics,
     urgent_snapshot,
 )
 from endings import living_leases, outlived_corruption, remaining_alarm
@@ -253,7 +256,7 @@ TRIALS = {
         runs, backups, advice, pods, other_causes, positions, one_cluster, inputs, contexts, silence, handover, risks,
         careless, remaining_alarm, outlived_corruption, living_leases, pasting, retention, forgotten_peers,
         late_cluster, writing_webhook, overlaps, transfers, unread_leases, open_snapshot, running_compaction, one_pass,
-        small_gain, urgent_snapshot,
+        small_gain, urgent_snapshot, endless_snapshot, short_lease, unread_metrics,
     )
 }
 for chosen in sys.argv[1:2] or TRIALS:

@@ -14,9 +14,13 @@ class Accepted:
     job: str
     difference: str
     reason: str
+    unless: str = ""
+    """A job with this text in its script or its files is not covered."""
 
     def covers(self, job: Job, difference: Difference) -> bool:
         """Whether this entry is about the difference."""
+        if self.unless and self.unless in repr(job):
+            return False
         return bool(re.search(self.job, job.name) and re.search(self.difference, str(difference)))
 
 
@@ -67,7 +71,8 @@ ACCEPTED = [
     Accepted(
         r"",
         r"\(transfer of leadership\): was",
-        "without leases, the transfer before a defragmentation protected nothing, and dropped the writes in flight",
+        "no lease of the stage can end in a block, so the transfer protected nothing, and dropped the writes in flight",
+        unless="order: move-leader",
     ),
     Accepted(
         r"rolling-defragmentation\S* --out",

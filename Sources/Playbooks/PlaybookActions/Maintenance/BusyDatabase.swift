@@ -16,23 +16,21 @@ struct BusyDatabase {
     /// What these members are doing, by their IDs, as far as that can be read.
     func work(of members: [MemberView]) async -> [UInt64: DatabaseWork] {
         let found = await concurrently(members.filter { $0.isServing && !$0.isLearner }) { member in
-            await cluster.work(of: member).map { (member.id, $0) }
+            await work(of: member).map { (member.id, $0) }
         }
         return Dictionary(found.compactMap(\.self)) { first, _ in first }
     }
 
     /// Waits until these members have finished their present compaction, and makes them count the freed space.
     func finishCompaction(on members: [MemberView], seen: [UInt64: DatabaseWork]) async throws(StepFailure) {
-        let end = ContinuousClock.now + limit.duration
+        let end = ContinuousClock.now + patience
         var busy = members
         while !busy.isEmpty {
             let names = HumanValue.list(busy.map(\.shortName))
             guard ContinuousClock.now < end else {
-                return cluster.warn(
-                    "a compaction is still running on \(names) after \(limit); defragment again when it has ended")
+                return cluster.warn("a compaction is still running on \(names); defragment again when it has ended")
             }
-            cluster.wait(for: "\(names) to finish a compaction")
-            try await cluster.sleep(Self.interval)
+            try await pause(for: "\(names) to finish a compaction")
             let now = await work(of: busy)
             busy.removeAll { now[$0.id]?.compaction != seen[$0.id]?.compaction }
         }
@@ -41,32 +39,51 @@ struct BusyDatabase {
         await cluster.refreshSizes(of: members.filter { now[$0.id].map { $0.compaction == nil } == true })
     }
 
-    /// Waits until a member sends no snapshot.
+    /// Waits until a member sends no snapshot, and returns whether it had to wait.
     ///
-    /// - Returns: whether it had to wait.
-    /// - Throws: `timedOut` at the limit. If the cluster needs the space to take writes, it only warns, and sooner.
-    func waitForSnapshot(of member: MemberView, in view: ClusterView) async throws(StepFailure) -> Bool {
-        guard await cluster.work(of: member)?.sendsSnapshot == true else { return false }
-        let isUrgent = view.hasAlarm(.noSpace)
-        let limit = isUrgent ? min(limit, .seconds(5)) : limit
-        let end = ContinuousClock.now + limit.duration
+    /// At the limit it only warns: this tool's own backup gives way to a blocked member, and the metrics do not show
+    /// whose snapshot is open.
+    func waitForSnapshot(of member: MemberView) async throws(StepFailure) -> Bool {
+        guard await work(of: member)?.sendsSnapshot == true else { return false }
+        let start = ContinuousClock.now
+        let end = start + patience
+        var nextAlarmCheck = start + Self.urgentLimit
         while ContinuousClock.now < end {
-            cluster.wait(for: "\(member.reference) to finish sending a snapshot to another program")
-            try await cluster.sleep(Self.interval)
-            let work = await cluster.work(of: member)
-            if work?.sendsSnapshot == false { return true }
-            // A member that has stopped is for the guards to judge.
-            if work == nil, (try? await cluster.status(of: member)) == nil { return true }
+            try await pause(for: "\(member.reference) to finish sending a snapshot to another program")
+            guard await work(of: member)?.sendsSnapshot == true else { return true }
+            guard ContinuousClock.now >= nextAlarmCheck else { continue }
+            if try await cluster.viewIfReachable(peers: false)?.hasAlarm(.noSpace) == true { break }
+            nextAlarmCheck = .now + Self.urgentLimit
         }
-        let cause = "\(member.reference) is still sending a snapshot to another program after \(limit)"
-        guard isUrgent else {
-            throw StepFailure(
-                .timedOut, "\(cause), and a defragmentation would block the member until that snapshot has ended",
-                help: "let that backup finish or stop it, then resume; finished members are skipped", next: .resume)
-        }
-        cluster.warn("\(cause). The cluster needs the space, so the member is blocked until that snapshot has ended")
+        let waited = HumanValue.duration(start.duration(to: .now) / .seconds(1))
+        cluster.warn(
+            "\(member.reference) was still sending a snapshot after \(waited), so its defragmentation also blocks it "
+                + "until that snapshot has ended; schedule the backup for another time")
         return true
     }
 
-    private static let interval = Duration.milliseconds(250)
+    /// Nil if two reads fail. A run then warns, and leaves a member that has stopped to the guards.
+    private func work(of member: MemberView) async -> DatabaseWork? {
+        for _ in 0..<2 {
+            if let work = await cluster.work(of: member) { return work }
+        }
+        if !cluster.isPlanning, !Task.isCancelled {
+            cluster.warn(
+                "the metrics of \(member.reference) could not be read, so the run does not wait for a snapshot or a "
+                    + "compaction there")
+        }
+        return nil
+    }
+
+    /// A wait leaves half of the step's remaining time for the work.
+    private var patience: Duration { cluster.timeLeft.map { min(limit.duration, $0 / 2) } ?? limit.duration }
+
+    private func pause(for what: String) async throws(StepFailure) {
+        try cluster.expectTimeForChange()
+        cluster.wait(for: what)
+        try await cluster.sleep(.milliseconds(250))
+    }
+
+    /// How long a cluster that rejects writes waits for a snapshot.
+    private static let urgentLimit = Duration.seconds(5)
 }

@@ -18,7 +18,8 @@ extension Defragment {
         guard !mustMove(in: seen.view) else { return prediction.effects.append(move) }
         guard seen.leases?.outlastBlock(measured: nil, estimated: Self.seconds(for: leader)) != true else {
             if seen.isForPlan {
-                prediction.notes.append("\(leader.reference) stays the leader, unless a client has a lease by then")
+                prediction.notes.append(
+                    "\(leader.reference) stays the leader, unless a lease could end during its turn")
             }
             return
         }
@@ -31,7 +32,7 @@ extension Defragment {
     func moveLeader(
         from leader: MemberView, after done: [MemberView], _ performer: Performer
     ) async throws(StepFailure) -> Bool {
-        let view = try await performer.reader.viewOfVoters()
+        let view = try await performer.reader.viewOfVoters(blocking: leader.hexID)
         guard let effect = try transfer(from: leader, view), case .leader(let target) = effect.change else {
             return false
         }

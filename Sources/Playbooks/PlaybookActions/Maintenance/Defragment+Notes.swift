@@ -35,6 +35,16 @@ extension Defragment {
             + historyNote(seen)
     }
 
+    /// Why `min-reclaim-share` does not skip some members.
+    func unknownQuotas(_ seen: Observation) -> [String] {
+        let names = seen.targets.filter { $0.status?.dbQuota == nil }.map(\.shortName)
+        guard let minReclaimShare, minReclaimShare.fraction > 0, !names.isEmpty else { return [] }
+        return [
+            "min-reclaim-share does not apply to \(HumanValue.list(names)), because the quota could not be read; "
+                + "use min-reclaim instead"
+        ]
+    }
+
     private static func openSnapshots(_ seen: Observation) -> [String] {
         seen.sendingSnapshots.map {
             "\($0.reference) is sending a snapshot to another program, for which the run waits"

@@ -18,8 +18,8 @@ struct Defragment: Action {
         leases, so it transfers leadership before its turn if a lease could end meanwhile, and another voter can lead \
         as well. The followers show how long a rewrite takes; without them, any lease is a reason to transfer.
 
-        The step waits for up to member-timeout while a member compacts, or sends a snapshot to another program. If \
-        the snapshot is still open then, the step stops. Under a NOSPACE alarm, it goes on after five seconds.
+        The step waits for up to member-timeout while a member compacts, or sends a snapshot to another program. Then \
+        it warns and goes on. Under a NOSPACE alarm, it waits only five seconds for a snapshot.
 
         Learners cannot be defragmented and are skipped. Members that are down are skipped, too, unless they are \
         named. So are members that accept clients only from their own host, as on k0s; run the step on each host \
@@ -210,7 +210,7 @@ struct Defragment: Action {
             }
             prediction.effects.append(effect)
         }
-        prediction.notes += Self.notes(of: seen)
+        prediction.notes += Self.notes(of: seen) + unknownQuotas(seen)
         prediction.notes += ReadinessCheck.notes(on: rest, between: seen.targets.count)
         return prediction
     }
@@ -238,7 +238,7 @@ struct Defragment: Action {
                 .init(
                     what: "member", done: Int64(done.count), total: Int64(seen.targets.count),
                     isBytes: false))
-            if try await busy.waitForSnapshot(of: next, in: view) { view = try await performer.reader.view() }
+            if try await busy.waitForSnapshot(of: next) { view = try await performer.reader.view() }
             let finished = seen.targets.filter { target in done.contains { $0.id == target.hexID } }
             if next.id == view.leader?.id, try await moveLeader(from: next, after: finished, performer) {
                 view = try await performer.reader.view()
@@ -300,15 +300,13 @@ struct Defragment: Action {
 
     private var hasThreshold: Bool { minReclaim != nil || minReclaimShare != nil }
 
-    /// Whether less than this share of a member's file is free. Near the quota, every gain counts.
+    /// Whether less than this share of a member's file is free. Near the quota, every gain counts, and an unknown quota
+    /// may be near.
     static func gainsLess(than share: Percent, _ member: MemberView, _ view: ClusterView) -> Bool {
-        guard let status = member.status, !view.hasAlarm(.noSpace) else { return false }
-        let quota = status.dbQuota ?? defaultQuota
+        guard let status = member.status, let quota = status.dbQuota, !view.hasAlarm(.noSpace) else { return false }
         guard quota <= 0 || status.dbSize < quota / 5 * 4 else { return false }
         return Double(max(status.dbSizeFree, 0)) < share.fraction * Double(status.dbSize)
     }
-
-    private static let defaultQuota: Int64 = 2 << 30
 
     /// Whether a running compaction can decide what the step does with a member. A mere possibility never makes a
     /// guard or a saved plan refuse the run.

@@ -62,15 +62,13 @@ package final class ClusterReader: KeyReader {
     /// The cluster as guards see it before a change of its voters or its leader: also with the links between the members,
     /// and the speed of their disks.
     ///
-    /// - Parameter blocked: the hexadecimal ID of a member that is only going to be blocked. The links between followers
-    ///   decide nothing while the leader serves, so an older test of them is enough if that member is a follower.
+    /// - Parameter blocked: the hexadecimal ID of a member that is only going to be blocked.
     package func viewOfVoters(quotas: Bool = false, blocking blocked: String? = nil) async throws(StepFailure)
         -> ClusterView
     {
         var view = try await view(quotas: quotas, peers: true, votes: true)
         guard context.plan?.view == nil else { return view }
-        let blocksFollower = blocked != nil && blocked != view.leader?.hexID
-        try await observer.addLinks(to: &view, remembering: context.log, ofAnyAge: blocksFollower)
+        try await observer.addLinks(to: &view, remembering: context.log, blocking: blocked)
         return view
     }
 
@@ -428,6 +426,11 @@ package final class ClusterReader: KeyReader {
     /// How much of the step's timeout is left; nil if it has none.
     package var timeLeft: Duration? { context.deadline.map { ContinuousClock.now.duration(to: $0) } }
 
+    /// Throws `stopped` if the run has reached its timeout or the end of its window, after which no change starts.
+    package func expectTimeForChange() throws(StepFailure) {
+        if let overdue = context.execution?.end?.overdue { throw overdue }
+    }
+
     /// Reports what the step waits for.
     package func wait(for what: String) { context.log.report(.waiting(step: context.step, what)) }
 
@@ -466,9 +469,10 @@ package final class ClusterReader: KeyReader {
 
 extension ClusterObserver {
     /// Adds the missing links and the speed of the disks, which a run keeps for some seconds.
-    func addLinks(to view: inout ClusterView, remembering log: RunLog, ofAnyAge: Bool = false) async throws(StepFailure)
-    {
-        do { log.links = try await addLinks(to: &view, known: log.links, ofAnyAge: ofAnyAge) } catch {
+    func addLinks(
+        to view: inout ClusterView, remembering log: RunLog, blocking blocked: String? = nil
+    ) async throws(StepFailure) {
+        do { log.links = try await addLinks(to: &view, known: log.links, blocking: blocked) } catch {
             throw StepFailure(error)
         }
     }
