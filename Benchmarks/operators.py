@@ -108,10 +108,11 @@ def bench_backup(table, options, folder):
 
 
 class Writer:
-    """A client that writes 50 keys a second. Afterwards, `result` has its `longest` write and the number of `slow` ones."""
+    """A client that writes steadily. Afterwards, `result` has its `longest` write and the number of `slow` ones."""
 
-    def __init__(self, server, options, checks_health=False):
+    def __init__(self, server, options, checks_health=False, per_second=50):
         self.command = [options.client, server.env["ETCDCTL_ENDPOINTS"], "steady", "checked" if checks_health else "unchecked"]
+        self.command.append(str(per_second))
 
     def __enter__(self):
         self.process = subprocess.Popen(self.command, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
@@ -141,7 +142,7 @@ def bench_large_defragmentation(table, options, folder):
     compare_defragmentations(table, options, folder, objects=9 * OBJECTS)
 
 
-def compare_defragmentations(table, options, folder, objects):
+def compare_defragmentations(table, options, folder, objects, writes_per_second=50):
     """The time of each tool, and the slow writes of a client that knows all members."""
     server = Server(folder, members=3)
     fill(server, options, folder, objects=objects, times=1)
@@ -155,7 +156,7 @@ def compare_defragmentations(table, options, folder, objects):
     for _ in range(options.rounds):
         for name, command in tools.items():
             os.sync()
-            with Writer(server, options) as writer:
+            with Writer(server, options, per_second=writes_per_second) as writer:
                 seconds, memory, _ = measure(command, server.env)
             times[name].append((seconds, memory))
             pauses[name].append((writer.result["longest"], memory))
@@ -171,8 +172,9 @@ def compare_defragmentations(table, options, folder, objects):
 
 
 def bench_defragmentation(table, options, folder):
-    for objects in 200, OBJECTS:
-        compare_defragmentations(table, options, folder, objects)
+    # A transfer of leadership is so short that a slower client often has no write in flight.
+    compare_defragmentations(table, options, folder, 200, writes_per_second=400)
+    compare_defragmentations(table, options, folder, OBJECTS)
     is_35 = " 3.5." in measure(["etcd", "--version"])[2]
     flag = "--experimental-stop-grpc-service-on-defrag" if is_35 else "--feature-gates=StopGRPCServiceOnDefrag=true"
     server = Server(folder, members=3, flags=[flag])

@@ -18,9 +18,9 @@ struct EtcdBenchmark {
     @concurrent
     static func main() async throws {
         let arguments = CommandLine.arguments
-        if arguments.count == 4, arguments[2] == "steady" {
+        if arguments.count == 5, arguments[2] == "steady", let rate = Int(arguments[4]) {
             let endpoints = arguments[1].split(separator: ",").map(String.init)
-            return try await SteadyWriter.run(endpoints, checksHealth: arguments[3] == "checked")
+            return try await SteadyWriter.run(endpoints, checksHealth: arguments[3] == "checked", perSecond: rate)
         }
         if arguments.count == 4, arguments[2] == "values" {
             return try await printValues(of: arguments[3], arguments[1])

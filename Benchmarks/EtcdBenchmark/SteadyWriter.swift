@@ -1,10 +1,10 @@
 import EtcdClient
 import Foundation
 
-/// Writes 50 keys a second, and does not wait for the one before, as the users of a service do.
+/// Writes at a steady rate, and does not wait for the one before, as the users of a service do.
 enum SteadyWriter {
     /// Writes until its input ends. Prints a line when it is ready, and then how long the writes took.
-    static func run(_ endpoints: [String], checksHealth: Bool) async throws {
+    static func run(_ endpoints: [String], checksHealth: Bool, perSecond: Int) async throws {
         var configuration = EtcdConfiguration(endpoints: endpoints)
         configuration.checksHealth = checksHealth
         let (ticks, clock) = AsyncStream.makeStream(of: Void.self)
@@ -13,7 +13,7 @@ enum SteadyWriter {
             whenInputEnds { clock.finish() }
             return await withTaskGroup(of: Double.self) { group in
                 group.addTask {
-                    while case .enqueued = clock.yield() { try? await Task.sleep(for: .milliseconds(20)) }
+                    while case .enqueued = clock.yield() { try? await Task.sleep(for: .seconds(1) / perSecond) }
                     return 0
                 }
                 for await _ in ticks { group.addTask { await write(client) } }

@@ -89,6 +89,26 @@ struct LinksOnClusters {
         }
     }
 
+    @Test("The heartbeats of this release of etcd have the size that a count over a long time assumes")
+    func heartbeatSize() async throws {
+        try await withScene(isBroken: false) { scene in
+            let follower = try #require(scene.view.members.first { $0.id != scene.view.leader?.id })
+            let endpoint = try #require(follower.endpoint)
+            let version = try #require(follower.version)
+            let client = scene.observer.client
+            @Sendable func read() async throws -> PeerTraffic.Reading {
+                let time = ContinuousClock.now
+                let page = try await client.serverMetrics(of: endpoint)
+                return PeerTraffic.Reading(page, at: time, taking: time.duration(to: .now))
+            }
+            try await eventually("the counters prove both links") {
+                let start = try await read()
+                try await Task.sleep(for: .seconds(11))
+                return PeerTraffic([try await read()]).lastLinked(to: 2, since: start, version: version) != nil
+            }
+        }
+    }
+
     @Test("Without readings, a link is unknown, and a link that was seen closed stays broken")
     func noReadings() async throws {
         try await withScene(isBroken: false) { scene in

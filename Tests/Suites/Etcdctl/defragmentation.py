@@ -102,8 +102,6 @@ def open_snapshot():
     with Tuned(1) as cluster:
         cluster.fill(range(40))
         response = cluster.stalled_snapshot(0)
-        late = cluster.run(TOOL, *REWRITE, "allow-downtime=true", "member-timeout=1h", "--max-duration", "3s")
-        assert b"safe point" in late.stdout + late.stderr, late
         run, output = cluster.follow(TOOL, *REWRITE, "allow-downtime=true", "--progress", "plain")
         eventually("the run waits", lambda: "sending a snapshot" in output.with_suffix(".errors").read_text())
         cluster.ctl("put", "a", "1")
@@ -113,12 +111,11 @@ def open_snapshot():
 
 
 def endless_snapshot():
-    """After its limit, the run warns and goes on, because the tool's own backup gives way only to a blocked member."""
+    """After half of its time, the run warns and goes on, so that the tool's own backup can give way."""
     with Tuned(1) as cluster:
         cluster.fill(range(40))
         response = cluster.stalled_snapshot(0)
-        cluster.ctl("compact", str(cluster.read("del", "large/", "--prefix")["header"]["revision"]), "--physical")
-        run, output = cluster.follow(TOOL, *REWRITE, "allow-downtime=true", "member-timeout=10s")
+        run, output = cluster.follow(TOOL, *REWRITE, "allow-downtime=true", "member-timeout=1h", "--max-duration", "40s")
         eventually("the rewrite has begun", lambda: cluster.count("starting defragment"))
         response.close()
         assert run.wait(200) == 0 and "was still sending a snapshot" in " ".join(output.read_text().split())
@@ -150,8 +147,9 @@ def urgent_snapshot():
         cluster.fill(range(40))
         leader = cluster.leader()
         response = cluster.stalled_snapshot(int(leader[1]))
+        run, output = cluster.follow(TOOL, *REWRITE, "--progress", "plain")
+        eventually("the run waits", lambda: "sending a snapshot" in output.with_suffix(".errors").read_text())
         cluster.raise_alarm("NOSPACE", cluster.statuses()[0]["leader"])
-        run, _ = cluster.follow(TOOL, *REWRITE)
         eventually("each rewrite has begun", lambda: cluster.count("starting defragment") == 3)
         response.read()
         assert run.wait(200) == 0 and cluster.leader() != leader

@@ -15,11 +15,11 @@ class Accepted:
     difference: str
     reason: str
     unless: str = ""
-    """A job with this text in its script or its files is not covered."""
+    """A job with this pattern in its script or its files is not covered."""
 
     def covers(self, job: Job, difference: Difference) -> bool:
         """Whether this entry is about the difference."""
-        if self.unless and self.unless in repr(job):
+        if self.unless and re.search(self.unless, f"{job.script} {job.scene}"):
             return False
         return bool(re.search(self.job, job.name) and re.search(self.difference, str(difference)))
 
@@ -72,7 +72,7 @@ ACCEPTED = [
         r"",
         r"\(transfer of leadership\): was",
         "no lease of the stage can end in a block, so the transfer protected nothing, and dropped the writes in flight",
-        unless="order: move-leader",
+        unless=r"order\W+move-leader",
     ),
     Accepted(
         r"rolling-defragmentation\S* --out",

@@ -32,6 +32,7 @@ struct BusyDatabase {
             }
             try await pause(for: "\(names) to finish a compaction")
             let now = await work(of: busy)
+            for member in busy where now[member.id] == nil { warnOfUnreadMetrics(member) }
             busy.removeAll { now[$0.id]?.compaction != seen[$0.id]?.compaction }
         }
         // The refresh would wait for a compaction that has begun since.
@@ -44,42 +45,51 @@ struct BusyDatabase {
     /// At the limit it only warns: this tool's own backup gives way to a blocked member, and the metrics do not show
     /// whose snapshot is open.
     func waitForSnapshot(of member: MemberView) async throws(StepFailure) -> Bool {
-        guard await work(of: member)?.sendsSnapshot == true else { return false }
+        guard await sendsSnapshot(member) else { return false }
         let start = ContinuousClock.now
         let end = start + patience
         var nextAlarmCheck = start + Self.urgentLimit
-        while ContinuousClock.now < end {
+        var isUrgent = false
+        while ContinuousClock.now < end, !isUrgent {
             try await pause(for: "\(member.reference) to finish sending a snapshot to another program")
-            guard await work(of: member)?.sendsSnapshot == true else { return true }
+            guard await sendsSnapshot(member) else { return true }
             guard ContinuousClock.now >= nextAlarmCheck else { continue }
-            if try await cluster.viewIfReachable(peers: false)?.hasAlarm(.noSpace) == true { break }
+            isUrgent = try await cluster.viewIfReachable(peers: false)?.hasAlarm(.noSpace) == true
             nextAlarmCheck = .now + Self.urgentLimit
         }
         let waited = HumanValue.duration(start.duration(to: .now) / .seconds(1))
         cluster.warn(
-            "\(member.reference) was still sending a snapshot after \(waited), so its defragmentation also blocks it "
-                + "until that snapshot has ended; schedule the backup for another time")
+            "\(member.reference) was still sending a snapshot after \(waited). The run goes on"
+                + (isUrgent ? " because the cluster needs the space" : "")
+                + ", so the member is blocked until that backup ends or gives up; check that the backup has succeeded")
         return true
     }
 
-    /// Nil if two reads fail. A run then warns, and leaves a member that has stopped to the guards.
-    private func work(of member: MemberView) async -> DatabaseWork? {
-        for _ in 0..<2 {
-            if let work = await cluster.work(of: member) { return work }
-        }
-        if !cluster.isPlanning, !Task.isCancelled {
-            cluster.warn(
-                "the metrics of \(member.reference) could not be read, so the run does not wait for a snapshot or a "
-                    + "compaction there")
-        }
-        return nil
+    private func sendsSnapshot(_ member: MemberView) async -> Bool {
+        if let work = await work(of: member) { return work.sendsSnapshot }
+        warnOfUnreadMetrics(member)
+        return false
     }
 
-    /// A wait leaves half of the step's remaining time for the work.
-    private var patience: Duration { cluster.timeLeft.map { min(limit.duration, $0 / 2) } ?? limit.duration }
+    /// Nil if two reads fail.
+    private func work(of member: MemberView) async -> DatabaseWork? {
+        if let work = await cluster.work(of: member) { return work }
+        return await cluster.work(of: member)
+    }
+
+    private func warnOfUnreadMetrics(_ member: MemberView) {
+        guard !Task.isCancelled else { return }
+        cluster.warn(
+            "\(member.reference): its metrics could not be read, so the run does not wait for a snapshot or a compaction"
+        )
+    }
+
+    /// A wait leaves half of the remaining time for the work.
+    private var patience: Duration {
+        [cluster.timeLeft, cluster.runTimeLeft].compactMap(\.self).reduce(limit.duration) { min($0, $1 / 2) }
+    }
 
     private func pause(for what: String) async throws(StepFailure) {
-        try cluster.expectTimeForChange()
         cluster.wait(for: what)
         try await cluster.sleep(.milliseconds(250))
     }

@@ -41,7 +41,7 @@ extension Defragment {
         if !mustMove(in: view) {
             let isShort = await LeaseSurvey(performer.reader).outlastBlock(measured: measured, estimated: estimated)
             // Behind an open snapshot, the block can take any time.
-            if isShort, await performer.reader.work(of: leader)?.sendsSnapshot == false {
+            if isShort, await performer.reader.work(of: view.member(leader.id) ?? leader)?.sendsSnapshot == false {
                 performer.withdraw(effect)
                 return false
             }

@@ -60,7 +60,8 @@ struct Defragment: Action {
     var order: Order = .leaderLast
     @Argument("Only members for which this is true; it can use member.") var `where`: MemberExpression?
     @Argument("Skip members that would reclaim less than this.") var minReclaim: ByteSize?
-    @Argument("Skip members that would reclaim less than this share of their file, unless it fills 80% of the quota.")
+    @Argument(
+        "Skip members that would reclaim less than this share of their file, unless it may fill 80% of the quota.")
     var minReclaimShare: Percent?
     @Argument("The timeout for one member.") var memberTimeout = PlaybookDuration.minutes(5)
     @Argument(
@@ -238,7 +239,9 @@ struct Defragment: Action {
                 .init(
                     what: "member", done: Int64(done.count), total: Int64(seen.targets.count),
                     isBytes: false))
-            if try await busy.waitForSnapshot(of: next) { view = try await performer.reader.view() }
+            if try await busy.waitForSnapshot(of: view.member(next.id) ?? next) {
+                view = try await performer.reader.view()
+            }
             let finished = seen.targets.filter { target in done.contains { $0.id == target.hexID } }
             if next.id == view.leader?.id, try await moveLeader(from: next, after: finished, performer) {
                 view = try await performer.reader.view()

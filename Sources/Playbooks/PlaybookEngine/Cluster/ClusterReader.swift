@@ -426,10 +426,8 @@ package final class ClusterReader: KeyReader {
     /// How much of the step's timeout is left; nil if it has none.
     package var timeLeft: Duration? { context.deadline.map { ContinuousClock.now.duration(to: $0) } }
 
-    /// Throws `stopped` if the run has reached its timeout or the end of its window, after which no change starts.
-    package func expectTimeForChange() throws(StepFailure) {
-        if let overdue = context.execution?.end?.overdue { throw overdue }
-    }
+    /// How long the run may still start changes; nil if it has neither a timeout nor a maintenance window.
+    package var runTimeLeft: Duration? { context.execution?.end?.left }
 
     /// Reports what the step waits for.
     package func wait(for what: String) { context.log.report(.waiting(step: context.step, what)) }

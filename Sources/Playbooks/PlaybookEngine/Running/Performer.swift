@@ -58,7 +58,7 @@ package final class Performer: Sendable {
         _ effects: [Effect], seen: Int64? = nil, keys: [KeyText]? = nil, made: (Answer) -> [Effect],
         _ call: (borrowing ChangingClient) async throws -> Answer
     ) async throws(StepFailure) -> Answer {
-        try reader.expectTimeForChange()
+        if let overdue = context.execution?.end?.overdue { throw overdue }
         if let loss = context.execution?.leases.lazy.compactMap(\.loss).first { throw loss }
         for effect in effects {
             guard let refusal = effect.change.ownLock(context.run.lockKey) else { continue }
