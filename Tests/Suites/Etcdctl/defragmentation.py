@@ -115,7 +115,7 @@ def endless_snapshot():
     with Tuned(1) as cluster:
         cluster.fill(range(40))
         response = cluster.stalled_snapshot(0)
-        run, output = cluster.follow(TOOL, *REWRITE, "allow-downtime=true", "member-timeout=1h", "--max-duration", "40s")
+        run, output = cluster.follow(TOOL, *REWRITE, "allow-downtime=true", "--max-duration", "40s")
         eventually("the rewrite has begun", lambda: cluster.count("starting defragment"))
         response.close()
         assert run.wait(200) == 0 and "was still sending a snapshot" in " ".join(output.read_text().split())
