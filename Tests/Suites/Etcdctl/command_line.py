@@ -195,7 +195,9 @@ class Operator:
             assert reached == [expected] and changed == [expected] * changes, facts
             assert ended.returncode == 0 or not changes, facts
         else:
-            assert not reached and not changed and ended.returncode, facts
+            # A diagnosis goes on without a login, so only the servers' counts show which credentials it has sent.
+            goes_on = command.startswith("diagnose") and flag in ("user", "password")
+            assert not reached and not changed and (ended.returncode or goes_on), facts
         if len(places) > 1 and not adds_up:
             warning = said.partition("is given more than once")[2].partition("warning:")[0].partition("error:")[0]
             shown = [value in warning for _, value in typed]
