@@ -199,7 +199,8 @@ class Operator:
             goes_on = command.startswith("diagnose") and flag in ("user", "password")
             assert not reached and not changed and (ended.returncode or goes_on), facts
         if len(places) > 1 and not adds_up:
-            warning = said.partition("is given more than once")[2].partition("warning:")[0].partition("error:")[0]
+            # In the form for scripts, the cause of a failure has no label, and begins with the call and its endpoint.
+            warning = re.split("warning:|error:| at https://", said.partition("is given more than once")[2])[0]
             shown = [value in warning for _, value in typed]
             assert all(shown) if flag in ("endpoints", "context") else not any(shown), facts
 
