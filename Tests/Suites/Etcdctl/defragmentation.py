@@ -138,7 +138,7 @@ def unread_metrics():
     with Tuned(1, {"listen-client-http-urls": f"http://127.0.0.1:{free_port()}"}) as cluster:
         cluster.tool(*REWRITE, "allow-downtime=true", says="does not wait for a snapshot")
         cluster.tool(*REWRITE, "allow-downtime=true", "min-reclaim-share=100%")
-        assert cluster.count("starting defragment") == (1 if cluster.statuses()[0].get("dbSizeQuota") else 2)
+        assert cluster.count("starting defragment") == (2 if cluster.statuses()[0]["version"] < "3.6" else 1)
 
 
 def urgent_snapshot():
