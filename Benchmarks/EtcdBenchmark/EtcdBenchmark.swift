@@ -18,7 +18,7 @@ struct EtcdBenchmark {
     @concurrent
     static func main() async throws {
         let arguments = CommandLine.arguments
-        if arguments.count == 5, arguments[2] == "steady", let rate = Int(arguments[4]) {
+        if arguments.count == 5, arguments[2] == "steady", let rate = Int(arguments[4]), rate > 0 {
             let endpoints = arguments[1].split(separator: ",").map(String.init)
             return try await SteadyWriter.run(endpoints, checksHealth: arguments[3] == "checked", perSecond: rate)
         }

@@ -13,7 +13,11 @@ enum SteadyWriter {
             whenInputEnds { clock.finish() }
             return await withTaskGroup(of: Double.self) { group in
                 group.addTask {
-                    while case .enqueued = clock.yield() { try? await Task.sleep(for: .seconds(1) / perSecond) }
+                    var next = ContinuousClock.now
+                    while case .enqueued = clock.yield() {
+                        next += Duration.seconds(1) / perSecond
+                        try? await Task.sleep(until: next)
+                    }
                     return 0
                 }
                 for await _ in ticks { group.addTask { await write(client) } }
