@@ -52,7 +52,7 @@ struct BusyDatabase {
         var isUrgent = false
         while ContinuousClock.now < end, !isUrgent {
             try await pause(for: "\(member.reference) to finish sending a snapshot to another program")
-            guard await sendsSnapshot(member) else { return true }
+            guard await mayStillSendSnapshot(member) else { return true }
             guard ContinuousClock.now >= nextAlarmCheck else { continue }
             isUrgent = try await cluster.viewIfReachable(peers: false)?.hasAlarm(.noSpace) == true
             nextAlarmCheck = .now + Self.urgentLimit
@@ -69,6 +69,12 @@ struct BusyDatabase {
         if let work = await work(of: member) { return work.sendsSnapshot }
         warnOfUnreadMetrics(member)
         return false
+    }
+
+    /// A snapshot that was seen stays open until the metrics show its end. The guards judge a member that has stopped.
+    private func mayStillSendSnapshot(_ member: MemberView) async -> Bool {
+        if let work = await cluster.work(of: member) { return work.sendsSnapshot }
+        return (try? await cluster.status(of: member)) != nil
     }
 
     /// Nil if two reads fail.

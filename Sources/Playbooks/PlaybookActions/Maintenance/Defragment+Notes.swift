@@ -69,10 +69,14 @@ extension Defragment {
             seconds(for: $0) >= 1 && !seen.compacting.contains($0.id) && gainsLess(than: Percent(10), $0, seen.view)
         }
         guard let longest = poor.map(seconds).max() else { return [] }
+        let setting =
+            poor.allSatisfy { $0.status?.dbQuota != nil }
+            ? "min-reclaim-share to 10% (min_reclaim_share in rolling-defragmentation and kubeadm-weekly)"
+            : "min-reclaim, unless they are near their quota, which could not be read"
         return [
             "\(StepNote.warning)\(HumanValue.list(poor.map(\.shortName))) would be blocked for "
                 + "\(HumanValue.downtime(longest)) to reclaim less than 10% of the file. To skip such members, set "
-                + "min-reclaim-share to 10% (min_reclaim_share in rolling-defragmentation and kubeadm-weekly)"
+                + setting
         ]
     }
 

@@ -164,7 +164,10 @@ struct Defragment: Action {
             if isLargeEnough { seen.candidates.append(member) }
             // The plan announces that such a member may be defragmented.
             let mayQualify = seen.remainingShare != nil && isLargeEnough && !member.isLearner
-            if !mayQualify { seen.leftAlone.append("\(member.reference): \(reason)") }
+            let mayCompact =
+                hasThreshold && member.metricsGap != nil && mayQualifyAfterCompaction(member, view, cluster)
+            let doubt = mayCompact ? "; without its metrics, it is unknown whether a compaction is still running" : ""
+            if !mayQualify { seen.leftAlone.append("\(member.reference): \(reason)\(doubt)") }
         }
         seen.sendingSnapshots = seen.targets.filter { work[$0.id]?.sendsSnapshot == true }
         if !seen.targets.isEmpty { seen.leases = await LeaseSurvey(cluster, readingTimes: cluster.isPlanning) }
@@ -294,7 +297,8 @@ struct Defragment: Action {
         if let minReclaim, max(status.dbSizeFree, 0) < minReclaim.bytes {
             return "it would reclaim \(ByteSize(status.dbSizeFree)), less than min-reclaim \(minReclaim)"
         }
-        if let minReclaimShare, Self.gainsLess(than: minReclaimShare, member, view) {
+        // An unknown quota may be near.
+        if let minReclaimShare, status.dbQuota != nil, Self.gainsLess(than: minReclaimShare, member, view) {
             return "it would reclaim \(ByteSize(max(status.dbSizeFree, 0))) of \(ByteSize(status.dbSize)), less than "
                 + "min-reclaim-share \(minReclaimShare)"
         }
@@ -303,11 +307,10 @@ struct Defragment: Action {
 
     private var hasThreshold: Bool { minReclaim != nil || minReclaimShare != nil }
 
-    /// Whether less than this share of a member's file is free. Near the quota, every gain counts, and an unknown quota
-    /// may be near.
+    /// Whether less than this share of a member's file is free. Near the quota, every gain counts.
     static func gainsLess(than share: Percent, _ member: MemberView, _ view: ClusterView) -> Bool {
-        guard let status = member.status, let quota = status.dbQuota, !view.hasAlarm(.noSpace) else { return false }
-        guard quota <= 0 || status.dbSize < quota / 5 * 4 else { return false }
+        guard let status = member.status, !view.hasAlarm(.noSpace) else { return false }
+        if let quota = status.dbQuota, quota > 0, status.dbSize >= quota / 5 * 4 { return false }
         return Double(max(status.dbSizeFree, 0)) < share.fraction * Double(status.dbSize)
     }
 
