@@ -44,6 +44,26 @@ extension Command {
             """
         }
 
+        @Test("Killed in the turn of a leader that stays, a run defragments each member once")
+        func stayingLeader() async throws {
+            try await withEtcdCluster(.three) { cluster in
+                try await cluster.fill(keys: 2_000, valueBytes: 10_000)
+                try await cluster.fragment()
+                let proxies = try cluster.members.map { try FaultProxy(to: $0.clientURL) }
+                defer { for proxy in proxies { proxy.stop() } }
+                let steps = """
+                      - action: defragment
+                        with: {min-reclaim: 0B, settle: {leader-stable: 1s}}
+                    """
+                try folder.playbook("stays", steps)
+                let killer = CallKiller(folder: folder, proxies: proxies, name: "stays", environment: [:])
+                #expect(try await killer.run(startingWith: .beforeTheAnswer) >= 3)
+                for member in cluster.members {
+                    #expect(try await member.metric("etcd_disk_backend_defrag_duration_seconds_count") == 1)
+                }
+            }
+        }
+
         @Test(
             "Killed in each call on members, a run ends as one that nobody disturbed, and repeats nothing",
             arguments: Repetitions.first(1, of: CallKiller.Moment.allCases))

@@ -10,6 +10,7 @@ import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
 from launcher import ETCD, ETCDCTL, eventually, free_port
+from metrics_gate import MetricsGate
 from world import TOOL, Cluster
 
 REWRITE = "do", "defragment", "min-reclaim=0B"
@@ -99,13 +100,20 @@ def unread_leases():
 
 
 def open_snapshot():
-    with Tuned(1) as cluster:
+    """The run waits for the snapshot, even while the metrics cannot be read."""
+    gate = MetricsGate()
+    with Tuned(1, {"advertise-client-urls": gate.url}) as cluster:
+        gate.forward_to(cluster.urls[0])
+        cluster.env["ETCDCTL_ENDPOINTS"] = gate.url
         cluster.fill(range(40))
         response = cluster.stalled_snapshot(0)
         run, output = cluster.follow(TOOL, *REWRITE, "allow-downtime=true", "--progress", "plain")
         eventually("the run waits", lambda: "sending a snapshot" in output.with_suffix(".errors").read_text())
+        gate.is_open = False
+        eventually("several reads have failed", lambda: gate.dropped > 8 or cluster.count("starting defragment"))
         cluster.ctl("put", "a", "1")
         assert not cluster.count("starting defragment")
+        gate.is_open = True
         response.read()
         assert run.wait(200) == 0 and cluster.count("starting defragment") == 1
 
@@ -137,6 +145,8 @@ def unread_metrics():
     """Without metrics, neither a snapshot nor, before etcd 3.6, the quota is known."""
     with Tuned(1, {"listen-client-http-urls": f"http://127.0.0.1:{free_port()}"}) as cluster:
         cluster.tool(*REWRITE, "allow-downtime=true", says="does not wait for a snapshot")
+        cluster.fill([0])
+        cluster.tool("do", "defragment", "allow-downtime=true", "min-reclaim=900KiB", says="whether a compaction")
         cluster.tool(*REWRITE, "allow-downtime=true", "min-reclaim-share=100%")
         assert cluster.count("starting defragment") == (2 if cluster.statuses()[0]["version"] < "3.6" else 1)
 
