@@ -44,8 +44,8 @@ extension Command {
             """
         }
 
-        @Test("Killed in the turn of a leader that stays, a run defragments each member once")
-        func stayingLeader() async throws {
+        @Test("Killed in each turn of the default order, a run defragments each member once")
+        func defaultOrder() async throws {
             try await withEtcdCluster(.three) { cluster in
                 try await cluster.fill(keys: 2_000, valueBytes: 10_000)
                 try await cluster.fragment()
@@ -55,8 +55,8 @@ extension Command {
                       - action: defragment
                         with: {min-reclaim: 0B, settle: {leader-stable: 1s}}
                     """
-                try folder.playbook("stays", steps)
-                let killer = CallKiller(folder: folder, proxies: proxies, name: "stays", environment: [:])
+                try folder.playbook("turns", steps)
+                let killer = CallKiller(folder: folder, proxies: proxies, name: "turns", environment: [:])
                 #expect(try await killer.run(startingWith: .beforeTheAnswer) >= 3)
                 for member in cluster.members {
                     #expect(try await member.metric("etcd_disk_backend_defrag_duration_seconds_count") == 1)

@@ -127,6 +127,14 @@ def endless_snapshot():
         eventually("the rewrite has begun", lambda: cluster.count("starting defragment"))
         response.close()
         assert run.wait(200) == 0 and "was still sending a snapshot" in " ".join(output.read_text().split())
+    # The rests leave no time for a wait.
+    with Tuned(3) as cluster:
+        cluster.fill(range(40))
+        responses = [cluster.stalled_snapshot(number) for number in range(3)]
+        cluster.follow(TOOL, *REWRITE, "rest=1h", "member-timeout=30m", "--max-duration", "2h15s")
+        eventually("the first rewrite has begun", lambda: cluster.count("starting defragment"))
+        for response in responses:
+            response.close()
 
 
 def short_lease():
@@ -145,8 +153,10 @@ def unread_metrics():
     """Without metrics, neither a snapshot nor, before etcd 3.6, the quota is known."""
     with Tuned(1, {"listen-client-http-urls": f"http://127.0.0.1:{free_port()}"}) as cluster:
         cluster.tool(*REWRITE, "allow-downtime=true", says="does not wait for a snapshot")
-        cluster.fill([0])
-        cluster.tool("do", "defragment", "allow-downtime=true", "min-reclaim=900KiB", says="whether a compaction")
+        cluster.fill(range(36))
+        cluster.ctl("defrag", "--command-timeout=3m")
+        cluster.tool(*REWRITE, "allow-downtime=true", "--dry-run", says="To skip such members, set min-reclaim")
+        cluster.tool("do", "defragment", "allow-downtime=true", "min-reclaim=20MiB", says="whether a compaction")
         cluster.tool(*REWRITE, "allow-downtime=true", "min-reclaim-share=100%")
         assert cluster.count("starting defragment") == (2 if cluster.statuses()[0]["version"] < "3.6" else 1)
 

@@ -12,6 +12,8 @@ import SystemTools
 struct BusyDatabase {
     let cluster: ClusterReader
     let limit: PlaybookDuration
+    /// How long the remaining rewrites, and the rests between them, are expected to take.
+    let reserved: Duration
 
     /// What these members are doing, by their IDs, as far as that can be read.
     func work(of members: [MemberView]) async -> [UInt64: DatabaseWork] {
@@ -50,16 +52,28 @@ struct BusyDatabase {
         let end = start + patience
         var nextAlarmCheck = start + Self.urgentLimit
         var isUrgent = false
+        var isUnread = false
         while ContinuousClock.now < end, !isUrgent {
             try await pause(for: "\(member.reference) to finish sending a snapshot to another program")
-            guard await mayStillSendSnapshot(member) else { return true }
+            let now = await work(of: member)
+            if now?.sendsSnapshot == false { return true }
+            isUnread = now == nil
+            // The snapshot counts as open until the metrics show its end. The guards judge a member that has stopped.
+            if isUnread, (try? await cluster.status(of: member)) == nil {
+                warnOfUnreadMetrics(member)
+                return true
+            }
             guard ContinuousClock.now >= nextAlarmCheck else { continue }
             isUrgent = try await cluster.viewIfReachable(peers: false)?.hasAlarm(.noSpace) == true
             nextAlarmCheck = .now + Self.urgentLimit
         }
         let waited = HumanValue.duration(start.duration(to: .now) / .seconds(1))
+        let state =
+            isUnread
+            ? "may still be sending a snapshot after \(waited); its metrics could not be read"
+            : "was still sending a snapshot after \(waited)"
         cluster.warn(
-            "\(member.reference) was still sending a snapshot after \(waited). The run goes on"
+            "\(member.reference) \(state). The run goes on"
                 + (isUrgent ? " because the cluster needs the space" : "")
                 + ", so the member is blocked until that backup ends or gives up; check that the backup has succeeded")
         return true
@@ -71,15 +85,11 @@ struct BusyDatabase {
         return false
     }
 
-    /// A snapshot that was seen stays open until the metrics show its end. The guards judge a member that has stopped.
-    private func mayStillSendSnapshot(_ member: MemberView) async -> Bool {
-        if let work = await cluster.work(of: member) { return work.sendsSnapshot }
-        return (try? await cluster.status(of: member)) != nil
-    }
-
-    /// Nil if two reads fail.
+    /// Nil if the metrics cannot be read. Only a read that fails quickly is repeated.
     private func work(of member: MemberView) async -> DatabaseWork? {
+        let start = ContinuousClock.now
         if let work = await cluster.work(of: member) { return work }
+        guard start.duration(to: .now) < .seconds(1) else { return nil }
         return await cluster.work(of: member)
     }
 
@@ -90,9 +100,10 @@ struct BusyDatabase {
         )
     }
 
-    /// A wait leaves half of the remaining time for the work.
+    /// A wait takes at most half of the time that the work does not need.
     private var patience: Duration {
-        [cluster.timeLeft, cluster.runTimeLeft].compactMap(\.self).reduce(limit.duration) { min($0, $1 / 2) }
+        guard let left = [cluster.timeLeft, cluster.runTimeLeft].compactMap(\.self).min() else { return limit.duration }
+        return min(limit.duration, (left - reserved) / 2)
     }
 
     private func pause(for what: String) async throws(StepFailure) {

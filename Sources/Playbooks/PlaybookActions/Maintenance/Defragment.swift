@@ -180,14 +180,20 @@ struct Defragment: Action {
     ) {
         let quotas = `where`?.condition.mentionsQuota == true
         let view = try await cluster.viewOfVoters(quotas: quotas)
-        let busy = BusyDatabase(cluster: cluster, limit: memberTimeout)
         let chosen = try view.members(members)
+        let busy = busyDatabase(cluster, before: chosen)
         let work = await busy.work(of: chosen)
         let awaited = chosen.filter { work[$0.id]?.compaction != nil && mayQualifyAfterCompaction($0, view, cluster) }
         guard !cluster.isPlanning else { return (view, work) }
         guard !awaited.isEmpty else { return (view, [:]) }
         try await busy.finishCompaction(on: awaited, seen: work)
         return (try await cluster.viewOfVoters(quotas: quotas), [:])
+    }
+
+    private func busyDatabase(_ cluster: ClusterReader, before pending: [MemberView]) -> BusyDatabase {
+        let rewrites = Duration.seconds(pending.map(Self.seconds).reduce(0, +))
+        let rests = (rest?.duration ?? .zero) * max(pending.count - 1, 0)
+        return BusyDatabase(cluster: cluster, limit: memberTimeout, reserved: rewrites + rests)
     }
 
     func predict(_ seen: Observation) throws(StepFailure) -> Prediction<Outputs> {
@@ -233,10 +239,10 @@ struct Defragment: Action {
         var done: [DefragmentedMember] = []
         var leadership = performer.reader.leadership
         var view = try await performer.reader.view()
-        let busy = BusyDatabase(cluster: performer.reader, limit: memberTimeout)
         while !rest.isEmpty {
             if try await performer.reader.rest(for: self.rest) { view = try await performer.reader.view() }
             leadership.see(view, at: .now)
+            let busy = busyDatabase(performer.reader, before: rest)
             let next = rest.remove(at: indexOfNext(rest, leader: view.leader))
             performer.progress(
                 .init(
@@ -319,6 +325,7 @@ struct Defragment: Action {
     private func mayQualifyAfterCompaction(_ member: MemberView, _ view: ClusterView, _ cluster: ClusterReader) -> Bool
     {
         guard cluster.isInSavedPlan(effect(on: member)) != false, passesGuards(member, view) else { return false }
+        guard !DefragmentOutcome.wasMade(Self.effectID(of: member), member, cluster) else { return false }
         var emptied = member
         emptied.status?.dbSizeInUse = 0
         do { return try reasonToLeave(emptied, view, cluster) == nil } catch { return false }
