@@ -153,12 +153,14 @@ def unread_metrics():
     """Without metrics, neither a snapshot nor, before etcd 3.6, the quota is known."""
     with Tuned(1, {"listen-client-http-urls": f"http://127.0.0.1:{free_port()}"}) as cluster:
         cluster.tool(*REWRITE, "allow-downtime=true", says="does not wait for a snapshot")
-        cluster.fill(range(36))
+        # The client URL has no HTTP gateway either.
+        for key in range(36):
+            cluster.ctl("put", f"large/{key}", given=b"x" * 1_000_000)
         cluster.ctl("defrag", "--command-timeout=3m")
         cluster.tool(*REWRITE, "allow-downtime=true", "--dry-run", says="To skip such members, set min-reclaim")
         cluster.tool("do", "defragment", "allow-downtime=true", "min-reclaim=20MiB", says="whether a compaction")
         cluster.tool(*REWRITE, "allow-downtime=true", "min-reclaim-share=100%")
-        assert cluster.count("starting defragment") == (2 if cluster.statuses()[0]["version"] < "3.6" else 1)
+        assert cluster.count("starting defragment") == (3 if cluster.statuses()[0]["version"] < "3.6" else 2)
 
 
 def urgent_snapshot():
