@@ -157,10 +157,12 @@ def unread_metrics():
         for key in range(36):
             cluster.ctl("put", f"large/{key}", given=b"x" * 1_000_000)
         cluster.ctl("defrag", "--command-timeout=3m")
-        cluster.tool(*REWRITE, "allow-downtime=true", "--dry-run", says="To skip such members, set min-reclaim")
+        knows_quota = cluster.statuses()[0]["version"] >= "3.6"
+        setting = "min-reclaim-share" if knows_quota else "min-reclaim, unless"
+        cluster.tool(*REWRITE, "allow-downtime=true", "--dry-run", says=f"To skip such members, set {setting}")
         cluster.tool("do", "defragment", "allow-downtime=true", "min-reclaim=20MiB", says="whether a compaction")
         cluster.tool(*REWRITE, "allow-downtime=true", "min-reclaim-share=100%")
-        assert cluster.count("starting defragment") == (3 if cluster.statuses()[0]["version"] < "3.6" else 2)
+        assert cluster.count("starting defragment") == (2 if knows_quota else 3)
 
 
 def urgent_snapshot():
