@@ -75,7 +75,8 @@ struct BusyDatabase {
         cluster.warn(
             "\(member.reference) \(state). The run goes on"
                 + (isUrgent ? " because the cluster needs the space" : "")
-                + ", so the member is blocked until that backup ends or gives up; check that the backup has succeeded")
+                + ", so the member \(isUnread ? "may be" : "is") blocked until that backup ends or gives up; "
+                + "check that the backup has succeeded")
         return true
     }
 
