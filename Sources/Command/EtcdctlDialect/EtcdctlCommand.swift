@@ -82,8 +82,10 @@ package struct EtcdctlCommand: Sendable {
         let printsLines = printsLines(typed)
         guard let record = try await step.run(printsLines ? typed.reportingToErrors : typed, flags) else { return }
         let output = CommandOutput(silentFor: typed)
-        // Without the report, nothing would say that a password was not set, or that a lease was not there.
-        if printsLines, typed.output.messages == .warnings, ["user add", "lease revoke"].contains(spelling.name),
+        // Without the report, nothing would say that a password was not set, a lease was not there, or all members
+        // were skipped.
+        if printsLines, typed.output.messages == .warnings,
+            ["user add", "lease revoke", "defrag"].contains(spelling.name),
             record.madeChanges.isEmpty
         {
             for note in record.steps.flatMap(\.notes) where !StepNote.isWarning(note) { output.warnEvenIfQuiet(note) }

@@ -29,8 +29,11 @@ package enum HumanValue {
             let unit: Double = seconds < 20 ? 1 : seconds < 55 ? 5 : 60
             return duration(max((seconds / unit).rounded(rule), 1) * unit).replacing("m00s", with: "m")
         }
-        return (estimate < 1 ? "up" : round(estimate, .down)) + " to " + round(2.5 + 4 * estimate, .up)
+        return (estimate < 1 ? "up" : round(estimate, .down)) + " to " + round(longestDowntime(estimate), .up)
     }
+
+    /// The upper end of that range, in seconds.
+    package static func longestDowntime(_ estimate: Double) -> Double { 2.5 + 4 * estimate }
 
     /// `51MiB`, `2.8MiB`: a size that is not known exactly.
     package static func estimate(_ bytes: Int64) -> String {

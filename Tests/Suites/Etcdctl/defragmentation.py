@@ -208,15 +208,20 @@ def small_gain():
         cluster.ctl("defrag", "--command-timeout=3m")
         job = "rolling-defragmentation", "--set", "allow_downtime=true", "--set", "min_reclaim=0B"
         assert b"shortest lease" not in cluster.tool("plan", *job, says="min-reclaim-share")
-        lease = cluster.ctl("lease", "grant", "2").decode().split()[1]
-        cluster.follow(ETCDCTL, "lease", "keep-alive", lease)
-        cluster.tool("plan", *job, says="the shortest lease lasts 2s")
+        # The plan expects a block of 1s to 8s.
+        cluster.ctl("lease", "grant", "600")
+        assert b"shortest lease" not in cluster.tool("plan", *job)
+        for ttl in "6", "2":
+            lease = cluster.ctl("lease", "grant", ttl).decode().split()[1]
+            cluster.follow(ETCDCTL, "lease", "keep-alive", lease)
+            cluster.tool("plan", *job, says=f"the shortest lease lasts {ttl}s")
+        cluster.tool("defrag", "allow-downtime=true", "min-reclaim-share=30%", says="less than min-reclaim-share")
 
         job += "--set", "min_reclaim_share=30%"
         hashes = cluster.hashes()
         cluster.tool("run", *job, says="less than min-reclaim-share")
         assert cluster.count("starting defragment") == 1 and cluster.hashes() == hashes + 1
         cluster.fill(range(36, 50))
-        cluster.tool("run", *job)
+        cluster.tool("run", *job, says="because the database is near its quota")
         assert cluster.count("starting defragment") == 2
         cluster.tool(*REWRITE, "min-reclaim-share=120%", code=65)

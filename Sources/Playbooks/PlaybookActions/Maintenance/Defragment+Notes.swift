@@ -36,13 +36,18 @@ extension Defragment {
     }
 
     /// Why `min-reclaim-share` does not skip some members.
-    func unknownQuotas(_ seen: Observation) -> [String] {
-        let names = seen.targets.filter { $0.status?.dbQuota == nil }.map(\.shortName)
-        guard let minReclaimShare, minReclaimShare.fraction > 0, !names.isEmpty else { return [] }
-        return [
-            "min-reclaim-share does not apply to \(HumanValue.list(names)), because the quota could not be read; "
-                + "use min-reclaim instead"
-        ]
+    func exemptionsFromShare(_ seen: Observation) -> [String] {
+        guard let minReclaimShare, minReclaimShare.fraction > 0 else { return [] }
+        func note(_ members: [MemberView], because reason: String) -> [String] {
+            guard !members.isEmpty else { return [] }
+            return [
+                "min-reclaim-share does not apply to \(HumanValue.list(members.map(\.shortName))), because \(reason)"
+            ]
+        }
+        let full = seen.targets.filter { Self.needsSpace($0, seen.view) }
+        let unknown = seen.targets.filter { $0.status?.dbQuota == nil && !Self.needsSpace($0, seen.view) }
+        return note(full, because: "the database is near its quota")
+            + note(unknown, because: "the quota could not be read; use min-reclaim instead")
     }
 
     private static func openSnapshots(_ seen: Observation) -> [String] {
@@ -51,10 +56,12 @@ extension Defragment {
         }
     }
 
-    /// A blocked follower renews no leases for its own clients either, and only a third of their time may be left.
+    /// A blocked follower renews no leases for its own clients either.
     private static func shortLeases(_ seen: Observation) -> [String] {
         let longest = (seen.targets.map(seconds).max() ?? 0) * (seen.remainingShare ?? 1)
-        guard let shortest = seen.leases?.shortest, Double(shortest) / 3 < longest else { return [] }
+        guard let shortest = seen.leases?.shortest, Double(shortest) < HumanValue.longestDowntime(longest) else {
+            return []
+        }
         return [
             "\(StepNote.warning)a member may be blocked for \(HumanValue.downtime(longest)), and the shortest lease lasts "
                 + "\(shortest)s. Clients that renew such a lease through the blocked member can lose it, with its keys; "

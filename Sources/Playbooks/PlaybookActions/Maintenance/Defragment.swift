@@ -220,7 +220,7 @@ struct Defragment: Action {
             }
             prediction.effects.append(effect)
         }
-        prediction.notes += Self.notes(of: seen) + unknownQuotas(seen)
+        prediction.notes += Self.notes(of: seen) + exemptionsFromShare(seen)
         prediction.notes += ReadinessCheck.notes(on: rest, between: seen.targets.count)
         return prediction
     }
@@ -315,9 +315,15 @@ struct Defragment: Action {
 
     /// Whether less than this share of a member's file is free. Near the quota, every gain counts.
     static func gainsLess(than share: Percent, _ member: MemberView, _ view: ClusterView) -> Bool {
-        guard let status = member.status, !view.hasAlarm(.noSpace) else { return false }
-        if let quota = status.dbQuota, quota > 0, status.dbSize >= quota / 5 * 4 { return false }
+        guard let status = member.status, !needsSpace(member, view) else { return false }
         return Double(max(status.dbSizeFree, 0)) < share.fraction * Double(status.dbSize)
+    }
+
+    /// Whether the cluster has a NOSPACE alarm, or the member's file is known to fill 80% of its quota.
+    static func needsSpace(_ member: MemberView, _ view: ClusterView) -> Bool {
+        if view.hasAlarm(.noSpace) { return true }
+        guard let status = member.status, let quota = status.dbQuota, quota > 0 else { return false }
+        return status.dbSize >= quota / 5 * 4
     }
 
     /// Whether a running compaction can decide what the step does with a member. A mere possibility never makes a
