@@ -4,7 +4,7 @@ import random
 import re
 import subprocess
 
-from launcher import eventually, free_port, kill
+from launcher import ETCDCTL, eventually, free_port, kill
 from twins import ROLES, ROOT, TENANT, USERS, Twins
 from world import ETCDCTL_35, TOOL, Cluster
 
@@ -39,10 +39,13 @@ def compare(expected, found, is_ordered=True):
 
 
 def read(cluster, *words):
-    expected, found = cluster.run(ETCDCTL_35, *words), cluster.run(TOOL, "etcdctl", *words)
+    is_status = words[:2] == ("endpoint", "status")
+    # This JSON also has the fields of newer servers, which only their own etcdctl prints.
+    judge = ETCDCTL if is_status and "json" in words else ETCDCTL_35
+    expected, found = cluster.run(judge, *words), cluster.run(TOOL, "etcdctl", *words)
     # Sizes and raft indexes can change by themselves.
-    if words[:2] == ("endpoint", "status") and cluster.run(ETCDCTL_35, *words).stdout != expected.stdout:
-        expected, found = cluster.run(ETCDCTL_35, *words), cluster.run(TOOL, "etcdctl", *words)
+    if is_status and cluster.run(judge, *words).stdout != expected.stdout:
+        expected, found = cluster.run(judge, *words), cluster.run(TOOL, "etcdctl", *words)
     compare(expected, found, is_ordered="health" not in words)
 
 
