@@ -218,6 +218,9 @@ def small_gain():
         cluster.tool("defrag", "allow-downtime=true", "min-reclaim-share=30%", says="less than min-reclaim-share")
 
         job += "--set", "min_reclaim_share=30%"
+        cluster.raise_alarm("NOSPACE", cluster.statuses()[0]["leader"])
+        cluster.tool("plan", *job, says="because the NOSPACE alarm is active")
+        cluster.ctl("alarm", "disarm")
         hashes = cluster.hashes()
         cluster.tool("run", *job, says="less than min-reclaim-share")
         assert cluster.count("starting defragment") == 1 and cluster.hashes() == hashes + 1

@@ -46,7 +46,8 @@ extension Defragment {
         }
         let full = seen.targets.filter { Self.needsSpace($0, seen.view) }
         let unknown = seen.targets.filter { $0.status?.dbQuota == nil && !Self.needsSpace($0, seen.view) }
-        return note(full, because: "the database is near its quota")
+        let urgency = seen.view.hasAlarm(.noSpace) ? "the NOSPACE alarm is active" : "the database is near its quota"
+        return note(full, because: urgency)
             + note(unknown, because: "the quota could not be read; use min-reclaim instead")
     }
 
