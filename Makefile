@@ -30,7 +30,8 @@ RELOCATIONS := $(shell printf '%s\n' 'glibc 2.36' "$$(getconf GNU_LIBC_VERSION)"
 # The loader has no names of C++ to look up, and none are exported for others: nothing is linked to the command.
 LINKER = -L.build/static --no-export-dynamic $(RELOCATIONS)
 # Without a local rpath, it does not look for libraries in the folder of the command either.
-# Every installed command is stripped, so debug information would only slow the build down.
+# Every installed command is stripped, so debug information would only slow the build down. The two flags after
+# that one save build time too: no separate job writes each module, and the compiler does not verify its own LLVM code.
 export SWIFT_BUILD = swift build -c release --static-swift-stdlib --disable-local-rpath -debug-info-format none \
 	-Xswiftc -no-emit-module-separately-wmo -Xswiftc -Xfrontend -Xswiftc -disable-llvm-verify \
 	$(addprefix -Xlinker ,$(LINKER)) -Xswiftc -use-ld=lld \
