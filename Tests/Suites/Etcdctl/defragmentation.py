@@ -203,7 +203,7 @@ def one_pass():
 
 def small_gain():
     """The plan names the price, and the threshold spares the clients until the quota is near."""
-    with Tuned(1, {"quota-backend-bytes": 60_000_000}) as cluster:
+    with Tuned(1, {"quota-backend-bytes": 100_000_000}) as cluster:
         cluster.fill(range(36))
         cluster.ctl("defrag", "--command-timeout=3m")
         job = "rolling-defragmentation", "--set", "allow_downtime=true", "--set", "min_reclaim=0B"
@@ -224,7 +224,11 @@ def small_gain():
         hashes = cluster.hashes()
         cluster.tool("run", *job, says="less than min-reclaim-share")
         assert cluster.count("starting defragment") == 1 and cluster.hashes() == hashes + 1
-        cluster.fill(range(36, 50))
+        # The file grows by more than the values, so a fixed number of them could raise NOSPACE.
+        for key in range(36, 100):
+            cluster.fill([key])
+            if cluster.statuses()[0]["dbSize"] >= 80_000_000:
+                break
         cluster.tool("run", *job, says="because the database is near its quota")
         assert cluster.count("starting defragment") == 2
         cluster.tool(*REWRITE, "min-reclaim-share=120%", code=65)
