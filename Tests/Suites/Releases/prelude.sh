@@ -36,7 +36,7 @@ interrupt() {
 
 # Succeeds if the run in the background waits in a step `watch`. The journal cannot show this: it ends with the
 # previous step both before and after the watch has begun, and a signal leaves different results in the two cases.
-is_watching() { grep -q 'watch: waiting' "$RECORDS"/*.errors; }
+is_watching() { grep -qE 'watch( \[.*\])?: waiting' "$RECORDS"/*.errors; }
 
 # Succeeds if a followed place has the deletion of a key.
 has_deletion() { "$TOOL" snapshot changes "$1" "$2" --deletions --decrypt-with age.key | grep -q -- --revision; }

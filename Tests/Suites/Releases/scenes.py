@@ -4,6 +4,9 @@ The first pattern that is found in a job's title applies. A job without one gets
 and fails the test if the earlier release cannot do it there. A pattern that applies to no job fails the test, too.
 """
 
+from dataclasses import replace
+
+from cluster import ROOT_PASSWORD
 from jobs import PUBLIC_KEY, LeftOut, Scene
 
 SAVE = "ETCDCTL_ENDPOINTS=10.0.0.1:2379 etcdctl snapshot save backup.db"
@@ -120,6 +123,28 @@ CONTEXTS = Scene(
     files={".config/etcd-playbook/archive.yaml": "endpoints: [10.0.0.1:2379]\n", "backup.yaml": BACKUP_OF_EACH},
     replace={"etcd-playbook ": "ETCDCTL_USER= ETCDCTL_PASSWORD= ETCDCTL_CACERT= etcd-playbook ", "prod-*": "prod*"},
 )
+# The files of the team's repository that its guide does not show.
+TEAM = Scene(
+    members=1,
+    other_cluster=True,
+    files={
+        ".config/etcd-playbook/contexts.yaml": """contexts:
+  staging: {endpoints: ["http://10.0.9.1:2379"], username: root, password: {env: ETCD_ROOT_PASSWORD}}
+  production: {endpoints: ["http://10.0.0.1:2379"], username: root, password: {env: ETCD_ROOT_PASSWORD}}
+""",
+        "env/common.yaml": "keep: 30\n",
+        "env/staging.yaml": "tenants: [{name: orders}]\n",
+        "config/base/app.yaml": "/config: {mode: blue, limit: 10}\n",
+        "config/staging/app.yaml": "/config: {mode: red}\n",
+        "config/production/app.yaml": "/config: {limit: 5000}\n",
+        "secrets/staging/root": ROOT_PASSWORD,
+        "secrets/staging/orders": "orders-password",
+        "secrets/production/root": ROOT_PASSWORD,
+        "secrets/production/orders": "orders-password",
+        "secrets/production/reports": "reports-password",
+    },
+    before="mkdir plans",
+)
 RESTARTS = LeftOut("it waits until an operator has restarted each member with another release or certificate")
 
 SCENES: dict[str, Scene | LeftOut] = {
@@ -130,7 +155,8 @@ SCENES: dict[str, Scene | LeftOut] = {
     r"--context this-node|--kubernetes": LeftOut("it reads the files of a Kubernetes node"),
     r"action: downgrade": LeftOut("etcd 3.5 begins a downgrade only on its newest patch releases"),
     r"`etcd-playbook plan`": LeftOut("the sentence names the subcommand, and no playbook"),
-    r"`etcd-playbook (etcdctl( put)?|(etcdctl )?put …)`": LeftOut("the sentence names the command, and no key"),
+    r"`etcd-playbook (etcdctl( put| …)?|(etcdctl )?put …)`": LeftOut("the sentence names the command, and no key"),
+    r"members.md: `etcd-playbook diff`": LeftOut("the sentence names the subcommand, and no backup"),
     r"lock break ID": LeftOut("the ID is that of a lock; a typical job breaks one"),
     r"etcd-playbook diagnose( --for 5m.*| --statefulset \S+)?`": LeftOut("its findings depend on the load of the machine"),
     r"lock break 2026": LeftOut("the ID is that of a lock; a typical job breaks one"),
@@ -174,6 +200,14 @@ SCENES: dict[str, Scene | LeftOut] = {
         inputs="--set from=backup.db --set go_back=true",
         consent="--allow-command --confirm rebuild",
     ),
+    # Jobs that release 0.7.0 is the first to document.
+    r"--context production run cleanup.yaml --context staging": replace(CONTEXTS, codes=(64,)),
+    r"team.md: `etcd-playbook plan playbooks/deploy.yaml": TEAM,
+    r"team.md: playbook deploy": replace(
+        TEAM, inputs="--context production --inputs env/production.yaml", replace={"../migrations/": "migrations/"}
+    ),
+    r"team.md: playbook 001-schema": ONE,
+    r"playbook quotas": Scene(members=1, inputs="--set 'tenants=[{name: orders}, {name: reports, quota: 5}]'"),
     # Other jobs that release 0.3.0 is the first to document, or to show without the commands that prepare them.
     r"apisix-user": Scene(members=1, environment={"APISIX_ETCD_PASSWORD": "app-password"}),
     r"/apisix/": Scene(members=1, before=DELETED_ROUTE),

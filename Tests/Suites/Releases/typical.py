@@ -2,6 +2,7 @@
 
 import json
 from collections.abc import Iterator
+from dataclasses import replace
 
 from jobs import Job, Scene
 from releases import Release
@@ -28,8 +29,51 @@ def reviewed(*steps: str, before: str = "", since: str = "") -> Scene:
     return Scene(members=1, files=files, before=f"{before}\n{SAVE_PLAN}\n{since}")
 
 
+# Loops over records: of an action, of a call with a loop of its own, and of records that have no field `name`.
+RECORDS = """version: 2
+name: job
+inputs:
+  tenants:
+    type: list
+    of: {name: string, quota: {type: integer, default: 100}, reads: {type: list, of: string, default: []}}
+    default: [{name: orders}, {name: reports, quota: 5, reads: [orders, billing]}, {name: billing}]
+steps:
+  - for-each: ${{ inputs.tenants }}
+    action: put
+    with: {key: "/quotas/${{ item.name }}", value: "${{ item.quota }}", always: true}
+  - for-each: ${{ inputs.tenants }}
+    include: tenant.yaml
+    with: {name: "${{ item.name }}", reads: "${{ item.reads }}"}
+  - for-each: [{folder: old, key: a}, {folder: old, key: b}]
+    action: delete
+    with: {key: "/${{ item.folder }}/${{ item.key }}"}
+  - include: built-in:backup
+    with: {folder: backups}
+"""
+TENANT = """version: 2
+name: tenant
+inputs: {name: {type: string}, reads: {type: list, of: string}}
+steps:
+  - {id: began, action: put, with: {key: "/began/${{ inputs.name }}", value: "yes", always: true}}
+  - {when: len(inputs.reads) > 0, action: watch, with: {key: /ack, from-revision: 1}, timeout: 5m}
+  - for-each: ${{ inputs.reads }}
+    action: put
+    with: {key: "/reads/${{ inputs.name }}/${{ item }}", value: "yes", always: true}
+"""
+ACKNOWLEDGE = "etcdctl put /ack yes"
+KILL_IN_SECOND_CALL = f"await is_watching\ninterrupt KILL\n{ACKNOWLEDGE}"
+# A write that is repeated raises the version of its key.
+VERSIONS = "etcdctl get --prefix / -w fields | grep -E '\"(Key|Version)\"' >versions.txt"
+
+
+def records(before: str) -> Scene:
+    """The playbook with loops over records, and what the earlier release has done with it."""
+    return Scene(members=1, files={"job.yaml": RECORDS, "tenant.yaml": TENANT}, before=before, after=VERSIONS)
+
+
 FIRST, THIRD = ("a4e2f9e",), ("238fd6b",)
 BEFORE_0_3 = (*FIRST, "4b2da17", *THIRD, "921aa1c")
+BEFORE_0_7 = (*BEFORE_0_3, "4cebb05", "8c60ee0", "8c00ffa", "71b3a6f")
 # The title, the releases that could not do the job, the script, and the scene.
 JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
     (
@@ -187,7 +231,7 @@ JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
     ),
     (
         "a weekly backup is rehearsed three days later",
-        (*FIRST, *THIRD, "921aa1c", "4cebb05", "8c60ee0", "8c00ffa", "71b3a6f"),
+        (*FIRST, *THIRD, "921aa1c", "4cebb05", "8c60ee0", "8c00ffa", "71b3a6f", "d7f8967"),
         "etcd-playbook rehearse playbooks/rehearse-backup.yaml --snapshot weekly",
         Scene(
             members=1,
@@ -208,6 +252,38 @@ JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
         "etcd-playbook snapshot restore backup.db --name m1 --data-dir restored --initial-cluster-token again"
         " --initial-cluster m1=http://10.0.0.1:2380,m2=http://10.0.0.2:2380,m3=http://10.0.0.3:2380",
         Scene(before="etcdctl put /registry/namespaces/default k8s\netcdctl put compact_rev_key 1" + BACKUP),
+    ),
+    (
+        "a saved plan with loops over records is run",
+        BEFORE_0_7,
+        RUN_PLAN,
+        records(f"{ACKNOWLEDGE}\n{SAVE_PLAN}\nrm job.yaml tenant.yaml"),
+    ),
+    (
+        "a killed run with loops over records is resumed",
+        BEFORE_0_7,
+        "etcd-playbook resume --confirm job",
+        records(f"{RUN} --confirm job &\n{KILL_IN_SECOND_CALL}"),
+    ),
+    (
+        "a killed run of a saved plan with loops over records is resumed",
+        BEFORE_0_7,
+        "etcd-playbook resume --confirm job",
+        # The items that were done before the kill are not judged again.
+        records(f"{SAVE_PLAN}\n{RUN_PLAN} &\n{KILL_IN_SECOND_CALL}\netcdctl del /quotas/orders"),
+    ),
+    (
+        "a saved plan is refused if a loop over records would leave out a reviewed key",
+        BEFORE_0_7,
+        f"{RUN_PLAN} &\nawait is_watching\netcdctl del /sessions/1\n{ACKNOWLEDGE}\nwait",
+        replace(
+            reviewed(
+                "{action: watch, with: {key: /ack}, timeout: 5m}",
+                "{for-each: [{name: config, site: eu}, {name: sessions, site: us}], action: mirror,"
+                ' with: {prefix: "/${{ item.name }}/", to-prefix: "/copy/${{ item.site }}/"}}',
+            ),
+            codes=(4,),
+        ),
     ),
     (
         "repaired: a deleted user cannot write",
