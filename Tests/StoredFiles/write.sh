@@ -10,6 +10,8 @@ here=$(dirname "$(realpath "$0")") tool=$(realpath "$1") target=$(realpath -m "$
 trap 'kill $(jobs -p) 2>/dev/null || true; wait; rm -rf "$work"' EXIT
 export PATH=$here/../../.tools/etcd-3.5:$PATH XDG_CONFIG_HOME=$work/config XDG_STATE_HOME=$work/state
 export ETCDCTL_ENDPOINTS=http://127.0.0.1:2379
+recipient=$(grep -o 'age1.*' "$here/age.key")
+advertised=--advertise-client-urls=http://127.0.0.1:2
 mkdir -p "$work/files" "$target"
 cd "$work/files"
 
@@ -18,12 +20,12 @@ end() { kill -s "$1" "$2" && { wait "$2" || true; }; }
 has() { "$tool" --help | grep "^  $1 " >/dev/null; }
 prints() { "$tool" "${@:2}" | grep "$1"; }
 
-# A new cluster, with the IDs that StoredFileTests.swift gives its own.
+# new_cluster [FLAG]...: a new cluster, with the IDs that StoredFileTests.swift gives its own.
 new_cluster() {
     if [ -n "${etcd:-}" ]; then end TERM "$etcd"; fi
     data=$(mktemp -d -p "$work")
     etcd --name m1 --data-dir "$data" --initial-advertise-peer-urls http://127.0.0.1:1 \
-        --initial-cluster m1=http://127.0.0.1:1 --initial-cluster-token stored 2>/dev/null &
+        --initial-cluster m1=http://127.0.0.1:1 --initial-cluster-token stored "$@" 2>/dev/null &
     etcd=$!
     await etcdctl get any
 }
@@ -77,7 +79,11 @@ if has follow; then
     await prints deleted snapshot changes place /followed/b --deletions
     kill $! && wait $!
     cp "$work"/follower/follow-*/state.json follower-state.json
-    "$tool" snapshot save backup.db.zst.age compress=true "encrypt-for=$(grep -o 'age1.*' "$here/age.key")"
+    "$tool" snapshot save backup.db.zst.age compress=true "encrypt-for=$recipient"
+
+    # The notes identify a single member by its client URL too, so it must be a URL that a test can advertise.
+    new_cluster "$advertised"
+    etcdctl put /followed/a 2
     "$tool" snapshot save backup-20260101T000000Z.db.zst compress=true
 fi
 
@@ -123,8 +129,75 @@ END
     echo $! >pid
     wait $! || [ $? = 137 ]
     tar -czf rebuild-host.tar.gz -C "$data" member.new
+    unset etcd
     rm rebuild.db login.sh own.sh pid before-rebuild-*.db
 fi
+
+# The release that added calls also added records, the actor in journals, and version 2 of the retention notes.
+playbook calling '{include: "built-in:backup"}'
+sed -i 's/^version: 1/version: 2/' calling.yaml
+if "$tool" validate calling.yaml >/dev/null 2>&1; then
+    cat >tenants.yaml <<'END'
+version: 2
+name: tenants
+inputs:
+  tenants:
+    type: list
+    of: {name: string, quota: {type: integer, default: 100}, reads: {type: list, of: string, default: []}}
+steps:
+  - for-each: ${{ inputs.tenants }}
+    action: put
+    with: {key: "/quotas/${{ item.name }}", value: "${{ item.quota }}", always: true}
+  - for-each: ${{ inputs.tenants }}
+    include: tenant.yaml
+    with: {name: "${{ item.name }}", reads: "${{ item.reads }}"}
+  - for-each: [{folder: old, key: a}, {folder: old, key: b}]
+    action: delete
+    with: {key: "/${{ item.folder }}/${{ item.key }}"}
+  - include: built-in:backup
+    with: {folder: backups}
+END
+    cat >tenant.yaml <<'END'
+version: 2
+name: tenant
+inputs: {name: {type: string}, reads: {type: list, of: string}}
+steps:
+  - {id: began, action: put, with: {key: "/began/${{ inputs.name }}", value: "yes", always: true}}
+  - {when: len(inputs.reads) > 0, action: watch, with: {key: /continue, from-revision: 1}, timeout: 10m}
+  - for-each: ${{ inputs.reads }}
+    action: put
+    with: {key: "/reads/${{ inputs.name }}/${{ item }}", value: "version ${{ steps.began.outputs.version }}"}
+END
+    tenants='tenants=[{name: orders}, {name: reports, quota: 5, reads: [orders, billing]}, {name: billing}]'
+    # killed NAME ARGUMENT...: a run of a CI job, which is killed while its second call waits.
+    killed() {
+        GITHUB_ACTOR=ann GITHUB_SHA=0123456789abcdef0123456789abcdef01234567 \
+            "$tool" run "${@:2}" --confirm tenants --state-dir "$work/$1" 2>"$work/$1.log" &
+        await grep ': waiting' "$work/$1.log"
+        end KILL $!
+        cp "$work/$1"/runs/*.jsonl "$1.jsonl"
+    }
+
+    new_cluster
+    for key in /old/a /old/b; do etcdctl put $key before; done
+    "$tool" plan tenants.yaml --set "$tenants" --out tenants.plan
+    killed tenants-planned tenants.plan
+    new_cluster
+    for key in /old/a /old/b; do etcdctl put $key before; done
+    killed tenants tenants.yaml --set "$tenants"
+
+    # Retention compares the numbers of keys in the notes of a series.
+    new_cluster "$advertised"
+    for key in {1..12}; do etcdctl put "/counted/$key" yes; done
+    # shellcheck disable=SC2016
+    series='counted/etcd-${{ run.stamp }}.db.zst'
+    playbook counted "{action: snapshot, with: {to: '$series', compress: true}}" \
+        "{action: snapshot, with: {to: '$series.age', compress: true, encrypt-for: [$recipient]}}"
+    "$tool" run counted.yaml
+    for file in counted/*; do mv "$file" "counted/etcd-20260101T000000Z.${file#*.}"; done
+    rm counted.yaml
+fi
+rm calling.yaml
 
 grep -rlI "$work" . | xargs sed -i "s|$work/files|/opt/playbooks|g"
 chmod -R u=rwX,go=rX .

@@ -114,6 +114,29 @@ extension Command {
             #expect(backups.count == 1 && backups != ["backup-20260101T000000Z.db.zst"])
         }
 
+        @Test(
+            "Retention sees a loss by the number of keys in the notes", arguments: StoredCopy.since(8),
+            ["db.zst", "db.zst.age"])
+        func countedKeys(version: String, suffix: String) async throws {
+            for (keys, isKept) in [(12, false), (1, true)] {
+                let stored = try StoredCopy(version)
+                let recipient = try #require(StoredCopy.recipient)
+                let encryption = suffix.hasSuffix(".age") ? ", encrypt-for: [\(recipient)]" : ""
+                let arguments = "to: 'counted/etcd-${{ run.stamp }}.\(suffix)', compress: true, keep: 1\(encryption)"
+                try stored.folder.playbook("keep", "  - {action: snapshot, with: {\(arguments)}}")
+                try await StoredCopy.onItsCluster(["--advertise-client-urls=http://127.0.0.1:2"]) { client, endpoint in
+                    // The stored backups have 12 keys at revision 13. A lower revision would be a loss, too.
+                    for value in 1...24 { try await client.put("/counted/\(value % keys)", "\(value)") }
+                    // Nothing can be unpacked there, so only the notes have the number.
+                    let environment = stored.environment.merging(["TMPDIR": "/nowhere"]) { $1 }
+                    let run = ["run", "keep.yaml", "--endpoints", endpoint]
+                    (try await stored.folder.run(run, environment: environment)).expect(0)
+                }
+                let names = try stored.names(in: "counted")
+                #expect(names.contains("etcd-20260101T000000Z.\(suffix)") == isKept, "with \(keys) keys: \(names)")
+            }
+        }
+
         @Test("Each moment of a followed place can be restored", arguments: StoredCopy.having("place"))
         func moments(version: String) async throws {
             let stored = try StoredCopy(version)
@@ -205,6 +228,39 @@ extension Command {
             }
         }
 
+        @Test("A saved plan with calls and loops over records is run", arguments: StoredCopy.since(8))
+        func plannedRecords(version: String) async throws {
+            let stored = try StoredCopy(version)
+            try stored.extend(plan: "tenants.plan")
+            for name in ["tenants.yaml", "tenant.yaml"] {
+                try FileManager.default.removeItem(atPath: stored.folder.file(name))
+            }
+            try await StoredCopy.onItsCluster { client, endpoint in
+                for key in ["/old/a", "/old/b"] { try await client.put(key, "before") }
+                try await client.put("/continue", "now")
+                (try await stored.run("run", "tenants.plan", "--confirm", "tenants", "--endpoints", endpoint)).expect(0)
+                try await Self.expectTenants(on: client)
+            }
+            #expect(try stored.names(in: "backups").count { $0.hasSuffix(".db") } == 1)
+        }
+
+        @Test(
+            "A run that was killed in a loop of calls is resumed, and keeps its actor and its commit",
+            arguments: StoredCopy.since(8), ["tenants.jsonl", "tenants-planned.jsonl"])
+        func resumedRecords(version: String, journal: String) async throws {
+            let stored = try StoredCopy(version)
+            let id = try stored.install(journal: journal)
+            try await StoredCopy.onItsCluster { client, endpoint in
+                for key in ["/old/a", "/old/b"] { try await client.put(key, "before") }
+                for (key, value) in Self.writtenBeforeKill { try await client.put(key, value) }
+                try await client.put("/continue", "now")
+                (try await stored.run("resume", id, "--confirm", "tenants", "--endpoints", endpoint)).expect(0)
+                try await Self.expectTenants(on: client)
+            }
+            #expect(try stored.names(in: "backups").count { $0.hasSuffix(".db") } == 1)
+            (try await stored.run("history")).expect(0, id, "done", "ann", "0123456")
+        }
+
         @Test("A note spares the same process a second defragmentation", arguments: StoredCopy.since(5))
         func defragmented(version: String) async throws {
             let stored = try StoredCopy(version)
@@ -254,116 +310,27 @@ extension Command {
             }
         }
 
+        /// Checks that each write of `tenants.yaml` was made once, and that its deletions were made.
+        private static func expectTenants(on client: EtcdClient) async throws {
+            let later = [
+                ("/continue", "now"), ("/reads/reports/orders", "version 1"), ("/reads/reports/billing", "version 1"),
+                ("/began/billing", "yes"),
+            ]
+            let expected = (writtenBeforeKill + later).map { "\($0)=\($1)" }
+            let pairs = try await client.get(prefix: "/").keyValues
+            #expect(pairs.map { "\($0.keyText)=\($0.valueText)" } == expected.sorted())
+            #expect(pairs.allSatisfy { $0.version == 1 })
+        }
+
+        /// What the runs of `tenants.yaml` had written when they were killed, in the order of the revisions.
+        private static let writtenBeforeKill = [
+            ("/quotas/orders", "100"), ("/quotas/reports", "5"), ("/quotas/billing", "100"), ("/began/orders", "yes"),
+            ("/began/reports", "yes"),
+        ]
         /// The keys that `changes.plan` was made for, in the order of their revisions.
         private static let reviewedKeys = [
             "/old/a", "/old/b", "/source/a", "/copy/stale", "/synced/changed", "/synced/stale",
         ]
         private static let backup = "backup.db.zst.age"
-    }
-}
-
-/// A temporary copy of the files that one release wrote.
-private struct StoredCopy {
-    static let root = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../StoredFiles")
-        .standardizedFileURL.path
-
-    /// The folders of all releases. That of the first is always there, so that a test without files fails.
-    static var all: [String] {
-        let names = (try? FileManager.default.contentsOfDirectory(atPath: root)) ?? []
-        return Set(names.filter { $0.hasPrefix("version-") } + ["version-1"]).sorted()
-    }
-
-    /// The folders of the releases that had a format which the third release already had.
-    static func having(_ name: String) -> [String] {
-        all.filter { $0 == "version-3" || FileManager.default.fileExists(atPath: "\(root)/\($0)/\(name)") }
-    }
-
-    /// The folder with this number, and all later ones.
-    static func since(_ first: Int) -> [String] { (first...max(first, all.count)).map { "version-\($0)" } }
-
-    /// A cluster with the IDs that are in the files. They follow from the peer URL and the token.
-    static var options: ClusterOptions {
-        var options = ClusterOptions.one
-        options.etcd = EtcdRelease.v35.binary
-        options.extraArguments += [
-            "--initial-advertise-peer-urls=http://127.0.0.1:1", "--initial-cluster=m1=http://127.0.0.1:1",
-            "--initial-cluster-token=stored",
-        ]
-        return options
-    }
-
-    /// Starts that cluster, without keys.
-    static func onItsCluster(_ flags: [String] = [], _ body: (EtcdClient, _ endpoint: String) async throws -> Void)
-        async throws
-    {
-        var options = options
-        options.extraArguments += flags
-        try await withEtcdCluster(options) { cluster in
-            try await withEtcdClient(cluster.clientConfiguration) { try await body($0, cluster.endpoints[0]) }
-        }
-    }
-
-    let folder: PlaybookFolder
-
-    init(_ version: String, in existing: PlaybookFolder? = nil) throws {
-        folder = try existing ?? PlaybookFolder()
-        for name in try FileManager.default.contentsOfDirectory(atPath: "\(Self.root)/\(version)") {
-            try FileManager.default.copyItem(atPath: "\(Self.root)/\(version)/\(name)", toPath: folder.file(name))
-        }
-    }
-
-    var environment: [String: String] {
-        ["XDG_STATE_HOME": folder.file("state"), "XDG_CONFIG_HOME": folder.file("config")]
-    }
-
-    func run(_ arguments: String...) async throws -> Ended { try await folder.run(arguments, environment: environment) }
-
-    func names(in name: String) throws -> [String] {
-        try FileManager.default.contentsOfDirectory(atPath: folder.file(name)).sorted()
-    }
-
-    func change(_ name: String, _ change: (String) -> String) throws {
-        try folder.write(change(try folder.read(name)), to: name)
-    }
-
-    /// Keeps a saved plan from expiring.
-    func extend(plan name: String) throws {
-        try change(name) { $0.replacing(/"expires": "\d{4}/, with: #""expires": "2096"#) }
-    }
-
-    /// Runs `changes.plan`.
-    func runChanges(on endpoint: String) async throws -> Ended {
-        try extend(plan: "changes.plan")
-        return try await folder.run(
-            ["run", "changes.plan", "--confirm", "changes", "--endpoints", endpoint],
-            environment: environment.merging(["ANN_PASSWORD": "made-up-for-the-test"]) { $1 })
-    }
-
-    /// Moves a file into folders that only their owner can read, as the command creates them.
-    func move(_ name: String, to target: String) throws {
-        var parent = folder.path
-        for part in target.split(separator: "/").dropLast() {
-            parent += "/\(part)"
-            mkdir(parent, 0o700)
-        }
-        try FileManager.default.moveItem(atPath: folder.file(name), toPath: folder.file(target))
-    }
-
-    /// Puts a journal among those of the command, as that of a run in this folder. Returns the run's ID.
-    func install(journal name: String) throws -> String {
-        let id = String(try #require(try folder.read(name).firstMatch(of: /"run":\{"id":"([^"]+)"/)).1)
-        try change(name) { $0.replacing("/opt/playbooks", with: folder.path) }
-        chmod(folder.file(name), 0o600)
-        try move(name, to: "state/etcd-playbook/runs/\(id).jsonl")
-        return id
-    }
-
-    /// The keys and values of a backup.
-    func keys(in backup: String, _ flags: String...) async throws -> [String: String] {
-        let file = "keys-\(UUID()).json"
-        let arguments = ["snapshot", "export", backup, "--prefix", "/followed/", "--to", file] + flags
-        (try await folder.run(arguments, environment: environment)).expect(0)
-        let pairs = try JSONDecoder().decode([[String: String]].self, from: Data(try folder.read(file).utf8))
-        return Dictionary(uniqueKeysWithValues: pairs.map { ($0["key"] ?? "", $0["value"] ?? "") })
     }
 }
