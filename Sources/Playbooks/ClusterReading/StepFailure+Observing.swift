@@ -142,10 +142,11 @@ extension StepFailure {
             }
             return failure.explained(by: unreached(errors))
         }
-        return StepFailure(
+        var failure = StepFailure(
             .unreachable, "members respond, but no password login completes: \(details)",
             help: "a login with a password needs a member that has a leader: try the other members' endpoints, or log "
-                + "in with a client certificate. Look for the cause on a member's host"
-        ).then("diagnose")
+                + "in with a client certificate. Look for the cause on a member's host")
+        failure.isOfLogin = true
+        return failure.then("diagnose")
     }
 }

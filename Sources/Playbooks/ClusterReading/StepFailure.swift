@@ -24,6 +24,8 @@ package struct StepFailure: Error, Sendable, Hashable {
 
     /// Whether every endpoint listens, and a certificate prevents the connection.
     package var isOfCertificates = false
+    /// Whether members respond, and only the login does not complete.
+    package var isOfLogin = false
 
     /// Whether it depends on something that is known only at run time, so that a plan cannot be certain.
     package var isOpen = false

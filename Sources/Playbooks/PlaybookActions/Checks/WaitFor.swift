@@ -9,7 +9,8 @@ struct WaitFor: Action {
     static let summary = "Wait until a condition is true, at most for the step's timeout."
     static let discussion = """
         The state of the cluster is read again before each evaluation. As the first step of a run, it also waits for a \
-        cluster that does not listen yet.
+        cluster that does not listen yet. Without a timeout or --max-duration, it gives up if no member responds \
+        within 25 seconds.
         """
     static let examples = [
         ActionExample(

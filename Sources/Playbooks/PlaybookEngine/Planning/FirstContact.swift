@@ -14,6 +14,11 @@ struct FirstContact {
     private let configuration: RunConfiguration
     private let start = ContinuousClock.now
     private var attempts: Int64 = 0
+    private var hasResponded = false
+
+    /// How long a step without any limit waits for the first response. A cluster that starts needs less, and a
+    /// scheduled job must report one that is down.
+    private static let defaultLimit = Duration.seconds(25)
 
     /// Nil if the run does not begin with such a step. Messages before it do not count.
     init?(_ configuration: RunConfiguration, _ scope: RunScope) {
@@ -29,15 +34,29 @@ struct FirstContact {
     /// How much of the step's timeout is used up. Each attempt of a retry has its own.
     var spent: Duration { retry == nil && attempts > 0 ? start.duration(to: .now) : .zero }
 
+    /// What a failure says about the wait before it.
+    var summary: String {
+        let waited = "The run has waited for \(HumanValue.duration(spent / .seconds(1)))."
+        return limit == nil || timeout != nil ? waited : "\(waited) To wait longer, give the step a timeout."
+    }
+
+    /// How long the step waits, unless it has a retry; nil for as long as the run may take.
+    private var limit: Duration? {
+        timeout ?? (hasResponded || configuration.host.end != nil ? nil : Self.defaultLimit)
+    }
+
     /// Pauses after an observation that has found no cluster to plan on. Returns whether to observe again.
-    mutating func pause(after failure: StepFailure) async -> Bool {
+    ///
+    /// - Parameter view: what the members have shown; nil if none has returned its status.
+    mutating func pause(after failure: StepFailure, seeing view: ClusterView?) async -> Bool {
         guard [.unreachable, .timedOut].contains(failure.kind), !failure.isOfCertificates,
             configuration.host.end?.overdue == nil
         else {
             return false
         }
         attempts += 1
-        let hasPatience = retry.map { attempts < $0.attempts.value } ?? timeout.map { spent < $0 } ?? true
+        hasResponded = hasResponded || view != nil || failure.isOfLogin
+        let hasPatience = retry.map { attempts < $0.attempts.value } ?? limit.map { spent < $0 } ?? true
         guard hasPatience else { return false }
         if attempts == 1 {
             configuration.log.report(.remark(step: step, "Waiting for the cluster to respond."))

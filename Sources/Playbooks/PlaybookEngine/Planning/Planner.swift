@@ -68,13 +68,12 @@ package struct Planner: PlaybookWalk {
             do throws(StepFailure) { plan.view = try await seeCluster() } catch { plan.failure = error }
             unled = plan.view.flatMap(Self.missingLeader)
             let obstacle = plan.failure ?? (configuration.playbook.steps.contains(where: changesCluster) ? unled : nil)
-            guard let obstacle, await contact?.pause(after: obstacle) == true else { break }
+            guard let obstacle, await contact?.pause(after: obstacle, seeing: plan.view) == true else { break }
         }
         if let contact {
             plan.waitedForCluster[contact.step] = contact.spent
             if contact.spent > .zero, plan.failure?.kind == .unreachable {
-                plan.failure?.remedy?.meaning =
-                    "The run has waited for \(HumanValue.duration(contact.spent / .seconds(1)))."
+                plan.failure?.remedy?.meaning = contact.summary
             }
         }
         view = plan.view
