@@ -29,6 +29,9 @@ package struct Certificate: Sendable, Equatable {
             || fields.issuerKeyID == authority.fields.keyID
     }
 
+    /// The time from the beginning to the end of its validity.
+    package var lifetime: Duration { .seconds(fields.expires - fields.starts) }
+
     /// False if its extended key usage excludes clientAuth.
     var suitsClients: Bool { fields.suitsClients }
 

@@ -1,5 +1,6 @@
 import ClusterObservation
 import ClusterReading
+import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
 import PlaybookRecord
@@ -17,7 +18,8 @@ struct CheckCertificates: Action, ReadsFiles {
 
         It also reads the certificate at each member's peer URL, if this host can reach it. etcd logs that as a rejected \
         connection. A peer certificate that expires, or that no other member trusts, fails a playbook that only checks. \
-        In a playbook that changes the cluster or writes a file, it is a warning, so that it stops no backup.
+        In a playbook that changes the cluster or writes a file, it is a warning, so that it stops no backup. A valid peer \
+        certificate whose whole lifetime is shorter than the limit is always only a warning.
 
         With issued-by:, it also fails unless that CA issued the certificates of all members and of the client. \
         This shows the progress of a CA replacement. In that case, the expiry of the CAs themselves is not checked.
@@ -39,6 +41,8 @@ struct CheckCertificates: Action, ReadsFiles {
 
     @Argument("How long every certificate must still be valid.") var validFor = PlaybookDuration(
         .seconds(30 * 86_400))
+    @Argument("How long peer certificates must still be valid; by default as long as the others.")
+    var peerValidFor: PlaybookDuration?
     @Argument("A file with the certificate of the CA that must have issued them.", isPath: true)
     var issuedBy: String?
     @Argument(
@@ -98,8 +102,8 @@ struct CheckCertificates: Action, ReadsFiles {
 
     func predict(_ seen: Observation) throws(StepFailure) -> Prediction<Outputs> {
         let all = seen.view.certificates.sorted { $0.certificate.expires < $1.certificate.expires }
-        guard !all.isEmpty else {
-            _ = try checkPeers(seen, until: seen.now.milliseconds)
+        guard !all.isEmpty || checksOnlyPeers(seen) else {
+            _ = try checkPeers(seen, validFor: .seconds(0))
             throw StepFailure(
                 .failed, "no member presents a certificate", help: "use https:// endpoints if the cluster has TLS")
         }
@@ -136,7 +140,9 @@ struct CheckCertificates: Action, ReadsFiles {
             }
         }
         let warnings = seen.view.certificateGaps + seen.view.gatewayWarnings
-        let notes = try warnings.map { "\(StepNote.warning)\($0)" } + checkAccepted(seen) + checkPeers(seen, until: end)
+        var notes = try warnings.map { "\(StepNote.warning)\($0)" } + checkAccepted(seen)
+        notes += try checkPeers(seen, validFor: peerValidFor ?? validFor)
+        if all.isEmpty { notes.append("clients connect without TLS, so only the peer certificates were checked") }
         var outputs = Outputs()
         outputs.certificates = all.map(CertificateSummary.init)
         let peers = seen.peers.ports.map(OwnedCertificate.peer).sorted { ($0.day, $0.owner) < ($1.day, $1.owner) }
@@ -144,14 +150,41 @@ struct CheckCertificates: Action, ReadsFiles {
         return Prediction(outputs: outputs, notes: notes)
     }
 
-    /// - Parameter end: until when the certificates must be valid, in milliseconds since 1970.
-    /// - Returns: the notes about them.
-    private func checkPeers(_ seen: Observation, until end: Int64) throws(StepFailure) -> [String] {
-        let notes = seen.peers.notes
-        let problems = seen.peers.ports.compactMap { port -> String? in
-            if let problem = seen.peers.problem(of: port.member) { return problem }
-            guard port.certificate.expires.milliseconds < end else { return nil }
-            return "the peer certificate of \(port.member.reference) expires on \(OwnedCertificate.peer(port).day)"
+    /// Whether the cluster has TLS only between its members, and the step asks for nothing but their dates.
+    private func checksOnlyPeers(_ seen: Observation) -> Bool {
+        let servesTLS = seen.view.members.flatMap(\.clientURLs).contains { (try? EtcdEndpoint($0))?.usesTLS == true }
+        return !seen.peers.ports.isEmpty && !servesTLS && issuedBy == nil && accepted == nil
+    }
+
+    /// CAs begin the validity a little in the past, for clocks that are late.
+    private static let backdating = Duration.seconds(300)
+
+    /// - Returns: the notes about the peer certificates.
+    private func checkPeers(_ seen: Observation, validFor limit: PlaybookDuration) throws(StepFailure) -> [String] {
+        let end = seen.now.milliseconds + limit.nanoseconds / 1_000_000
+        var problems: [String] = []
+        var shortLived: [String] = []
+        for port in seen.peers.ports {
+            if let problem = seen.peers.problem(of: port.member) {
+                problems.append(problem)
+                continue
+            }
+            guard port.certificate.expires.milliseconds < end else { continue }
+            let expiry =
+                "the peer certificate of \(port.member.reference) expires on \(OwnedCertificate.peer(port).day)"
+            // No renewal could make such a certificate pass.
+            if port.certificate.lifetime <= limit.duration + Self.backdating {
+                shortLived.append(expiry)
+            } else {
+                problems.append(expiry)
+            }
+        }
+        var notes = seen.peers.notes
+        if !shortLived.isEmpty {
+            notes.append(
+                StepNote.warning + HumanValue.merged(shortLived).joined(separator: "; ")
+                    + ". Such a certificate is issued for no more than the limit of \(limit), so it does not fail the "
+                    + "check; to be alerted when its renewal is overdue, set peer-valid-for to a shorter time")
         }
         guard !problems.isEmpty else { return notes }
         let message =
