@@ -50,6 +50,11 @@ inputs:
     type: duration
     default: 0s
     description: How long to wait between two members.
+  order:
+    type: string
+    enum: [leader-last, move-leader, keep-leader]
+    default: leader-last
+    description: Whether the leader hands over before its turn; if needed, always, or never, even if leases may expire.
   max_data:
     type: size
     default: 3GiB
@@ -116,7 +121,7 @@ steps:
     action: defragment
     needs: [backup, health]
     with:
-      order: leader-last
+      order: ${{ inputs.order }}
       min-reclaim: ${{ inputs.min_reclaim }}
       min-reclaim-share: ${{ inputs.min_reclaim_share }}
       where: member.db_size_in_use <= inputs.max_data

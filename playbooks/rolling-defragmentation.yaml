@@ -16,6 +16,11 @@ inputs:
     type: duration
     default: 0s
     description: How long to wait between two members.
+  order:
+    type: string
+    enum: [leader-last, move-leader, keep-leader]
+    default: leader-last
+    description: Whether the leader hands over before its turn; if needed, always, or never, even if leases may expire.
   member_timeout:
     type: duration
     default: 3m
@@ -45,7 +50,7 @@ steps:
     needs: [health]
     with:
       members: all
-      order: leader-last
+      order: ${{ inputs.order }}
       min-reclaim: ${{ inputs.min_reclaim }}
       min-reclaim-share: ${{ inputs.min_reclaim_share }}
       member-timeout: ${{ inputs.member_timeout }}

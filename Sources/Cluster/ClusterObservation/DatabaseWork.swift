@@ -2,16 +2,29 @@ import EtcdClient
 
 /// Long work of a member on its database.
 package struct DatabaseWork: Sendable {
-    /// Whether it sends a snapshot to a client.
-    package let sendsSnapshot: Bool
+    /// Who receives a snapshot. Either transfer keeps the database open until it ends.
+    package enum SnapshotReceiver: Sendable {
+        case client
+        /// A new or lagging member, to which raft sends the whole database.
+        case member
+    }
+
+    /// Nil if it sends no snapshot; `client` if it sends both kinds.
+    package let snapshotReceiver: SnapshotReceiver?
     /// The number of the compaction that it works on, since its start; nil if there is none.
     package let compaction: Int?
+
+    /// Whether it sends a snapshot to anybody.
+    package var sendsSnapshot: Bool { snapshotReceiver != nil }
 
     fileprivate init(_ metrics: ServerMetrics) {
         func snapshots(_ name: String) -> Double {
             metrics.samples(name).filter { $0.labels["grpc_method"] == "Snapshot" }.reduce(0) { $0 + $1.value }
         }
-        sendsSnapshot = snapshots("grpc_server_started_total") > snapshots("grpc_server_handled_total")
+        let sendsToClient = snapshots("grpc_server_started_total") > snapshots("grpc_server_handled_total")
+        // The gauge has a sample for each receiver, and so none before the first transfer.
+        let sendsToMember = metrics.samples("etcd_network_snapshot_send_inflights_total").contains { $0.value > 0 }
+        snapshotReceiver = sendsToClient ? .client : sendsToMember ? .member : nil
         // A compaction goes through the index first, and then through the database.
         let begun = metrics.value("etcd_debugging_mvcc_index_compaction_pause_duration_milliseconds_count") ?? 0
         let ended = metrics.value("etcd_debugging_mvcc_db_compaction_total_duration_milliseconds_count") ?? begun

@@ -21,6 +21,11 @@ package struct DirectReader: KeyReader {
         try await reading { () async throws(EtcdError) in try await client.leaseTimeToLive(id) }
     }
 
+    /// The keys of a lease; none if it has expired.
+    package func keys(ofLease id: Int64) async throws(StepFailure) -> [[UInt8]] {
+        try await reading { () async throws(EtcdError) in try await client.leaseTimeToLive(id, keys: true) }.keys
+    }
+
     /// Receives a snapshot of one member.
     package func snapshot<Result: Sendable>(
         from endpoint: EtcdEndpoint, _ body: (SnapshotStream) async throws -> Result

@@ -512,6 +512,11 @@ extension Starter {
                     type: duration
                     default: 0s
                     description: How long to wait between two members.
+                  order:
+                    type: string
+                    enum: [leader-last, move-leader, keep-leader]
+                    default: leader-last
+                    description: Whether the leader hands over before its turn; if needed, always, or never, even if leases may expire.
                   max_data:
                     type: size
                     default: 3GiB
@@ -578,7 +583,7 @@ extension Starter {
                     action: defragment
                     needs: [backup, health]
                     with:
-                      order: leader-last
+                      order: ${{ inputs.order }}
                       min-reclaim: ${{ inputs.min_reclaim }}
                       min-reclaim-share: ${{ inputs.min_reclaim_share }}
                       where: member.db_size_in_use <= inputs.max_data
@@ -1154,6 +1159,11 @@ extension Starter {
                     type: duration
                     default: 0s
                     description: How long to wait between two members.
+                  order:
+                    type: string
+                    enum: [leader-last, move-leader, keep-leader]
+                    default: leader-last
+                    description: Whether the leader hands over before its turn; if needed, always, or never, even if leases may expire.
                   member_timeout:
                     type: duration
                     default: 3m
@@ -1183,7 +1193,7 @@ extension Starter {
                     needs: [health]
                     with:
                       members: all
-                      order: leader-last
+                      order: ${{ inputs.order }}
                       min-reclaim: ${{ inputs.min_reclaim }}
                       min-reclaim-share: ${{ inputs.min_reclaim_share }}
                       member-timeout: ${{ inputs.member_timeout }}

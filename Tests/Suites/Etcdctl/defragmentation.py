@@ -38,6 +38,13 @@ class Tuned(Cluster):
         with urllib.request.urlopen(f"{self.urls[0]}/v3/{path}", json.dumps(body).encode()) as response:
             return json.load(response)
 
+    def lease(self, seconds, key=None):
+        """Grants a lease, and puts this key on it. Returns its ID as etcdctl writes it."""
+        lease = self.post("lease/grant", {"TTL": seconds})["ID"]
+        if key:
+            self.post("kv/put", {"key": encoded(key), "lease": lease})
+        return f"{int(lease):x}"
+
     def fill(self, keys):
         """Writes a megabyte to each of these keys."""
         for key in keys:
@@ -65,7 +72,7 @@ def transfers(first=0, seeds=8):
         for seed in range(first, first + seeds):
             dice = random.Random(seed)
             leases, choice = dice.choice([0, 1, 3]), dice.choice(["all", "leader", "loop", "forced"])
-            ids = [cluster.post("lease/grant", {"TTL": 3600})["ID"] for _ in range(leases)]
+            ids = [cluster.lease(3600, f"held/{number}") for number in range(leases)]
             leader = cluster.leader()
             step = {"action": "defragment", "with": {"min-reclaim": "0B"}}
             step["with"] |= {
@@ -86,7 +93,7 @@ def transfers(first=0, seeds=8):
             outcomes = [effect["outcome"] for one in report["steps"] for effect in one["effects"]]
             assert outcomes == ["done"] * (rewrites + moves), (seed, report)
             for lease in ids:
-                cluster.post("lease/revoke", {"ID": lease})
+                cluster.ctl("lease", "revoke", lease)
 
 
 def unread_leases():
@@ -140,12 +147,13 @@ def endless_snapshot():
 def short_lease():
     """A lease that is about to end moves the leader, even if the saved plan has seen none."""
     with Tuned(3) as cluster, ThreadPoolExecutor() as pool:
-        cluster.tool("plan", "rolling-defragmentation", "--set", "min_reclaim=0B", "--out", "p.plan", says="stays the")
-        # In each of the next 200 seconds, several leases have no whole second left.
-        list(pool.map(lambda ttl: cluster.post("lease/grant", {"TTL": ttl}), [*range(5, 205)] * 3))
+        job = "rolling-defragmentation", "--set", "min_reclaim=0B", "--set", "member_timeout=30s"
+        cluster.tool("plan", *job, "--out", "p.plan", says="stays the")
+        # None is shorter than the timeout. For 200 seconds, there are always several with no whole second left.
+        list(pool.map(lambda number: cluster.lease(30 + number // 3, f"held/{number}"), range(600)))
         eventually("the first lease ends", lambda: len(cluster.post("lease/leases", {})["leases"]) < 600)
         leader = cluster.leader()
-        cluster.tool("run", "p.plan", says="hands over")
+        cluster.tool("run", "p.plan", says="hands over, because a lease could end")
         assert cluster.leader() != leader
 
 
@@ -209,12 +217,13 @@ def small_gain():
         job = "rolling-defragmentation", "--set", "allow_downtime=true", "--set", "min_reclaim=0B"
         assert b"shortest lease" not in cluster.tool("plan", *job, says="min-reclaim-share")
         # The plan expects a block of 1s to 8s.
-        cluster.ctl("lease", "grant", "600")
+        cluster.lease(600, "long")
         assert b"shortest lease" not in cluster.tool("plan", *job)
         for ttl in "6", "2":
-            lease = cluster.ctl("lease", "grant", ttl).decode().split()[1]
-            cluster.follow(ETCDCTL, "lease", "keep-alive", lease)
+            cluster.follow(ETCDCTL, "lease", "keep-alive", cluster.lease(ttl, f"short/{ttl}"))
             cluster.tool("plan", *job, says=f"the shortest lease lasts {ttl}s")
+            # Without the warning about the leader, the expected block still gives one.
+            cluster.tool("plan", *job, "--set", "member_timeout=1s", says=f"the shortest lease lasts {ttl}s. Clients")
         cluster.tool("defrag", "allow-downtime=true", "min-reclaim-share=30%", says="less than min-reclaim-share")
 
         job += "--set", "min_reclaim_share=30%"

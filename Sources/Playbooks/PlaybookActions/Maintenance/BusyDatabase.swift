@@ -47,17 +47,18 @@ struct BusyDatabase {
     /// At the limit it only warns: this tool's own backup gives way to a blocked member, and the metrics do not show
     /// whose snapshot is open.
     func waitForSnapshot(of member: MemberView) async throws(StepFailure) -> Bool {
-        guard await sendsSnapshot(member) else { return false }
+        guard var receiver = await snapshotReceiver(of: member) else { return false }
         let start = ContinuousClock.now
         let end = start + patience
         var nextAlarmCheck = start + Self.urgentLimit
         var isUrgent = false
         var isUnread = false
         while ContinuousClock.now < end, !isUrgent {
-            try await pause(for: "\(member.reference) to finish sending a snapshot to another program")
+            try await pause(for: "\(member.reference) to finish sending a snapshot to \(receiver.words)")
             let now = await work(of: member)
             if now?.sendsSnapshot == false { return true }
             isUnread = now == nil
+            receiver = now?.snapshotReceiver ?? receiver
             // The snapshot counts as open until the metrics show its end. The guards judge a member that has stopped.
             if isUnread, (try? await cluster.status(of: member)) == nil {
                 warnOfUnreadMetrics(member)
@@ -72,18 +73,22 @@ struct BusyDatabase {
             isUnread
             ? "may still be sending a snapshot after \(waited); its metrics could not be read"
             : "was still sending a snapshot after \(waited)"
+        let ending =
+            switch receiver {
+            case .client: "that backup ends or gives up; check that the backup has succeeded"
+            case .member: "another member has received that snapshot; check that all members catch up"
+            }
         cluster.warn(
             "\(member.reference) \(state). The run goes on"
                 + (isUrgent ? " because the cluster needs the space" : "")
-                + ", so the member \(isUnread ? "may be" : "is") blocked until that backup ends or gives up; "
-                + "check that the backup has succeeded")
+                + ", so the member \(isUnread ? "may be" : "is") blocked until \(ending)")
         return true
     }
 
-    private func sendsSnapshot(_ member: MemberView) async -> Bool {
-        if let work = await work(of: member) { return work.sendsSnapshot }
+    private func snapshotReceiver(of member: MemberView) async -> DatabaseWork.SnapshotReceiver? {
+        if let work = await work(of: member) { return work.snapshotReceiver }
         warnOfUnreadMetrics(member)
-        return false
+        return nil
     }
 
     /// Nil if the metrics cannot be read. Only a read that fails quickly is repeated.
@@ -114,4 +119,14 @@ struct BusyDatabase {
 
     /// How long a cluster that rejects writes waits for a snapshot.
     private static let urgentLimit = Duration.seconds(5)
+}
+
+extension DatabaseWork.SnapshotReceiver {
+    /// The receiver, as messages name it.
+    var words: String {
+        switch self {
+        case .client: "another program"
+        case .member: "another member"
+        }
+    }
 }

@@ -6,17 +6,27 @@ import PlaybookRecord
 
 /// Whether the leader hands over before its turn. A blocked leader still replicates writes, but renews no leases. A
 /// transfer drops the writes that are in flight, so it is made only if it protects something.
+///
+/// The block can last for all of `member-timeout`, so the expected time decides only about longer leases, and about the
+/// run lock.
 extension Defragment {
     /// Adds the transfer, or says why there is none.
     func predictTransfer(
         from leader: MemberView, _ seen: Observation, in prediction: inout Prediction<Outputs>
     ) throws(StepFailure) {
+        let danger = seen.leaseDanger
         guard var move = try transfer(from: leader, seen.view) else {
-            prediction.notes.append(Self.leasesEnd(leader))
+            if danger == nil { prediction.notes.append(Self.leasesEnd(leader)) }
+            return
+        }
+        guard order != .keepLeader else {
+            if seen.isForPlan, danger == nil { prediction.notes.append("\(leader.reference) stays the leader") }
             return
         }
         guard !mustMove(in: seen.view) else { return prediction.effects.append(move) }
-        guard seen.leases?.outlastBlock(measured: nil, estimated: Self.seconds(for: leader)) != true else {
+        if let danger {
+            prediction.notes.append(handsOver(leader, because: danger))
+        } else if seen.leases?.outlastBlock(measured: nil, estimated: Self.seconds(for: leader)) == true {
             if seen.isForPlan {
                 prediction.notes.append(
                     "\(leader.reference) stays the leader, unless a lease could end during its turn")
@@ -27,28 +37,54 @@ extension Defragment {
         prediction.effects.append(move)
     }
 
+    /// The warning of a plan in which the leader stays although that endangers leases; nil if there is no such danger.
+    func leaseWarning(_ seen: Observation) -> String? {
+        guard order != .moveLeader, let danger = seen.leaseDanger, let leader = seen.view.leader,
+            seen.mayDefragment(leader)
+        else { return nil }
+        let hasSuccessor = MoveLeader.successor(of: leader, in: seen.view).map(seen.view.leadsAsWell) == true
+        guard order == .keepLeader || !hasSuccessor else { return nil }
+        return StepNote.warning + stays(leader, despite: danger, hasSuccessor: hasSuccessor)
+    }
+
     /// - Parameter done: the members that this step has defragmented.
     /// - Returns: whether another member leads now.
     func moveLeader(
         from leader: MemberView, after done: [MemberView], _ performer: Performer
     ) async throws(StepFailure) -> Bool {
         let view = try await performer.reader.viewOfVoters(blocking: leader.hexID)
-        guard let effect = try transfer(from: leader, view), case .leader(let target) = effect.change else {
+        let effect = try transfer(from: leader, view)
+        guard order != .keepLeader, let effect, case .leader(let target) = effect.change else {
+            if let danger = await LeaseSurvey(performer.reader).danger(within: memberTimeout) {
+                performer.reader.warn(stays(leader, despite: danger, hasSuccessor: effect != nil))
+            }
             return false
         }
-        let estimated = Self.seconds(for: leader)
-        let measured = Self.measuredBlock(estimatedAt: estimated, after: done, performer)
         if !mustMove(in: view) {
-            let isShort = await LeaseSurvey(performer.reader).outlastBlock(measured: measured, estimated: estimated)
-            // Behind an open snapshot, the block can take any time.
-            if isShort, await performer.reader.work(of: view.member(leader.id) ?? leader)?.sendsSnapshot == false {
+            guard let reason = await reasonToMove(view.member(leader.id) ?? leader, after: done, performer) else {
                 performer.withdraw(effect)
                 return false
             }
-            performer.note("\(leader.reference) hands over, because a lease could end while the leader is blocked")
+            performer.note(reason)
         }
         try await MoveLeader.move(to: target, effect, from: view, performer)
         return true
+    }
+
+    /// The note that explains a transfer for the sake of leases; nil if the leader can stay. The leases are read again,
+    /// because any of them can be newer than the plan.
+    private func reasonToMove(_ leader: MemberView, after done: [MemberView], _ performer: Performer) async -> String? {
+        let leases = await LeaseSurvey(performer.reader)
+        if let danger = leases.danger(within: memberTimeout) { return handsOver(leader, because: danger) }
+        let estimated = Self.seconds(for: leader)
+        let measured = Self.measuredBlock(estimatedAt: estimated, after: done, performer)
+        // Behind an open snapshot, the block can take any time.
+        if leases.outlastBlock(measured: measured, estimated: estimated),
+            await performer.reader.work(of: leader)?.sendsSnapshot == false
+        {
+            return nil
+        }
+        return "\(leader.reference) hands over, because a lease could end while the leader is blocked"
     }
 
     /// If a rewrite crashed the leader, followers with a missing link might not elect a good successor.
@@ -84,4 +120,32 @@ extension Defragment {
         guard order == .moveLeader || view.leadsAsWell(target) else { return nil }
         return MoveLeader.effect(from: leader, to: target, in: view)
     }
+}
+
+extension Defragment {
+    fileprivate func handsOver(_ leader: MemberView, because danger: LeaseSurvey.Danger) -> String {
+        let reason =
+            switch danger {
+            case .shortLease(let seconds):
+                "a lease of \(seconds)s is in use, and it may be blocked for up to \(memberTimeout)"
+            case .unreadLeases: Self.unreadLeases
+            }
+        return "\(leader.reference) hands over, because \(reason)"
+    }
+
+    fileprivate func stays(_ leader: MemberView, despite danger: LeaseSurvey.Danger, hasSuccessor: Bool) -> String {
+        let cause = hasSuccessor ? "order is keep-leader" : "no other voter can take over"
+        let risk =
+            switch danger {
+            case .shortLease(let seconds): "the shortest lease lasts \(seconds)s"
+            case .unreadLeases: Self.unreadLeases
+            }
+        let advice =
+            hasSuccessor
+            ? "set order to leader-last unless that is acceptable" : "choose a time at which that is acceptable"
+        return "\(leader.reference) stays the leader, because \(cause). No lease is renewed while it is blocked, and "
+            + "\(risk). A client can lose its lease, with its keys; \(advice)"
+    }
+
+    private static let unreadLeases = "the leases could not be read, or there are too many to check"
 }

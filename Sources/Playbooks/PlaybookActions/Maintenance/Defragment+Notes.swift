@@ -30,8 +30,7 @@ extension Defragment {
     static func notes(of seen: Observation) -> [String] {
         let largest = seen.targets.compactMap(\.status?.dbSizeInUse).max() ?? 0
         let disk = "each member needs up to \(ByteSize(largest)) of free disk for a second copy"
-        return (seen.isForPlan ? [disk] : []) + openSnapshots(seen) + shortLeases(seen) + poorGain(seen)
-            + clientsNote(seen)
+        return (seen.isForPlan ? [disk] : []) + openSnapshots(seen) + poorGain(seen) + clientsNote(seen)
             + historyNote(seen)
     }
 
@@ -52,13 +51,15 @@ extension Defragment {
     }
 
     private static func openSnapshots(_ seen: Observation) -> [String] {
-        seen.sendingSnapshots.map {
-            "\($0.reference) is sending a snapshot to another program, for which the run waits"
+        seen.targets.compactMap { member in
+            seen.work[member.id]?.snapshotReceiver.map {
+                "\(member.reference) is sending a snapshot to \($0.words), for which the run waits"
+            }
         }
     }
 
     /// A blocked follower renews no leases for its own clients either.
-    private static func shortLeases(_ seen: Observation) -> [String] {
+    static func shortLeases(_ seen: Observation) -> [String] {
         let longest = (seen.targets.map(seconds).max() ?? 0) * (seen.remainingShare ?? 1)
         guard let shortest = seen.leases?.shortest, Double(shortest) < HumanValue.longestDowntime(longest) else {
             return []

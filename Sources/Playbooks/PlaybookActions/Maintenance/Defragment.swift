@@ -15,11 +15,12 @@ struct Defragment: Action {
     static let discussion = """
         A member is unavailable while its database is rewritten. Members are therefore defragmented one at a time, \
         followers first, and the cluster must be healthy again before the next one starts. Only the leader renews \
-        leases, so it transfers leadership before its turn if a lease could end meanwhile, and another voter can lead \
-        as well. The followers show how long a rewrite takes; without them, any lease is a reason to transfer.
+        leases, so it transfers leadership before its turn if another client has keys on a lease that is shorter than \
+        member-timeout, or if the leases cannot be read. For longer leases, the followers show how long a rewrite \
+        takes. If no other voter can lead as well, the leader stays, and the plan warns about short leases.
 
-        The step waits for up to member-timeout while a member compacts, or sends a snapshot to another program. Then \
-        it warns and goes on. Under a NOSPACE alarm, it waits only five seconds for a snapshot.
+        The step waits for up to member-timeout while a member compacts, or sends a snapshot to a client or another \
+        member. Then it warns and goes on. Under a NOSPACE alarm, it waits only five seconds for a snapshot.
 
         Learners cannot be defragmented and are skipped. Members that are down are skipped, too, unless they are \
         named. So are members that accept clients only from their own host, as on k0s; run the step on each host \
@@ -56,7 +57,10 @@ struct Defragment: Action {
 
     @Argument("The members: all, or a list.") var members: AllOrList<MemberSelector> = .all
     @Argument(
-        "leader-last defragments the leader last; move-leader also always transfers leadership, or fails.")
+        """
+        The leader is always last. Before its turn, leader-last transfers leadership if needed, move-leader always \
+        does so or fails, and keep-leader never does, even if leases may expire.
+        """)
     var order: Order = .leaderLast
     @Argument("Only members for which this is true; it can use member.") var `where`: MemberExpression?
     @Argument("Skip members that would reclaim less than this.") var minReclaim: ByteSize?
@@ -76,6 +80,7 @@ struct Defragment: Action {
     enum Order: String, PlaybookEnum {
         case leaderLast = "leader-last"
         case moveLeader = "move-leader"
+        case keepLeader = "keep-leader"
     }
 
     typealias Settle = ReadinessCheck.Settle
@@ -126,10 +131,18 @@ struct Defragment: Action {
         var isForPlan = true
         /// The targets of a plan that qualify only if their running compaction frees enough.
         var compacting: Set<UInt64> = []
-        /// The targets of a plan that have an open snapshot.
-        var sendingSnapshots: [MemberView] = []
-        /// Nil if there are no targets.
+        /// What the members are doing with their databases, by their IDs.
+        var work: [UInt64: DatabaseWork] = [:]
+        /// Nil if no member may be defragmented.
         var leases: LeaseSurvey?
+        /// Only a plan on the live cluster has it. A run reads the leases just before the leader's turn, and a recorded
+        /// state lacks their times.
+        var leaseDanger: LeaseSurvey.Danger?
+
+        /// Whether a member is a target, or may become one after the compaction of an earlier step.
+        func mayDefragment(_ member: MemberView) -> Bool {
+            (targets + (remainingShare == nil ? [] : candidates)).contains { $0.id == member.id }
+        }
     }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
@@ -169,8 +182,11 @@ struct Defragment: Action {
             let doubt = mayCompact ? "; without its metrics, it is unknown whether a compaction is still running" : ""
             if !mayQualify { seen.leftAlone.append("\(member.reference): \(reason)\(doubt)") }
         }
-        seen.sendingSnapshots = seen.targets.filter { work[$0.id]?.sendsSnapshot == true }
-        if !seen.targets.isEmpty { seen.leases = await LeaseSurvey(cluster, readingTimes: cluster.isPlanning) }
+        seen.work = work
+        if view.members.contains(where: seen.mayDefragment) {
+            seen.leases = await LeaseSurvey(cluster, readingTimes: cluster.isPlanning)
+        }
+        if cluster.isPlanning, !cluster.isRecorded { seen.leaseDanger = seen.leases?.danger(within: memberTimeout) }
         return seen
     }
 
@@ -206,6 +222,8 @@ struct Defragment: Action {
             prediction.notes.append(
                 "the sizes are estimates for after the compaction; the leader transfers leadership first, if needed")
         }
+        let leaseWarning = leaseWarning(seen)
+        if let leaseWarning { prediction.notes.append(leaseWarning) }
         guard !seen.targets.isEmpty else {
             prediction.notes += Self.historyNote(seen)
             prediction.outputs.reclaimed = ByteSize(0)
@@ -220,6 +238,7 @@ struct Defragment: Action {
             }
             prediction.effects.append(effect)
         }
+        if leaseWarning == nil { prediction.notes += Self.shortLeases(seen) }
         prediction.notes += Self.notes(of: seen) + exemptionsFromShare(seen)
         prediction.notes += ReadinessCheck.notes(on: rest, between: seen.targets.count)
         return prediction

@@ -174,6 +174,8 @@ private enum RandomPlaybook {
 
     static func change(_ client: EtcdClient, _ random: inout SeededGenerator) async throws {
         _ = try? await client.leaseGrant(ttl: 36_000, id: 0x71)
+        // A recorded state cannot tell that a lease has no keys, which would let a defragmentation keep the leader.
+        _ = try await client.put(PutRequest(key: Array("/c/held".utf8), value: [], lease: 0x71))
         for _ in 0..<9 {
             _ = try await client.put(
                 PutRequest(
