@@ -44,7 +44,8 @@ struct EtcdctlTests {
         "Maintenance disturbs clients no more than it must", .needs(.v35),
         arguments: [
             "unread_leases", "open_snapshot", "running_compaction", "one_pass", "small_gain", "urgent_snapshot",
-            "endless_snapshot", "short_lease", "unread_metrics",
+            "endless_snapshot", "short_lease", "unread_metrics", "application_leases", "hidden_leases", "only_leader",
+            "raft_snapshot",
         ])
     func maintenance(name: String) async throws { try await EtcdctlTrial.run(name) }
 
@@ -62,7 +63,7 @@ struct EtcdctlTests {
         "A job does not end with a problem that it hides", .needs(.v35),
         arguments: [
             "remaining_alarm", "outlived_corruption", "living_leases", "retention", "forgotten_peers", "late_cluster",
-            "writing_webhook", "overlaps",
+            "writing_webhook", "overlaps", "dead_cluster", "short_lived_peers", "only_peers",
         ])
     func endings(name: String) async throws { try await EtcdctlTrial.run(name) }
 

@@ -1,6 +1,7 @@
 """Breaks the certificates of one or two members. The judge is a write by etcdctl, on a new connection to each."""
 
 import concurrent.futures
+import datetime
 import json
 import random
 import shutil
@@ -203,3 +204,54 @@ def forgotten_peers():
         cluster.install(2, "client", "s")
         for line in "health", "do check-certificates":
             cluster.tool(*line.split(), says="the server certificate of m2 lacks the key usage clientAuth")
+
+
+def issue(cluster, name, age, left, ca="ca"):
+    """Makes a certificate that has been valid for `age` days, and has `left` more."""
+    now = datetime.datetime.now(datetime.UTC)
+    start, end = (f"{now + datetime.timedelta(days=days):%Y%m%d%H%M%SZ}" for days in (-age, left))
+    cluster.openssl(
+        f"ca -batch -notext -config ca.conf -cert {ca}.pem -keyfile {ca}.key -in request -out {name}.pem "
+        f"-startdate {start} -enddate {end}")
+
+
+def short_lived_peers():
+    """A peer certificate that no renewal could make pass only warns, as long as the others accept it."""
+    with SecuredCluster() as cluster:
+        eventually("all members serve", lambda: len(cluster.writable()) == 3)
+        warning = "so it does not fail the check"
+        for age, left, ca, argument, code, says in (
+            (1, 2, "ca", "valid-for=30d", 0, warning),
+            (1, 29, "ca", "valid-for=30d", 0, warning),
+            (2, 29, "ca", "valid-for=30d", 1, "expires on"),
+            (2, 29, "ca", "peer-valid-for=7d", 0, "peer certificates"),
+            (1, 2, "ca", "peer-valid-for=1d", 0, "peer certificates"),
+            (2.5, 0.5, "ca", "peer-valid-for=1d", 1, "expires on"),
+            (300, 45, "ca", "peer-valid-for=60d", 1, "expires on"),
+            (4, -1, "ca", "valid-for=30d", 1, "expired on"),
+            (-1, 4, "ca", "valid-for=30d", 1, "is not valid before"),
+            (1, 2, "other", "valid-for=30d", 1, "no other member trusts"),
+        ):
+            issue(cluster, "short", age, left, ca)
+            cluster.install(1, "peer", "short")
+            report = cluster.tool("do", "check-certificates", argument, code=code, says=says)
+            assert (b"warning" in report) == (says == warning), (age, left, argument, report)
+        cluster.renew(1)
+        issue(cluster, "short", 1, 2)
+        cluster.install(1, "client", "short")
+        cluster.tool("do", "check-certificates", "peer-valid-for=1d", code=1, says="certificates expire within")
+
+
+def only_peers():
+    """With TLS only between the members, their certificates decide."""
+    cluster = SecuredCluster()
+    cluster.urls = [url.replace("https", "http") for url in cluster.urls]
+    cluster.env = {name: value for name, value in cluster.env.items() if not name.startswith("ETCDCTL")}
+    cluster.env["ETCDCTL_ENDPOINTS"] = ",".join(cluster.urls)
+    with cluster:
+        eventually("all members serve", lambda: len(cluster.writable()) == 3)
+        cluster.tool("do", "check-certificates", says="only the peer certificates were checked")
+        cluster.tool("do", "check-certificates", "issued-by=other.pem", code=1, says="no member presents")
+        issue(cluster, "late", 300, 5)
+        cluster.install(1, "peer", "late")
+        cluster.tool("do", "check-certificates", code=1, says="the peer certificate of m1")

@@ -16,7 +16,7 @@ import subprocess
 import sys
 
 from access import access
-from certificates import certificates, forgotten_peers, other_causes
+from certificates import certificates, forgotten_peers, only_peers, other_causes, short_lived_peers
 from command_line import contexts, inputs, one_cluster, positions, silence
 from defragmentation import (
     endless_snapshot,
@@ -32,13 +32,14 @@ from defragmentation import (
 )
 from endings import living_leases, outlived_corruption, remaining_alarm
 from launcher import ETCDCTL, eventually, free_port, kill
+from leader_leases import application_leases, hidden_leases, only_leader, raft_snapshot
 from link import careless, handover, risks
 from pasting import pasting
 from retention import overlaps, retention
 from script_form import lease_errors, scripts, single, unlocked
 from twins import twins
 from verdicts import advice, backups, pods, runs
-from waiting import late_cluster, writing_webhook
+from waiting import dead_cluster, late_cluster, writing_webhook
 from world import TOOL, Cluster
 
 
@@ -257,6 +258,7 @@ TRIALS = {
         careless, remaining_alarm, outlived_corruption, living_leases, pasting, retention, forgotten_peers,
         late_cluster, writing_webhook, overlaps, transfers, unread_leases, open_snapshot, running_compaction, one_pass,
         small_gain, urgent_snapshot, endless_snapshot, short_lease, unread_metrics,
+        application_leases, hidden_leases, only_leader, raft_snapshot, dead_cluster, short_lived_peers, only_peers,
     )
 }
 for chosen in sys.argv[1:2] or TRIALS:

@@ -3,7 +3,7 @@
 import http.server
 import threading
 
-from launcher import eventually, kill
+from launcher import ETCDCTL, eventually, kill
 from world import TOOL, Cluster
 
 PUT = "{action: put, with: {key: /deployed, value: v2}}"
@@ -38,6 +38,45 @@ def late_cluster():
         for process, output in runs[1:]:
             assert process.wait(200) == 0, output.read_text() + output.with_suffix(".errors").read_text()
         assert b"v2" in cluster.ctl("get", "/deployed")
+
+
+def dead_cluster():
+    """Without any limit, a run gives up on a cluster that has never responded, and calls its webhook."""
+    messages = []
+
+    class Receiver(http.server.BaseHTTPRequestHandler):
+        def do_POST(self):
+            messages.append(self.rfile.read(int(self.headers["content-length"])))
+            self.send_response(204)
+            self.end_headers()
+
+    with Cluster(3) as cluster, http.server.HTTPServer(("127.0.0.1", 0), Receiver) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        wait = "{action: wait-for, with: {until: cluster.healthy}}"
+        sections = {
+            "nightly": f'notify: {{url: "http://127.0.0.1:{server.server_port}/"}}', "plain": "",
+            "defaults": "defaults: {timeout: 1h}"}
+        for name, section in sections.items():
+            (cluster.folder / f"{name}.yaml").write_text(f"version: 2\nname: job\n{section}\nsteps: [{wait}, {PUT}]\n")
+
+        def waiting(*words):
+            process, output = cluster.follow(TOOL, "run", *words, "--lock-timeout", "1h", "--progress", "plain")
+            eventually("the run waits", lambda: "Waiting for the cluster" in output.with_suffix(".errors").read_text())
+            return process
+
+        for number in 1, 2:
+            kill(cluster.members[number])
+        eventually("the quorum is lost", lambda: cluster.run(ETCDCTL, "get", "x").returncode)
+        patient = [waiting("plain.yaml")]
+        kill(cluster.members[0])
+        patient += [waiting("defaults.yaml"), waiting("plain.yaml", "--max-duration", "1h")]
+        cluster.tool("run", "nightly.yaml", code=69, says="To wait longer, give the step a timeout")
+        assert len(messages) == 1 and b"unreachable" in messages[0], messages
+        # The others began earlier, and still wait.
+        for number in range(3):
+            cluster.start(number)
+        assert [process.wait(200) for process in patient] == [0, 0, 0]
+        server.shutdown()
 
 
 def writing_webhook():
