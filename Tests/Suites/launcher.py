@@ -50,9 +50,10 @@ def member_flags(name, folder, client, peer, peers, state="new"):
     }
 
 
-def launch(flags, *words, log=os.devnull, variables=None):
+def launch(flags, *words, log=os.devnull, variables=None, program=ETCD):
     """Starts a member, which ends with the calling thread at the latest."""
-    command = ["setpriv", "--pdeathsig", "KILL", ETCD, *(f"--{name}={value}" for name, value in flags.items()), *words]
+    arguments = [f"--{name}={value}" for name, value in flags.items()]
+    command = ["setpriv", "--pdeathsig", "KILL", program, *arguments, *words]
     with open(log, "ab") as file:
         return subprocess.Popen(command, env={"PATH": os.environ["PATH"]} | (variables or {}), stdout=file, stderr=file)
 

@@ -4,6 +4,7 @@
 #   scripts/test/suite.sh releases [--help]          compares the jobs of earlier releases with today's command
 #   scripts/test/suite.sh manual [--write] [PAGE]…   checks, or replaces, the outputs in the README and the guides
 #   scripts/test/suite.sh output [--write]           checks, or replaces, the texts of an operator's scenes
+#   scripts/test/suite.sh applications [--help]      runs lease holders, a writer and a watcher beside the maintenance
 #   scripts/test/suite.sh ways | diagnosis | etcdctl
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
@@ -16,7 +17,7 @@ ETCD_SANDBOX_ETCD=$(scripts/setup/install-etcd.sh)
 export ETCD_PLAYBOOK ETCD_SANDBOX_ETCD PYTHONPATH=$PWD/Tests/Suites
 case ${1:?name a suite} in
     releases) python3 -B -m unittest discover --quiet --start-directory Tests/Suites/Releases ;;
-    ways) scripts/setup/install-dependencies.sh --servers ;;
+    ways | applications) scripts/setup/install-dependencies.sh --servers ;;
     manual)
         if [[ $* != *.md* || $* == *patroni.md* ]]; then recipes=(patroni python3-etcd postgresql); fi
         scripts/setup/install-dependencies.sh --servers "${recipes[@]}"

@@ -41,6 +41,7 @@ LONG = "|".join([
     r"BackupPlacesTests\.RealStoreTests/",
     r"ClusterBackupTests\.SimulatedHistoryTests/atLength",
     r"CommandTests\.PowerCutTests/",
+    r"CommandTests\.ApplicationTests/\w*[aA]tLength",
     r"CommandTests\.DistributionTests/\w*[aA]tLength",
     r"EtcdClientTests\.\w+/(Histories|Restarts)/",
     r"EtcdClientTests\.OnClusters/Watching/slowAmidAnswer",

@@ -17,12 +17,7 @@ Expected = set[tuple[str, str]]
 
 def slow_syncs(cluster: Cluster, member: Member, milliseconds: int, *options: str) -> Expected:
     """Delays the syncs of a member."""
-    assert member.process
-    inject = f"inject=fsync,fdatasync:delay_enter={milliseconds * 1000}"
-    tracer = cluster.spawn(
-        "strace", "-f", "-o", "/dev/null", "-p", str(member.process.pid), "-e", "trace=fsync,fdatasync", "-e", inject,
-        *options, stderr=subprocess.PIPE)
-    assert tracer.stderr and b"attached" in tracer.stderr.readline(), "strace may not trace etcd"
+    cluster.delay_syncs(member, milliseconds, *options)
     return {("slow-disk", member.name)}
 
 

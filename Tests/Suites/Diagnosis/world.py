@@ -7,6 +7,7 @@ import os
 import queue
 import re
 import socket
+import ssl
 import subprocess
 import tempfile
 import threading
@@ -31,6 +32,10 @@ class Member:
         self.url, self.peer = f"http://127.0.0.1:{self.port}", f"http://127.0.0.1:{self.peer_port}"
         self.process: subprocess.Popen[bytes] | None = None
         self.id = ""
+        self.program = ETCD
+        self.tls: ssl.SSLContext | None = None
+        # The bytes per second that its relay passes on each connection.
+        self.bandwidth = float("inf")
         self.flags = member_flags(name, self.folder, self.url, self.peer, {name: self.peer})
         self.flags["listen-peer-urls"] = f"http://127.0.0.1:{self.listener}"
 
@@ -41,15 +46,27 @@ class Member:
 
     def start(self) -> None:
         """Starts the process, which ends with this one."""
-        self.process = launch(self.flags)
+        self.process = launch(self.flags, program=self.program)
 
     def kill(self) -> None:
         """Ends the process at once."""
         kill(self.process)
 
-    def call(self, path: str, request: dict[str, Any] | None = None) -> dict[str, Any]:
+    def use_tls(self, context: ssl.SSLContext) -> None:
+        """Makes its client URL https. The caller adds the flags for the certificates."""
+        self.tls = context
+        self.url = f"https://127.0.0.1:{self.port}"
+        self.flags |= {"listen-client-urls": self.url, "advertise-client-urls": self.url}
+
+    def connect(self, timeout: float = 20) -> http.client.HTTPConnection:
+        """A connection to the client port."""
+        if self.tls:
+            return http.client.HTTPSConnection("127.0.0.1", self.port, timeout=timeout, context=self.tls)
+        return http.client.HTTPConnection("127.0.0.1", self.port, timeout=timeout)
+
+    def call(self, path: str, request: dict[str, Any] | None = None, timeout: float = 20) -> dict[str, Any]:
         """One call of the JSON gateway."""
-        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.port, timeout=20)) as connection:
+        with contextlib.closing(self.connect(timeout)) as connection:
             connection.request("POST", f"/v3/{path}", json.dumps(request or {}))
             response = connection.getresponse()
             if response.status != 200:
@@ -70,13 +87,13 @@ class Cluster:
         self.members = [Member(f"m{number + 1}", self.folder, has_relays) for number in range(size)]
         self.is_over = threading.Event()
         self.far: Member | None = None
+        self.seconds_to_far = 0.05
         self.cut: set[str] = set()
         self.closes = False
         for number, member in enumerate(self.members):
             member.flags |= {"initial-cluster": ",".join(f"{m.name}={m.peer}" for m in self.members)} | flags(number)
             if has_relays:
-                server = self.exits.enter_context(socket.create_server(("127.0.0.1", member.peer_port)))
-                threading.Thread(target=self.accept, args=(server, member), daemon=True).start()
+                self.start_relay(member)
 
     def __enter__(self) -> "Cluster":
         for member in self.members:
@@ -111,6 +128,16 @@ class Cluster:
         self.exits.callback(process.kill)
         return process
 
+    def delay_syncs(self, member: Member, milliseconds: int, *options: str) -> subprocess.Popen[bytes]:
+        """Delays the syncs of a member, until the returned process ends."""
+        assert member.process
+        inject = f"inject=fsync,fdatasync:delay_enter={milliseconds * 1000}"
+        tracer = self.spawn(
+            "strace", "-f", "-o", "/dev/null", "-p", str(member.process.pid), "-e", "trace=fsync,fdatasync", "-e", inject,
+            *options, stderr=subprocess.PIPE)
+        assert tracer.stderr and b"attached" in tracer.stderr.readline(), "strace may not trace etcd"
+        return tracer
+
     def repeat(self, work: Callable[[], Any], pause: float = 0) -> None:
         """Does work again and again, beside the trial."""
         def loop() -> None:
@@ -124,6 +151,11 @@ class Cluster:
         endpoints = ",".join(member.url for member in asking or self.members)
         command = [TOOL, "diagnose", "--endpoints", endpoints, "--format", "json", *flags]
         return json.loads(subprocess.run(command, env=ENVIRONMENT, stdout=subprocess.PIPE, timeout=300, check=False).stdout)
+
+    def start_relay(self, member: Member) -> None:
+        """Listens at the peer URL of a member that has a relay."""
+        server = self.exits.enter_context(socket.create_server(("127.0.0.1", member.peer_port)))
+        threading.Thread(target=self.accept, args=(server, member), daemon=True).start()
 
     def accept(self, server: socket.socket, member: Member) -> None:
         """Takes the connections of the other members."""
@@ -142,7 +174,7 @@ class Cluster:
             self.copy(near, far, member, origin)
 
     def copy(self, source: socket.socket, target: socket.socket, member: Member, origin: str) -> None:
-        """One direction of a connection. A link to the far member takes 50 ms each way."""
+        """One direction of a connection. A link to the far member takes `seconds_to_far` each way."""
         waiting: queue.Queue[tuple[float, bytes]] = queue.Queue()
 
         def send() -> None:
@@ -161,5 +193,6 @@ class Cluster:
                     break
                 is_far = self.far is not None and self.far.id in (member.id, origin)
                 if not is_cut:
-                    waiting.put((time.monotonic() + (0.05 if is_far else 0), data))
+                    waiting.put((time.monotonic() + (self.seconds_to_far if is_far else 0), data))
+                time.sleep(len(data) / member.bandwidth)
         waiting.put((0, b""))
