@@ -12,6 +12,10 @@ inputs:
     type: integer
     default: 8
     description: The number of snapshots to keep.
+  detect_mass_deletion:
+    type: boolean
+    default: true
+    description: Also keep the snapshots around a mass deletion of keys. Turn this off for a cluster that holds a queue.
   encrypt_for:
     type: list
     of: string
@@ -33,5 +37,6 @@ steps:
     with:
       to: ${{ inputs.folder }}/etcd-${{ run.stamp }}.db
       keep: ${{ inputs.keep }}
+      detect-mass-deletion: ${{ inputs.detect_mass_deletion }}
       encrypt-for: ${{ inputs.encrypt_for }}
     timeout: 10m

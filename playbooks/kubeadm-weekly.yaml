@@ -38,6 +38,10 @@ inputs:
     type: integer
     default: 8
     description: The number of snapshots to keep.
+  detect_mass_deletion:
+    type: boolean
+    default: true
+    description: Also keep the snapshots around a mass deletion of keys. Turn this off for a cluster that holds a queue.
   min_reclaim:
     type: size
     default: 64MiB
@@ -99,6 +103,7 @@ steps:
     with:
       to: ${{ inputs.backups }}/etcd-${{ run.stamp }}.db
       keep: ${{ inputs.keep }}
+      detect-mass-deletion: ${{ inputs.detect_mass_deletion }}
       encrypt-for: ${{ inputs.encrypt_for }}
     timeout: 10m
 

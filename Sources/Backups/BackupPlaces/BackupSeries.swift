@@ -10,6 +10,8 @@ package struct Retention: Sendable, Equatable {
     package var weekly: Int
     package var monthly: Int
     package var yearly: Int
+    /// Whether a mass deletion counts as a loss of data.
+    package var detectsMassDeletions = true
 
     package init(newest: Int, daily: Int = 0, weekly: Int = 0, monthly: Int = 0, yearly: Int = 0) {
         (self.newest, self.daily, self.weekly) = (newest, daily, weekly)
@@ -71,18 +73,17 @@ package struct BackupSeries: Sendable {
         ownName = name
     }
 
-    /// The surplus backups once the new one exists, oldest first.
+    /// Decides which backups are surplus once the new one exists, and which may give way to it.
     ///
     /// Backups whose names have a later time than the new one neither count nor are deleted: the clock was wrong then, or is
     /// wrong now.
     ///
     /// - Parameter new: what the new backup says about itself. Only backups of its cluster count, even if others have
     ///   similar names.
-    /// - Returns: also what remains although retention does not ask for it, and why.
     package func surplus(
         keeping retention: Retention, beside new: BackupNotes, _ places: Places
-    ) async throws(BackupProblem) -> (files: [Surplus], notes: [String]) {
-        let all = try await files(places).filter { isOne($0.name) }
+    ) async throws(BackupProblem) -> RetentionPlan {
+        let all = try await files(places, startingWith: prefix).filter { isOne($0.name) }
         let alike = all.filter { $0.name < ownName }
         var others = [
             (
@@ -91,7 +92,7 @@ package struct BackupSeries: Sendable {
             )
         ]
         let mayDelete = alike.count >= retention.newest
-        guard mayDelete || new.permanentKeys != nil else { return ([], Self.notes(others)) }
+        guard mayDelete || new.permanentKeys != nil else { return RetentionPlan(remarks: Self.notes(others)) }
         let compared = alike.map(\.name).sorted().suffix(mayDelete ? .max : 1)
         let found = try await places.notedIdentities(of: compared.map(address))
         let fitting = found.filter {
@@ -100,26 +101,21 @@ package struct BackupSeries: Sendable {
         let own =
             BackupIdentity.series(fitting).first { $0.contains { !$0.members.isDisjoint(with: new.members) } } ?? []
         let inOrder = Array(Self.newestFirst(own).reversed())
-        var counts = KeyCounts(places)
-        let withNew = inOrder + [identity(new)]
-        let warnings = await counts.massDeletions(in: withNew, touching: ["\(newest)"]).map(Self.warning)
-        guard mayDelete else { return ([], Self.notes(others) + warnings) }
-        let asked = Set(own.map(\.path)).subtracting(kept(own, retention))
+        let asked = mayDelete ? Set(own.map(\.path)).subtracting(kept(own, retention)) : []
         // A member that was wiped has its old id. What it has lost is kept as if no backup had been taken since.
         let ahead = own.filter { $0.revision > new.revision }.sorted { $0.path > $1.path }
         let notAhead = asked.subtracting(retention.kept(ahead.map { Self.time(in: $0.path) }).map { ahead[$0].path })
-        // One backup with a lower revision stays too: once the revision has caught up, nothing else shows the loss.
-        let losses = inOrder.enumerated().compactMap { index, last in
-            inOrder[(index + 1)...].prefix { $0.revision < last.revision }.last.map { (last, $0) }
-        }
-        let unneeded = notAhead.subtracting(losses.flatMap { [$0.path, $1.path] })
-        let deletions = await counts.massDeletions(in: withNew, touching: unneeded).prefix(MassDeletion.mostKept)
-        let surplus = unneeded.subtracting(deletions.flatMap { [$0.before, $0.after] })
-        let spared = losses.filter { notAhead.contains($0.path) || notAhead.contains($1.path) }.map { last, next in
-            "retention keeps \(last.path) and \(next.path), because the revision fell from \(last.revision) to "
-                + "\(next.revision) between them, as after a loss of data or a restore; if you do not need the first file, "
-                + "delete it yourself"
-        }
+        let markers = mayDelete ? try await markers(places) : []
+        let losses = await SeriesLosses(
+            among: inOrder, and: identity(new), unwanted: notAhead,
+            detectsMassDeletions: retention.detectsMassDeletions,
+            marked: markers.map { BackupLoss(kind: $0.kind, before: "\(address(of: $0.backup))") }, places)
+
+        var plan = RetentionPlan(remarks: Self.notes(others))
+        plan.new = "\(newest)"
+        plan.reported = losses.reported
+        noteMarkers(markers, of: losses.all, among: alike, in: &plan)
+        guard mayDelete else { return plan }
         let needed = kept(own, retention, countingNew: false)
         let unread = found.count(where: \.members.isEmpty)
         others += [
@@ -136,41 +132,68 @@ package struct BackupSeries: Sendable {
                 """
             ),
         ]
-        var result: [Surplus] = []
-        for file in alike.sorted(by: { $0.name < $1.name }) where surplus.contains("\(address(of: file.name))") {
+        plan.remarks = Self.notes(others)
+        let sizes = Dictionary(alike.map { ("\(address(of: $0.name))", $0) }) { first, _ in first }
+        for file in losses.surplus.sorted().compactMap({ sizes[$0] }) {
             let address = address(of: file.name)
             let isLocked = try await places.facts(of: address)?.isLocked ?? false
-            result.append(
+            plan.files.append(
                 Surplus(
                     address: address, bytes: file.bytes, isLocked: isLocked, isSpare: !needed.contains("\(address)")))
         }
-        let earlier = deletions.filter { $0.after != "\(newest)" }.map(Self.note)
-        return (result, Self.notes(others) + spared + earlier + warnings)
+        let ordinary = keptByName(own, retention, countingNew: false)
+        let expiring = ordinary.subtracting(keptByName(own, retention, countingNew: true))
+        plan.reserves = losses.reserves(beside: ordinary, expiring: expiring).compactMap { path, reason in
+            sizes[path].map { RetentionPlan.Reserve(address: address(of: $0.name), bytes: $0.bytes, reason: reason) }
+        }
+        plan.keptForLosses = inOrder.map(\.path).filter { !ordinary.contains($0) && !losses.surplus.contains($0) }
+        plan.lastBytes = inOrder.last.flatMap { sizes[$0.path]?.bytes }
+        return plan
+    }
+
+    /// The sign of a loss after the backup with this name.
+    private struct Marker: Hashable {
+        var backup: String
+        var kind: BackupLoss.Kind
+    }
+
+    private func markers(_ places: Places) async throws(BackupProblem) -> [Marker] {
+        let names: [String]
+        do throws(BackupProblem) { names = try await files(places, startingWith: "." + prefix).map(\.name) } catch {
+            // A policy can allow only the names of the backups. Then no marker was written either.
+            guard error.kind == .denied else { throw error }
+            return []
+        }
+        return BackupLoss.Kind.allCases.flatMap { kind in
+            names.compactMap(kind.backup).filter { isOne($0) && $0 < ownName }.map { Marker(backup: $0, kind: kind) }
+        }
+    }
+
+    /// Tells the plan which markers are missing, and which have outlived their backups.
+    private func noteMarkers(
+        _ markers: [Marker], of losses: [BackupLoss], among files: [StoredFile], in plan: inout RetentionPlan
+    ) {
+        let names = Dictionary(files.map { ("\(address(of: $0.name))", $0.name) }) { first, _ in first }
+        for loss in losses {
+            guard let name = names[loss.before], !markers.contains(Marker(backup: name, kind: loss.kind)) else {
+                continue
+            }
+            plan.unmarked.append((loss, address(of: loss.kind.marker(of: name))))
+        }
+        let stale = markers.filter { names["\(address(of: $0.backup))"] == nil }
+        plan.staleMarkers = stale.map { address(of: $0.kind.marker(of: $0.backup)) }
     }
 
     private func identity(_ new: BackupNotes) -> BackupIdentity {
         var identity = BackupIdentity(
             path: "\(newest)", members: new.members, revision: new.revision, name: ownName, modified: 0, now: 0)
+        identity.named = Self.time(in: ownName).milliseconds
         identity.permanentKeys = new.permanentKeys
         return identity
     }
 
     private static func newestFirst(_ backups: [BackupIdentity]) -> [BackupIdentity] {
         BackupIdentity.untanglingOverlaps(backups.sorted { $0.path > $1.path })
-    }
-
-    private static func warning(about deletion: MassDeletion) -> String {
-        "\(StepNote.warning)most keys were deleted since the last backup: \(deletion.words). Retention keeps both "
-            + "files. \(repair(of: deletion))"
-    }
-
-    private static func note(about deletion: MassDeletion) -> String {
-        "retention keeps two files because of a mass deletion: \(deletion.words). \(repair(of: deletion)). "
-            + "Otherwise, you can delete the first file"
-    }
-
-    private static func repair(of deletion: MassDeletion) -> String {
-        "If that was a mistake, restore the keys with undelete --prefix PREFIX --from \(CommandWords.quoted(deletion.before))"
     }
 
     private static func notes(_ others: [(count: Int, reason: String)]) -> [String] {
@@ -186,13 +209,24 @@ package struct BackupSeries: Sendable {
     /// Backups are ordered by the times in their names, and by their revisions. A clock that was behind once, or a restore,
     /// makes these differ; both orders then keep their newest ones.
     private func kept(_ backups: [BackupIdentity], _ retention: Retention, countingNew: Bool = true) -> Set<String> {
-        let byName = Self.newestFirst(backups)
         let byRevision = backups.sorted { ($0.revision, $0.path) > ($1.revision, $1.path) }
+        return keptByName(backups, retention, countingNew: countingNew)
+            .union(byRevision.prefix(retention.newest - (countingNew ? 1 : 0)).map(\.path))
+    }
+
+    /// The backups that remain if no data was ever lost.
+    private func keptByName(_ backups: [BackupIdentity], _ retention: Retention, countingNew: Bool) -> Set<String> {
+        let byName = Self.newestFirst(backups)
         // The new backup is the newest of all, and of its day, week, month and year.
         let new = countingNew ? [ownName] : []
         let places = retention.kept((new + byName.map(\.path)).map(Self.time))
         return Set(places.filter { $0 >= new.count }.map { byName[$0 - new.count].path })
-            .union(byRevision.prefix(retention.newest - new.count).map(\.path))
+    }
+
+    /// The bytes that ``sweep(_:)`` would free.
+    package func sweepable(_ places: Places) async -> Int64 {
+        guard let path = places.path(of: newest) else { return 0 }
+        return await FileThread.shared.run { StaleTemporaryFile.space(in: parentFolder(of: path), where: isOne) }
     }
 
     /// Deletes the temporary files of such backups that dead processes have left.
@@ -208,8 +242,8 @@ package struct BackupSeries: Sendable {
 
     private func address(of name: String) -> BackupAddress { newest.naming(folder + name) }
 
-    private func files(_ places: Places) async throws(BackupProblem) -> [StoredFile] {
-        try await places.of(newest).list(folder + prefix) { _ in false }.files
+    private func files(_ places: Places, startingWith start: String) async throws(BackupProblem) -> [StoredFile] {
+        try await places.of(newest).list(folder + start) { _ in false }.files
             .map { StoredFile(name: String($0.name.dropFirst(folder.count)), bytes: $0.bytes) }
     }
 }

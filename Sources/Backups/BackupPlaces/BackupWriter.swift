@@ -13,6 +13,12 @@ package struct BackupEncoding: Sendable {
         (self.compresses, self.recipients) = (compresses, recipients)
     }
 
+    /// The most space that the backup of a database of this size takes. One block is for its checksum and its notes.
+    package func mostBytes(forDatabase bytes: Int64) -> Int64 {
+        // zstd can add 1/256 to random data, and age adds 16 bytes to each 64 KiB.
+        bytes + 4096 + (compresses ? bytes / 256 : 0) + (recipients.isEmpty ? 0 : bytes / 4096)
+    }
+
     /// Compression for a service: without libzstd, the files are larger.
     package static var canCompress: Bool { ZstdCompression() != nil }
 }

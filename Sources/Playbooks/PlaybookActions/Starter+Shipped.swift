@@ -223,6 +223,10 @@ extension Starter {
                     type: integer
                     default: 8
                     description: The number of snapshots to keep.
+                  detect_mass_deletion:
+                    type: boolean
+                    default: true
+                    description: Also keep the snapshots around a mass deletion of keys. Turn this off for a cluster that holds a queue.
                   encrypt_for:
                     type: list
                     of: string
@@ -244,6 +248,7 @@ extension Starter {
                     with:
                       to: ${{ inputs.folder }}/etcd-${{ run.stamp }}.db
                       keep: ${{ inputs.keep }}
+                      detect-mass-deletion: ${{ inputs.detect_mass_deletion }}
                       encrypt-for: ${{ inputs.encrypt_for }}
                     timeout: 10m
 
@@ -500,6 +505,10 @@ extension Starter {
                     type: integer
                     default: 8
                     description: The number of snapshots to keep.
+                  detect_mass_deletion:
+                    type: boolean
+                    default: true
+                    description: Also keep the snapshots around a mass deletion of keys. Turn this off for a cluster that holds a queue.
                   min_reclaim:
                     type: size
                     default: 64MiB
@@ -561,6 +570,7 @@ extension Starter {
                     with:
                       to: ${{ inputs.backups }}/etcd-${{ run.stamp }}.db
                       keep: ${{ inputs.keep }}
+                      detect-mass-deletion: ${{ inputs.detect_mass_deletion }}
                       encrypt-for: ${{ inputs.encrypt_for }}
                     timeout: 10m
 

@@ -49,12 +49,17 @@ package struct FileFacts: Sendable {
     package var bytes: Int64
     /// When it was written, in seconds since 1970.
     package var modified: Int
+    /// The bytes that deleting it frees: none if it has another hard link, and less than its size if it is sparse.
+    package var ownSpace: Int64
 
     /// Nil if there is no regular file at the path; a link is none.
     package init?(_ path: String) {
         var facts = stat()
         guard lstat(path, &facts) == 0, facts.st_mode & S_IFMT == S_IFREG else { return nil }
         (bytes, modified) = (Int64(facts.st_size), facts.st_mtim.tv_sec)
+        // Some file systems report no blocks.
+        let space = facts.st_blocks > 0 ? Int64(facts.st_blocks) * 512 : bytes
+        ownSpace = facts.st_nlink > 1 ? 0 : space
     }
 }
 

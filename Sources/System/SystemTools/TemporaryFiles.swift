@@ -100,8 +100,19 @@ package enum StaleTemporaryFile {
 
     /// Deletes stale temporary files for files with these names.
     package static func sweep(_ folder: String, where isMeant: (String) -> Bool) {
+        forEachStale(in: folder, where: isMeant) { unlink($0) }
+    }
+
+    /// The bytes that ``sweep(_:where:)`` would free.
+    package static func space(in folder: String, where isMeant: (String) -> Bool) -> Int64 {
+        var bytes: Int64 = 0
+        forEachStale(in: folder, where: isMeant) { bytes += FileFacts($0)?.ownSpace ?? 0 }
+        return bytes
+    }
+
+    private static func forEachStale(in folder: String, where isMeant: (String) -> Bool, _ use: (String) -> Void) {
         for found in (try? namesInFolder(folder)) ?? [] {
-            if let name = target(of: found), isMeant(name) { remove(folder + "/" + found) }
+            if let name = target(of: found), isMeant(name) { ifStale(folder + "/" + found, use) }
         }
     }
 
@@ -113,7 +124,7 @@ package enum StaleTemporaryFile {
         return parts.dropLast(2).joined(separator: ".")
     }
 
-    private static func remove(_ path: String) {
+    private static func ifStale(_ path: String, _ use: (String) -> Void) {
         let descriptor = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)
         guard descriptor >= 0 else { return }
         defer { close(descriptor) }
@@ -121,6 +132,6 @@ package enum StaleTemporaryFile {
         guard fstat(descriptor, &status) == 0, status.st_mode & S_IFMT == S_IFREG, status.st_uid == geteuid(),
             flock(descriptor, LOCK_EX | LOCK_NB) == 0
         else { return }
-        unlink(path)
+        use(path)
     }
 }

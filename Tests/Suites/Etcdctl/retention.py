@@ -26,7 +26,7 @@ def night(cluster):
         shutil.copyfile(file, cluster.folder / "copy")
         (cluster.folder / "copy").rename(file)
     notes = [" ".join(step["notes"]) for step in report["steps"]]
-    return notes, [sorted(cluster.folder.glob(f"{form}/*")) for form in FORMS]
+    return notes, [sorted(cluster.folder.glob(f"{form}/*.db")) for form in FORMS]
 
 
 def retention():
@@ -88,7 +88,7 @@ def overlaps():
             time.sleep(1)
             name = f"{folder}/{time.strftime('%Y%m%dT%H%M%SZ', time.gmtime(stamp))}.db"
             cluster.tool("do", "snapshot", f"to={name}", "keep=1")
-            return sorted(file.name for file in cluster.folder.glob(f"{folder}/*"))
+            return sorted(file.name for file in cluster.folder.glob(f"{folder}/*.db"))
 
         start = time.time()
         back_up("own", writes=8)

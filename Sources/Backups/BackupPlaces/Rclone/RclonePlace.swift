@@ -38,8 +38,11 @@ final class RclonePlace: Place {
         -> Listing
     {
         let (folder, depth) = (Self.parts(prefix).folder, enters("folder") ? 3 : 1)
+        let wantsHidden = Self.parts(prefix).name.hasPrefix(".")
         var listing = Listing()
-        do throws(BackupProblem) { listing.files = try await entries(in: folder, depth: depth) } catch {
+        do throws(BackupProblem) {
+            listing.files = try await entries(in: folder, depth: depth, withHidden: wantsHidden)
+        } catch {
             guard error.kind == .denied, depth > 1 else { throw error }
             // One closed folder fails the whole listing, so each is listed alone.
             listing.files = try await entries(in: folder, depth: 1)
@@ -54,14 +57,16 @@ final class RclonePlace: Place {
         return listing
     }
 
-    /// The files and folders that are not hidden. The name of a folder ends in a slash.
-    private func entries(in folder: String, depth: Int) async throws(BackupProblem) -> [StoredFile] {
+    /// The files and folders. The name of a folder ends in a slash.
+    private func entries(
+        in folder: String, depth: Int, withHidden: Bool = false
+    ) async throws(BackupProblem) -> [StoredFile] {
         let flags = ["lsf", "--recursive", "--max-depth", "\(depth)", "--format", "sp", "--exclude", "/lost+found/**"]
         let text = String(decoding: try await rclone.output(flags, folder) ?? [], as: UTF8.self)
         return text.split(separator: "\n").compactMap { line in
             let parts = line.split(separator: ";", maxSplits: 1)
             guard parts.count == 2, let bytes = Int64(parts[0]),
-                parts[1].split(separator: "/").last?.hasPrefix(".") == false
+                withHidden || parts[1].split(separator: "/").last?.hasPrefix(".") == false
             else { return nil }
             return StoredFile(name: folder + parts[1], bytes: bytes)
         }

@@ -17,6 +17,8 @@ struct RetentionArguments: ArgumentSet {
     @Argument("The number of months for which the last snapshot of each is kept.", in: 1...10_000) var keepMonthly:
         Int64?
     @Argument("The number of years for which the last snapshot of each is kept.", in: 1...10_000) var keepYearly: Int64?
+    @Argument("Keep the snapshots around a mass deletion of keys. Turn this off for a cluster that holds a queue.")
+    var detectMassDeletion = true
 
     private var all: [(name: String, count: Int64?)] {
         [
@@ -32,8 +34,10 @@ struct RetentionArguments: ArgumentSet {
     var retention: Retention? {
         guard !given.isEmpty else { return nil }
         let counts = all.map { Int(clamping: $0.count ?? 0) }
-        return Retention(
+        var retention = Retention(
             newest: max(counts[0], 1), daily: counts[1], weekly: counts[2], monthly: counts[3], yearly: counts[4])
+        retention.detectsMassDeletions = detectMassDeletion
+        return retention
     }
 }
 

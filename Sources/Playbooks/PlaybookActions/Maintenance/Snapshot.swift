@@ -28,8 +28,11 @@ struct Snapshot: Action {
         wrong, and the last snapshot from before the cluster lost its data. It recognises such a loss by a later \
         snapshot with a lower revision, and keeps both until you delete the first. If more than half of the keys \
         without a lease disappear between two snapshots, it keeps those two as well, for the \
-        last three such mass deletions. The step reports these extra snapshots. \
-        If the destination is full, it deletes the snapshots that it would not keep even without the new snapshot.
+        last three such mass deletions. The step reports these extra snapshots.
+
+        If room is short, the step deletes snapshots first, provided that this makes enough room: those that it would \
+        not keep even without the new snapshot, and then the extra snapshots, beginning with the oldest loss. The last \
+        snapshot from before the newest loss stays, and the oldest ordinary snapshot may go in its place.
 
         keep-daily: 7 also keeps the last snapshot of each of 7 days, in UTC. keep-weekly, keep-monthly and \
         keep-yearly work in the same way.
@@ -84,7 +87,7 @@ struct Snapshot: Action {
     var reads: [Subject] { [.file(to)] }
     var secretReferences: [SecretReference] { format.secretReferences }
 
-    private var address: BackupAddress { BackupAddress(new: to) }
+    var address: BackupAddress { BackupAddress(new: to) }
 
     func validate() -> [FieldProblem] {
         guard !to.isEmpty else { return [FieldProblem("to", "the file name is empty", code: .invalidText)] }
@@ -101,20 +104,17 @@ struct Snapshot: Action {
     struct Observation: Sendable {
         /// The members to ask, the best first. The next one is asked only if a transfer fails.
         var sources: [MemberView]
-        /// The backups that will be deleted, oldest first.
-        var outdated: [BackupSeries.Surplus]
-        /// Why other backups remain.
-        var remaining: [String] = []
-        /// The free space in bytes; nil if unknown.
-        var room: Int64?
+        /// What becomes of the earlier backups.
+        var retention: RetentionPlan
+        var room = SnapshotRoom.enough
         /// The file, if it was saved before the run was interrupted in this step.
         var saved: SavedSnapshot?
         /// What the new backup says about itself.
         var notes: BackupNotes
         var places: Places
 
-        /// The backups that may be deleted before the new one exists, if there is no room for it.
-        var spare: [BackupSeries.Surplus] { outdated.filter { $0.isSpare && !$0.isLocked } }
+        /// The size of the database.
+        var size: ByteSize { ByteSize(sources[0].status?.dbSize ?? 0) }
     }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
@@ -136,15 +136,15 @@ struct Snapshot: Action {
             let saved = await savedBefore(cluster, places)
             if saved == nil { try await places.check(address, replacing: replaces(cluster)) }
             let keys = await permanentKeys(in: view, cluster)
-            var old = await outdated(view, keys, places)
-            if keys == nil, !old.files.isEmpty, !cluster.isRecorded {
-                old.notes.append("the cluster's keys could not be counted, so retention may miss a mass deletion")
-            }
-            return Observation(
-                sources: sources, outdated: old.files, remaining: old.notes,
-                // The size of a compressed file is not known.
-                room: format.compress ? nil : await places.room(for: address), saved: saved,
+            var seen = Observation(
+                sources: sources, retention: await outdated(view, keys, places), saved: saved,
                 notes: view.notes(revision: source.status?.revision ?? 0, keys: keys), places: places)
+            if keys == nil, kept.detectMassDeletion, !seen.retention.files.isEmpty, !cluster.isRecorded {
+                seen.retention.remarks.append(
+                    "the cluster's keys could not be counted, so retention may miss a mass deletion")
+            }
+            if saved == nil { seen.room = await room(for: seen) }
+            return seen
         } catch {
             throw error.isTemporary ? StepFailure(error) : await ifNameIsTaken(StepFailure(error), places, cluster)
         }
@@ -172,129 +172,102 @@ struct Snapshot: Action {
     }
 
     /// Nothing about old backups prevents the new one.
-    private func outdated(_ view: ClusterView, _ keys: Int64?, _ places: Places) async -> (
-        files: [BackupSeries.Surplus], notes: [String]
-    ) {
-        guard let retention = kept.retention, let series = BackupSeries(address) else { return ([], []) }
+    private func outdated(_ view: ClusterView, _ keys: Int64?, _ places: Places) async -> RetentionPlan {
+        guard let retention = kept.retention, let series = BackupSeries(address) else { return RetentionPlan() }
         let revision = view.members.compactMap { $0.status?.revision }.max() ?? 0
         do throws(BackupProblem) {
             return try await series.surplus(
                 keeping: retention, beside: view.notes(revision: revision, keys: keys), places)
         } catch {
-            return ([], ["no old snapshot is deleted: \(error.message)"])
+            return RetentionPlan(remarks: ["no old snapshot is deleted: \(error.message)"])
         }
     }
 
     func predict(_ seen: Observation) throws(StepFailure) -> Prediction<Outputs> {
+        if case .short(let free) = seen.room { throw refusal(of: seen.size, beside: free, seen) }
         var outputs = Outputs()
         outputs.path = "\(address)"
-        let source = seen.sources[0]
-        let size = ByteSize(source.status?.dbSize ?? 0)
-        let effect = Effect(
-            Self.effectID, .file(path: "\(address)", source: source.reference),
-            after: "about \(size)\(format.compress ? " before compression" : ""), from \(source.reference)")
-        let deletions = seen.outdated.filter { !$0.isLocked }.map(Self.deletion)
         if let saved = seen.saved { outputs.note(saved) }
-        let locked = seen.outdated.count(where: \.isLocked)
+        let first = seen.room.deletions(seen.retention)
+        let early = Set(first.map(\.id))
+        let later = Self.deletions(after: seen).filter { !early.contains($0.id) }
+        let locked = seen.retention.files.count(where: \.isLocked)
         let notes =
             locked == 0
             ? [] : ["object lock still protects \(HumanValue.count(locked, "older snapshot")), so they remain"]
-        var prediction = Prediction(effects: deletions, outputs: outputs, notes: notes + seen.remaining)
-        prediction.notes += format.notes(about: address)
-        if seen.saved == nil {
-            let spare = Self.shortage(of: seen.room, for: size, at: to) == nil ? [] : seen.spare
-            let first = spare.map(Self.deletion)
-            prediction.effects = first + [effect] + deletions.filter { later in !first.contains { $0.id == later.id } }
-            let room = seen.room.map { spare.reduce($0) { $0 + $1.bytes } }
-            if Self.shortage(of: room, for: size, at: to) != nil,
-                let shortage = Self.shortage(of: seen.room, for: size, at: to)
-            {
-                let help = "free space there, or write to another disk"
-                throw StepFailure(.refused, shortage, help: help, restsOn: [.file(to)])
-            }
-        }
-        return prediction
+        return Prediction(
+            effects: first + (seen.saved == nil ? [saving(seen)] : []) + later, outputs: outputs,
+            notes: notes + seen.room.notes(seen.retention) + format.notes(about: address))
     }
 
-    private static func deletion(of file: BackupSeries.Surplus) -> Effect {
-        let path = "\(file.address)"
-        return Effect("delete:\(path)", .file(path: path, source: nil), before: "\(ByteSize(file.bytes))")
+    private func saving(_ seen: Observation) -> Effect {
+        let source = seen.sources[0].reference
+        return Effect(
+            Self.effectID, .file(path: "\(address)", source: source),
+            after: "about \(seen.size)\(format.compress ? " before compression" : ""), from \(source)")
     }
 
-    /// Why the file does not fit.
-    static func shortage(of room: Int64?, for size: ByteSize, at path: String) -> String? {
-        guard let room, room < size.bytes else { return nil }
-        return "the disk has \(ByteSize(room)) free, and \(path) needs about \(size)"
+    /// What is deleted once the new file exists.
+    private static func deletions(after seen: Observation) -> [Effect] {
+        seen.retention.files.filter { !$0.isLocked }.map { Effect(deleting: $0.address, bytes: $0.bytes) }
     }
 
     func act(
         _ seen: Observation, _ prediction: Prediction<Outputs>, through performer: Performer
     ) async throws(StepFailure) -> Outputs {
         var outputs = prediction.outputs
-        var (batchEnd, deleted) = (0, Set<String>())
-        var encoding = format.encoding
-        encoding.appendsNotes = BackupSeries(address) != nil && seen.places.path(of: address) != nil
-        for (index, effect) in prediction.effects.enumerated() {
-            guard effect.id == Self.effectID else {
-                if index >= batchEnd {
-                    let batch = Array(prediction.effects[index...].prefix(200).prefix { $0.id != Self.effectID })
-                    batchEnd = index + batch.count
-                    if batch.count > 8 { deleted = try await delete(together: batch, performer, seen.places) }
-                }
-                if deleted.contains(effect.id) { continue }
-                // The new file counts, even if an old one cannot be deleted.
-                do throws(StepFailure) { try await delete(effect, performer, seen.places) } catch {
-                    guard error.kind == .file else { throw error }
-                    let isSaved = outputs.bytes != nil
-                    let what = isSaved ? "the snapshot is saved, but an old snapshot" : "an old snapshot"
-                    performer.note("\(what) could not be deleted: \(error.message)")
-                }
-                continue
-            }
-            let replaces = replaces(performer.reader)
-            do throws(StepFailure) {
-                let revisions = seen.sources.compactMap { $0.status?.revision }
-                let (source, saved) = try await performer.perform(effect, seen: revisions.min() ?? 0) { _ in
-                    try await SnapshotSources.askingEach(seen.sources, performer.note) { source, endpoint in
-                        var notes = seen.notes
-                        if BackupSeries(address) != nil { notes.requested = Timestamp.now().milliseconds }
-                        let download = SnapshotDownload(
-                            to: address, in: seen.places, replaces: replaces, as: encoding, notes: notes)
-                        return (
-                            source,
-                            try await download.run(
-                                performer.reader.live, endpoint, source: "\(source.reference)", performer.progress)
-                        )
-                    }
-                }
-                outputs.note(saved)
-                outputs.revisionAtLeast = source.status?.revision ?? 0
-            } catch {
-                if seen.places.wasFull {
-                    let later = prediction.effects.drop { $0.id != Self.effectID }
-                    throw await makeRoom(after: error, by: later, seen, performer)
-                }
-                if error.kind == .file { throw await ifNameIsTaken(error, seen.places, performer.reader) }
-                let isServing = seen.sources.contains(where: \.isServing)
-                throw error.code == .deadlineExceeded && !isServing ? .passwordNeedsQuorum(error) : error
-            }
+        var clearing = await BackupClearing(seen.retention, seen.places, performer)
+        if seen.saved == nil {
+            let (source, saved) = try await save(seen, &clearing, performer)
+            outputs.note(saved)
+            outputs.revisionAtLeast = source.status?.revision ?? 0
         }
+        try await clearing.delete(Self.deletions(after: seen), isSaved: true)
         return outputs
     }
 
-    /// A store does not say beforehand that it is full. Without this, it would stay so although `keep` was lowered.
-    private func makeRoom(
-        after failure: StepFailure, by effects: ArraySlice<Effect>, _ seen: Observation, _ performer: Performer
-    ) async -> StepFailure {
-        let spare = Set(seen.spare.map { Self.deletion(of: $0).id })
-        var (failure, count) = (failure, 0)
-        for effect in effects where spare.contains(effect.id) {
-            do throws(StepFailure) { try await delete(effect, performer, seen.places) } catch { break }
-            count += 1
-            failure.help =
-                "the retention policy has now deleted \(HumanValue.count(count, "old snapshot")); run the step again"
+    /// Makes room, and writes the file.
+    private func save(
+        _ seen: Observation, _ clearing: inout BackupClearing, _ performer: Performer
+    ) async throws(StepFailure) -> (MemberView, SavedSnapshot) {
+        try await makeRoom(seen, &clearing, performer)
+        do throws(StepFailure) { return try await write(seen, performer) } catch {
+            guard seen.places.wasFull else { throw await explained(error, seen, performer.reader) }
+            try await makeRoom(after: error, seen, &clearing, performer)
+            return try await write(seen, performer)
         }
-        return failure
+    }
+
+    private func write(
+        _ seen: Observation, _ performer: Performer
+    ) async throws(StepFailure) -> (MemberView, SavedSnapshot) {
+        let replaces = replaces(performer.reader)
+        let revisions = seen.sources.compactMap { $0.status?.revision }
+        return try await performer.perform(saving(seen), seen: revisions.min() ?? 0) { _ in
+            try await download(to: address, in: seen.places, replaces: replaces, seen, performer)
+        }
+    }
+
+    /// Receives the snapshot from the first member that sends it, in the form that the step's own file has.
+    func download(
+        to target: BackupAddress, in places: Places, replaces: Bool, _ seen: Observation, _ performer: Performer
+    ) async throws(StepFailure) -> (MemberView, SavedSnapshot) {
+        var encoding = format.encoding
+        encoding.appendsNotes = BackupSeries(address) != nil && seen.places.path(of: address) != nil
+        return try await SnapshotSources.askingEach(seen.sources, performer.note) { source, endpoint in
+            var notes = seen.notes
+            if BackupSeries(address) != nil { notes.requested = Timestamp.now().milliseconds }
+            let download = SnapshotDownload(to: target, in: places, replaces: replaces, as: encoding, notes: notes)
+            let saved = try await download.run(
+                performer.reader.live, endpoint, source: "\(source.reference)", performer.progress)
+            return (source, saved)
+        }
+    }
+
+    private func explained(_ failure: StepFailure, _ seen: Observation, _ cluster: ClusterReader) async -> StepFailure {
+        if failure.kind == .file { return await ifNameIsTaken(failure, seen.places, cluster) }
+        let isServing = seen.sources.contains(where: \.isServing)
+        return failure.code == .deadlineExceeded && !isServing ? .passwordNeedsQuorum(failure) : failure
     }
 
     private static let effectID = "snapshot"
@@ -323,37 +296,6 @@ struct Snapshot: Action {
             return await FileThread.shared.run { try? SavedSnapshot(path: path) }
         }
         return (try? await places.facts(of: address)).map { SavedSnapshot(bytes: $0.bytes, digest: nil) }
-    }
-
-    /// Deletes many files under one intent. Returns the IDs of the effects that were made; the others get their error
-    /// when they are tried alone.
-    private func delete(together effects: [Effect], _ performer: Performer, _ places: Places) async throws(StepFailure)
-        -> Set<String>
-    {
-        let file = { (effect: Effect) -> BackupAddress? in
-            if case .file(let path, _) = effect.change { BackupAddress(path) } else { nil }
-        }
-        let made: [Effect] = try await performer.perform(effects, made: { $0 }) { _ in
-            do throws(BackupProblem) {
-                let gone = try await places.deleteWherePossible(effects.compactMap(file))
-                return effects.filter { file($0).map(gone.contains) == true }
-            } catch {
-                throw StepFailure(
-                    .unknown, "some of \(effects.count) old snapshots may have been deleted: \(error.message)",
-                    help: "when the destination responds again, resume; the next backup also deletes the rest",
-                    next: .resume)
-            }
-        }
-        return Set(made.map(\.id))
-    }
-
-    private func delete(_ effect: Effect, _ performer: Performer, _ places: Places) async throws(StepFailure) {
-        guard case .file(let path, _) = effect.change else { return }
-        try await performer.perform(effect) { _ in
-            do throws(BackupProblem) { try await places.delete(BackupAddress(path)) } catch {
-                throw StepFailure(error)
-            }
-        }
     }
 }
 

@@ -1,0 +1,178 @@
+import BackupPlaces
+import ClusterBackup
+import ClusterReading
+import PlaybookEngine
+import PlaybookLanguage
+import PlaybookRecord
+
+/// Whether a new snapshot fits, and which earlier backups give way to it.
+enum SnapshotRoom: Sendable {
+    case enough
+    /// It fits once these files are deleted.
+    case after([RetentionPlan.Reserve])
+    /// A compressed snapshot may well not fit. The run measures it before it writes or deletes anything.
+    case doubtful
+    /// Only a failed write would show that it does not fit, as in a bucket.
+    case unknown
+    /// It does not fit into these free bytes, whatever may be deleted.
+    case short(free: Int64)
+
+    /// The deletions that come before the snapshot.
+    func deletions(_ retention: RetentionPlan) -> [Effect] {
+        switch self {
+        case .after(let reserves):
+            return reserves.map { Effect(deleting: $0.address, bytes: $0.bytes) }
+        case .doubtful:
+            let certain = Set(retention.files.map(\.address))
+            return retention.reserves.filter { !certain.contains($0.address) }.map {
+                Effect(
+                    deleting: $0.address, bytes: $0.bytes, certainty: .may("the run measures whether the snapshot fits")
+                )
+            }
+        case .enough, .unknown, .short:
+            return []
+        }
+    }
+
+    /// What a plan says about the earlier backups.
+    func notes(_ retention: RetentionPlan) -> [String] {
+        switch self {
+        case .after(let reserves):
+            return retention.notes(without: reserves) + Self.notes(deleting: reserves)
+        case .doubtful, .unknown:
+            let files = retention.reserves.filter { $0.reason != .surplus }
+            guard !files.isEmpty else { return retention.notes }
+            let note = "if the snapshot does not fit, these files give way, in this order: \(Self.names(of: files))"
+            return retention.notes + [note]
+        case .enough, .short:
+            return retention.notes
+        }
+    }
+
+    fileprivate static func notes(deleting reserves: [RetentionPlan.Reserve]) -> [String] {
+        var notes: [String] = []
+        let kept = reserves.filter { $0.reason == .loss }
+        if !kept.isEmpty {
+            notes.append(
+                "\(StepNote.warning)room is short, so retention deletes \(names(of: kept)), which it had kept because "
+                    + "of a loss of data. The last backup from before the newest loss stays")
+        }
+        for reserve in reserves where reserve.reason == .displaced {
+            notes.append(
+                "\(reserve.address) is deleted before the new snapshot is saved, because the last backup from before "
+                    + "a loss of data takes its room")
+        }
+        return notes
+    }
+
+    private static func names(of reserves: [RetentionPlan.Reserve]) -> String {
+        reserves.map { "\($0.address)" }.joined(separator: ", ")
+    }
+}
+
+extension Snapshot {
+    func room(for seen: Observation) async -> SnapshotRoom {
+        guard let free = await freeBytes(seen.places) else { return .unknown }
+        let most = format.encoding.mostBytes(forDatabase: seen.size.bytes)
+        guard free < most else { return .enough }
+        guard !format.compress else {
+            // Measuring costs a second download, and is of use only if a loss has taken room.
+            let mayNotFit = free / 2 < seen.retention.lastBytes ?? 0
+            return mayNotFit && !seen.retention.keptForLosses.isEmpty ? .doubtful : .unknown
+        }
+        if let reserves = await seen.retention.reserves(freeing: most - free, seen.places) { return .after(reserves) }
+        return Self.shortage(of: free, for: seen.size, at: to) == nil ? .enough : .short(free: free)
+    }
+
+    /// The free space, with that of the partial files of killed runs, which the download deletes first; nil if unknown.
+    private func freeBytes(_ places: Places) async -> Int64? {
+        guard let free = await places.room(for: address) else { return nil }
+        return free + (await BackupSeries(address)?.sweepable(places) ?? 0)
+    }
+
+    /// Deletes the backups that must go before the snapshot is written.
+    func makeRoom(
+        _ seen: Observation, _ clearing: inout BackupClearing, _ performer: Performer
+    ) async throws(StepFailure) {
+        switch seen.room {
+        case .after(let reserves):
+            guard clearing.mayDelete(reserves) else {
+                throw refusal(of: seen.size, beside: await freeBytes(seen.places) ?? 0, seen)
+            }
+            try await clearing.delete(seen.room.deletions(seen.retention), isSaved: false)
+        case .doubtful:
+            let size = try await measure(seen, performer)
+            let free = await freeBytes(seen.places) ?? 0
+            let deleted = try await giveWay(to: size.bytes - free, seen, &clearing, performer)
+            for effect in seen.room.deletions(seen.retention) where deleted?.contains(effect.id) != true {
+                performer.withdraw(effect)
+            }
+            if deleted == nil, free < size.bytes { throw refusal(of: size, beside: free, seen) }
+        case .enough, .unknown, .short:
+            break
+        }
+    }
+
+    /// A store does not say beforehand that it is full. Returns if the snapshot fits now, and throws otherwise.
+    func makeRoom(
+        after failure: StepFailure, _ seen: Observation, _ clearing: inout BackupClearing, _ performer: Performer
+    ) async throws(StepFailure) {
+        var failure = failure
+        if case .unknown = seen.room, !seen.retention.keptForLosses.isEmpty {
+            let size = try await measure(seen, performer)
+            // Of a store's room, only the size of the deleted files is certain.
+            let free = await freeBytes(seen.places) ?? 0
+            if try await giveWay(to: size.bytes - free, seen, &clearing, performer) != nil { return }
+            failure.message += Self.keptFiles(seen.retention)
+        }
+        // Without this, the store would stay full although `keep` was lowered.
+        let spare = seen.retention.files.filter { $0.isSpare && !$0.isLocked }
+        let deletions = spare.map { Effect(deleting: $0.address, bytes: $0.bytes) }
+        if let count = try? await clearing.delete(deletions, isSaved: false), count > 0 {
+            failure.help =
+                "the retention policy has now deleted \(HumanValue.count(count, "old snapshot")); run the step again"
+        }
+        throw failure
+    }
+
+    /// Frees so many bytes. Returns the IDs of its deletions; nil if that is not possible, and nothing was deleted.
+    private func giveWay(
+        to bytes: Int64, _ seen: Observation, _ clearing: inout BackupClearing, _ performer: Performer
+    ) async throws(StepFailure) -> Set<String>? {
+        guard let reserves = await seen.retention.reserves(freeing: bytes, seen.places), clearing.mayDelete(reserves)
+        else { return nil }
+        SnapshotRoom.notes(deleting: reserves).forEach(performer.note)
+        let deletions = SnapshotRoom.after(reserves).deletions(seen.retention)
+        try await clearing.delete(deletions, isSaved: false)
+        return Set(deletions.map(\.id))
+    }
+
+    /// The size of the file, from a download that is not stored.
+    private func measure(_ seen: Observation, _ performer: Performer) async throws(StepFailure) -> ByteSize {
+        let nowhere = Places.discarding()
+        let (_, saved) = try await download(to: nowhere.address, in: nowhere.places, replaces: true, seen, performer)
+        // Writes in the meantime change how well the database compresses.
+        return ByteSize(saved.bytes + (format.compress ? saved.bytes / 100 : 0))
+    }
+
+    /// The refusal of a file that does not fit.
+    func refusal(of size: ByteSize, beside free: Int64, _ seen: Observation) -> StepFailure {
+        let shortage = Self.shortage(of: free, for: size, at: to) ?? "the disk has too little space for \(to)"
+        return StepFailure(
+            .refused, shortage + Self.keptFiles(seen.retention), help: "free space there, or write to another disk",
+            restsOn: [.file(to)])
+    }
+
+    /// Why the file does not fit.
+    static func shortage(of room: Int64?, for size: ByteSize, at path: String) -> String? {
+        guard let room, room < size.bytes else { return nil }
+        return "the disk has \(ByteSize(room)) free, and \(path) needs about \(size)"
+    }
+
+    /// The end of a message about a lack of room.
+    private static func keptFiles(_ retention: RetentionPlan) -> String {
+        guard !retention.keptForLosses.isEmpty else { return "" }
+        return "; retention keeps \(retention.keptForLosses.joined(separator: ", ")) because of a loss of data, and "
+            + "cannot make enough room"
+    }
+}
