@@ -373,7 +373,7 @@ struct ResumableRunTests {
             ])
     }
 
-    @Test("A run checks only the journals that have just become too many, and keeps those of interrupted runs")
+    @Test("Each run deletes a few of the journals that are too many, and keeps those of interrupted runs")
     func checkedByRuns() async throws {
         try await run("20260102T000000Z", "old", .done)
         let times = (100..<300).map { "20250101T000\($0)Z" } + (100..<599).map { "20260101T000\($0)Z" }
@@ -382,8 +382,17 @@ struct ResumableRunTests {
                 atPath: state.path(of: "20260102T000000Z-old"), toPath: state.path(of: "\(time)-old"))
         }
         try await run("20250101T000300Z", "old", nil)
-        let deleted = state.prune(.ofRuns, now: now)
-        #expect(deleted.count == 99 && deleted.last == "20250101T000201Z-old")
+        #expect(state.prune(.ofRuns, now: now).count == 8)
+        #expect(settle().count == 192)
+        #expect(try state.list().count == 501 && state.list().last == "20250101T000300Z-old")
+    }
+
+    /// What is deleted by so many runs that all journals have been read.
+    private func settle(most: Int = 500, newestSuccesses: Int = 1_000) -> [String] {
+        var limits = JournalLimits.ofRuns
+        limits.most = most
+        limits.newestSuccesses = newestSuccesses
+        return (0..<50).flatMap { _ in state.prune(limits, now: now) }
     }
 
     @Test("A recent failure outlasts any number of later runs, and hides no older journal from them")
@@ -397,7 +406,7 @@ struct ResumableRunTests {
         }
         try copy("20300316T000000Z-good", to: (100..<600).map { "20300315T000\($0)Z" })
         try copy("20300310T000000Z-bad", to: (100..<300).map { "20300311T000\($0)Z" } + ["20300201T000000Z"])
-        #expect(state.prune(.ofRuns, now: now) == ["20300315T000100Z-copy", "20300201T000000Z-copy"])
+        #expect(settle().sorted() == ["20300201T000000Z-copy", "20300315T000100Z-copy"])
         #expect(try state.list().count == 701)
     }
 
@@ -412,9 +421,7 @@ struct ResumableRunTests {
             try FileManager.default.copyItem(
                 atPath: state.path(of: "20300101T000000Z-change"), toPath: state.path(of: "\(time)-change"))
         }
-        var limits = JournalLimits.ofRuns
-        limits.most = 102
-        #expect(state.prune(limits, now: now) == ["20300101T000000Z-change"])
+        #expect(settle(most: 102, newestSuccesses: 0) == ["20300101T000000Z-change"])
     }
 
     @Test("Successful runs that changed nothing are evicted before an older change, but not the newest hundred")
@@ -428,11 +435,35 @@ struct ResumableRunTests {
             try FileManager.default.copyItem(
                 atPath: state.path(of: "20300103T000000Z-look"), toPath: state.path(of: "\(time)-look"))
         }
-        var limits = JournalLimits.ofRuns
-        limits.most = 102
-        #expect(state.prune(limits, now: now) == ["20300103T000000Z-look"])
-        limits.most = 101
-        #expect(state.prune(limits, now: now) == ["20300101T000000Z-change"])
+        #expect(settle(most: 102, newestSuccesses: 0) == ["20300103T000000Z-look"])
+        #expect(settle(most: 101, newestSuccesses: 0) == ["20300101T000000Z-change"])
+    }
+
+    @Test("The newest success of each playbook stays, within a limit, and also beside one from a wrong clock")
+    func keepsNewestSuccesses() async throws {
+        for (day, playbook) in ["rare", "backup", "backup", "check", "check"].enumerated() {
+            try await run("2030010\(day + 1)T000000Z", playbook, .done)
+        }
+        try await run("20300106T000000Z", "backup", .failed)
+        try await run("20400101T000000Z", "backup", .done)
+        _ = settle(most: 1)
+        let newest = ["20400101T000000Z-backup", "20300105T000000Z-check", "20300103T000000Z-backup"]
+        #expect(try state.list() == newest + ["20300101T000000Z-rare"])
+        #expect(settle(most: 1, newestSuccesses: 2) == ["20300101T000000Z-rare"])
+    }
+
+    @Test("A journal that has changed since it was indexed is judged again, and a damaged index is rebuilt")
+    func outdatedIndex() async throws {
+        try await run("20300101T000000Z", "resumed", .failed)
+        try await run("20300102T000000Z", "finished", nil)
+        try await run("20300103T000000Z", "finished", .done)
+        #expect(settle(most: 3) == [])
+        try await run("20300101T000000Z", "resumed", nil)
+        try await run("20300102T000000Z", "finished", .done)
+        #expect(settle(most: 1) == ["20300102T000000Z-finished"])
+        try await run("20300104T000000Z", "finished", .done)
+        try Data([0, 255, 10]).write(to: URL(filePath: state.runs + "/.index"))
+        #expect(settle(most: 1) == ["20300103T000000Z-finished"])
     }
 
     @Test("A run from a time when the clock was ahead is not the latest one")

@@ -289,6 +289,8 @@ package struct ReadJournal: Sendable {
     /// The first line that cannot be read, counted from 1, if a later line can be read. An interrupted write only
     /// truncates the last line, so the file is corrupt. Nil if it is not.
     package var corruptLine: Int?
+    /// Whether a step has the field `changed`, if only the ends were asked for.
+    var mentionsChange = false
 
     /// Reads a journal, which may end at any byte.
     ///
@@ -299,7 +301,9 @@ package struct ReadJournal: Sendable {
         do { bytes = try YAMLFile.read(path, limit: largest) } catch {
             throw SessionFailure(.inputMissing, "the journal \(path) cannot be read: \(error.reason)")
         }
-        let journal = onlyEnds ? ReadJournal(endsOf: bytes) ?? ReadJournal(bytes) : ReadJournal(bytes)
+        var journal = onlyEnds ? ReadJournal(endsOf: bytes) ?? ReadJournal(bytes) : ReadJournal(bytes)
+        // Decoding the steps would take longer than a run. In a JSON string, the quotes would be escaped.
+        journal.mentionsChange = onlyEnds && strstr(String(decoding: bytes, as: UTF8.self), #""changed":true"#) != nil
         guard case .begun(let header)? = journal.records.first else {
             throw SessionFailure(.inputMissing, "\(path) is not the journal of a run, or its first line is corrupt")
         }

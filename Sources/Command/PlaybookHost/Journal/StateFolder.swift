@@ -264,7 +264,7 @@ extension StateFolder {
     package static func valuePath(ofPlaybook path: String) -> String { path + ".value" }
 
     /// Whether a command wrote this playbook for one run.
-    private func isOwn(_ playbook: String) -> Bool {
+    func isOwn(_ playbook: String) -> Bool {
         let folder = absolutePath(runs) + "/"
         let name = playbook.utf8.dropFirst(folder.utf8.count)
         // As in `put-20261121T030405Z-8f3a.yaml`.
@@ -274,7 +274,7 @@ extension StateFolder {
     }
 
     /// What a run works on.
-    private struct Task: Hashable {
+    struct Task: Hashable {
         var folder: String
         var playbook: String
         var cluster: String?
@@ -282,7 +282,7 @@ extension StateFolder {
 
     /// A playbook that a command wrote for one run has a file of its own each time. So the same action, or `undelete`,
     /// counts as the same playbook, whatever folder it was started in.
-    private func task(of header: JournalHeader) -> Task {
+    func task(of header: JournalHeader) -> Task {
         let path = header.playbook.path
         return isOwn(path)
             ? Task(folder: "", playbook: header.playbook.name, cluster: header.cluster?.id)
@@ -291,9 +291,9 @@ extension StateFolder {
 }
 
 extension RunHistory {
-    fileprivate var isDone: Bool { end?.verdict == .done }
+    var isDone: Bool { end?.verdict == .done }
     /// Whether the run started and did not end by itself, or still runs.
-    fileprivate var wasInterrupted: Bool {
+    var wasInterrupted: Bool {
         guard let end else { return true }
         return end.hasBegun != false && end.verdict != .failed && end.verdict.mayBeResumed
     }
@@ -311,138 +311,4 @@ extension SessionFailure {
             .usage, "two runs can be resumed, and the clock was wrong for one of them: \(first) and \(second)",
             help: "specify the run, as in etcd-playbook resume \(first)")
     }
-}
-
-/// Which journals are deleted.
-package struct JournalLimits: Sendable {
-    /// The number of the latest journals to keep.
-    package var most = 500
-    /// In days.
-    package var days = 180
-    /// How many of the older journals are checked, the latest first.
-    var checked = Int.max
-    /// Whether journals of interrupted runs are deleted too, if the same playbook has finished on the same cluster since
-    /// then.
-    var includesInterrupted = true
-    /// For how many days the journal of a run that did not succeed is kept, however many runs follow.
-    var daysOfFailures: Int64 = 0
-
-    package init() {}
-
-    /// What every run deletes. Age does not count: if the clock is a year ahead for a moment, all journals seem old.
-    ///
-    /// Each run adds one journal, so few are new among the older ones. A run does not wait for the check of all others.
-    package static let ofRuns: JournalLimits = {
-        var limits = JournalLimits()
-        (limits.days, limits.checked, limits.includesInterrupted) = (.max, 100, false)
-        // With 200 clusters, 500 runs are a few hours. Last week's failures must still be there.
-        limits.daysOfFailures = 14
-        return limits
-    }()
-}
-
-extension StateFolder {
-    /// Deletes the journals that are too many or too old, if nobody needs them to resume their run. If one that is too
-    /// many has changed the cluster, that of a successful run without a change goes in its place.
-    ///
-    /// - Parameter run: the current run. Its journal counts, even if it does not exist yet, and is kept.
-    /// - Returns: the runs whose journals were deleted.
-    @discardableResult
-    package func prune(_ limits: JournalLimits, beside run: String? = nil, now: Timestamp = .now()) -> [String] {
-        let days = Int64(min(max(limits.days, 0), Self.mostDays))
-        let oldest = Timestamp(milliseconds: now.milliseconds - days * 86_400_000).stamp
-        let runs = ((try? list()) ?? []).filter { $0 != run }
-        let most = max(limits.most - (run == nil ? 0 : 1), 0)
-        // The journals are sorted by age, so all after an outdated one are outdated too.
-        let kept = runs.prefix(most).prefix { $0.prefix(Self.stampLength) >= oldest }
-        var done: Set<Task> = []
-        /// Whether the journal shows a run that `resume` may continue.
-        func isNeeded(_ run: String) -> Bool {
-            guard let history = ends(of: run) else { return true }
-            if history.isDone, !isAhead(run, of: now) { done.insert(task(of: history.header)) }
-            guard history.wasInterrupted else { return false }
-            return !limits.includesInterrupted || !done.contains(task(of: history.header)) || isUncertain(run)
-        }
-        if limits.includesInterrupted { kept.forEach { _ = isNeeded($0) } }
-        let recent = Timestamp(milliseconds: now.milliseconds - limits.daysOfFailures * 86_400_000).stamp
-        func isRecent(_ run: String) -> Bool { limits.daysOfFailures > 0 && run.prefix(Self.stampLength) >= recent }
-        let surplus = runs.dropFirst(kept.count)
-        // The failures that are kept must not hide the older journals behind them.
-        let checked =
-            surplus.prefix(while: isRecent).prefix(limits.checked)
-            + surplus.drop(while: isRecent).prefix(limits.checked)
-        // The newest journals stay in any case, because they show that the checks run.
-        var spares = kept.dropFirst(Self.alwaysKept)
-        var deleted: [String] = []
-        for run in checked {
-            guard !isNeeded(run), !JournalFile.isInUse(path(of: run)) else { continue }
-            if isRecent(run), ends(of: run)?.isDone != true { continue }
-            let isWorthKeeping = !spares.isEmpty && run.prefix(Self.stampLength) >= oldest && hasChanged(run)
-            let evicted = isWorthKeeping ? takeUnchanged(from: &spares, among: runs) ?? run : run
-            if delete(evicted) { deleted.append(evicted) }
-        }
-        return deleted
-    }
-
-    /// Finds the oldest successful run that changed nothing, and removes it and all older ones from `runs`.
-    private func takeUnchanged(from runs: inout ArraySlice<String>, among all: [String]) -> String? {
-        while let run = runs.popLast() {
-            guard !mentionsChange(run), let history = ends(of: run), history.isDone else { continue }
-            guard !hasChanged(run), !JournalFile.isInUse(path(of: run)) else { continue }
-            if !supersedesAlone(run, task(of: history.header), among: all) { return run }
-        }
-        return nil
-    }
-
-    /// Whether only this run shows that an older, interrupted run of its playbook must not be resumed any more.
-    private func supersedesAlone(_ run: String, _ own: Task, among all: [String]) -> Bool {
-        func isOfTask(_ other: String, where condition: (RunHistory) -> Bool) -> Bool {
-            ends(of: other).map { condition($0) && task(of: $0.header) == own } == true
-        }
-        let hasInterrupted = all.contains { $0 < run && !mentionsSuccess($0) && isOfTask($0, where: \.wasInterrupted) }
-        return hasInterrupted && !all.reversed().contains { $0 > run && isOfTask($0, where: \.isDone) }
-    }
-
-    /// Whether the last line of a journal says that the run is done. As in ``mentionsChange(_:)``, nothing is decoded.
-    private func mentionsSuccess(_ run: String) -> Bool {
-        guard isRegularFile(path(of: run)), let end = readFile(path(of: run), limit: 1 << 10) else { return false }
-        let line = String(end.split(separator: "\n").last ?? "")
-        return strstr(line, #""verdict":"done""#) != nil
-    }
-
-    /// Whether a step of the run has changed the cluster.
-    private func hasChanged(_ run: String) -> Bool {
-        if mentionsChange(run) { return true }
-        return (try? read(run)).flatMap { RunHistory($0.records) }?.steps.contains(where: \.changed) == true
-    }
-
-    /// Whether the end of a journal has a step with the field `changed`. A run may have to ask this of hundreds of
-    /// journals, and decoding them would take longer than the run itself. In a JSON string, the quotes would be escaped.
-    private func mentionsChange(_ run: String) -> Bool {
-        guard isRegularFile(path(of: run)), let end = readFile(path(of: run), limit: 16 << 10) else { return false }
-        return strstr(end, #""changed":true"#) != nil
-    }
-
-    /// Deletes a journal, and the playbook that was kept for its run.
-    private func delete(_ run: String) -> Bool {
-        let playbook = ends(of: run)?.header.playbook.path
-        guard unlink(path(of: run)) == 0 else { return false }
-        removePlaybook(of: run)
-        if let playbook, isOwn(playbook) {
-            for file in [playbook, Self.valuePath(ofPlaybook: playbook)] { unlink(file) }
-        }
-        return true
-    }
-
-    /// Whether it is unknown if a change of the run was applied.
-    private func isUncertain(_ run: String) -> Bool {
-        guard let read = try? read(run), read.corruptLine == nil, let history = RunHistory(read.records) else {
-            return true
-        }
-        return history.isOpen || history.end?.verdict == .unknown
-    }
-
-    private static let alwaysKept = 100
-    // A larger number would not give a valid date.
-    private static let mostDays = 100_000
 }

@@ -23,7 +23,8 @@ struct HistoryCommand: Subcommand {
               etcd-playbook history --prune --keep 50 --older-than 30d
 
             Each run deletes the oldest journals of finished runs if there are more than 500, first those of \
-            successful runs that changed nothing. A run that was interrupted keeps its journal, so that it can be \
+            successful runs that changed nothing. The newest success of each playbook on each cluster stays, for the \
+            latest 1,000 such pairs. A run that was interrupted keeps its journal, so that it can be \
             resumed. --prune deletes it if the same playbook has finished on the same cluster since then, and the \
             outcome of each change is known.
 
@@ -100,6 +101,7 @@ struct HistoryCommand: Subcommand {
         var limits = JournalLimits()
         limits.most = keep ?? limits.most
         limits.days = olderThan ?? limits.days
+        if keep == nil { limits.newestSuccesses = JournalLimits.ofRuns.newestSuccesses }
         return limits
     }
 
