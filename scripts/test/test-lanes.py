@@ -56,6 +56,7 @@ SAMPLED = "|".join([
     r"CommandTests\.EtcdctlTests/random",
     r"CommandTests\.RebuildTests/(everyLine|random|choice|statefulSet)",
     r"CommandTests\.Command/HostileFiles/flooded",
+    r"CommandTests\.UnattendedBackupTests/year",
     r"ClusterBackupTests\.(WaitingFilesTests/kills|SimulatedHistoryTests/some)",
     r"EtcdSnapshotTests\.DataFoldersOnClusters/damageAnywhere",
     r"DiagnosisTests\.(RecordedLogTests/disguised|RandomLogTests/mangled)",

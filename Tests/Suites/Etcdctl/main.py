@@ -3,6 +3,7 @@
 scripts/test/suite.sh etcdctl [TRIAL]
 scripts/test/suite.sh etcdctl twins|scripts|access|certificates|careless|pasting|transfers FIRST-SEED SEEDS
 scripts/test/suite.sh etcdctl positions SEED [LINES]
+scripts/test/suite.sh etcdctl year FIRST-SEED SEEDS [NIGHTS]
 """
 
 import contextlib
@@ -36,11 +37,13 @@ from leader_leases import application_leases, hidden_leases, only_leader, raft_s
 from link import careless, handover, risks
 from pasting import pasting
 from retention import overlaps, retention
+from room import room
 from script_form import lease_errors, scripts, single, unlocked
 from twins import twins
 from verdicts import advice, backups, pods, runs
 from waiting import dead_cluster, late_cluster, writing_webhook
 from world import TOOL, Cluster
+from year import year
 
 
 def in_terminal(cluster, *words, replies=()):
@@ -254,6 +257,7 @@ TRIALS = {
     trial.__name__: trial
     for trial in (
         keys, empty, watch, members, shortcuts, single, unlocked, lease_errors, twins, scripts, access, certificates,
+        room, year,
         runs, backups, advice, pods, other_causes, positions, one_cluster, inputs, contexts, silence, handover, risks,
         careless, remaining_alarm, outlived_corruption, living_leases, pasting, retention, forgotten_peers,
         late_cluster, writing_webhook, overlaps, transfers, unread_leases, open_snapshot, running_compaction, one_pass,

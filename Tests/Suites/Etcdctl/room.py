@@ -1,0 +1,145 @@
+"""Which backups give way to a new one on a full disk."""
+
+import json
+import os
+import shutil
+
+from retention import RECIPIENT, fill
+from volume import Volume, add_ballast, mounting, space
+from world import TOOL, Cluster
+
+
+class Series:
+    """Backups of the days of January 2020, of a cluster whose queue is full or drained."""
+
+    def __init__(self, cluster, volume, name, *arguments):
+        self.cluster, self.volume, self.name, self.arguments = cluster, volume, name, arguments
+
+    def path(self, day):
+        return self.volume.path / f"{self.name}-202001{day:02}T000000Z.db"
+
+    def days(self):
+        return sorted(int(path.name[-13:-11]) for path in self.volume.path.glob(f"{self.name}-2020*"))
+
+    def save(self, day, *more, queue=None, code=0):
+        """Returns the step of the report."""
+        if queue:
+            fill(self.cluster, "/jobs/", 40)
+        elif queue is not None:
+            self.cluster.ctl("del", "--prefix", "/jobs/")
+        words = "do", "snapshot", f"to={self.path(day)}", *self.arguments, *more, "--format", "json"
+        ended = self.cluster.run(TOOL, *words)
+        assert ended.returncode == code, ended
+        return json.loads(ended.stdout)["steps"][0]
+
+    def lose_twice(self):
+        """The queue is drained after the days 1 and 3. Afterwards, half a backup fits on the disk."""
+        self.volume.hold(32 << 20)
+        for day in range(1, 7):
+            self.save(day, queue=day not in (2, 4))
+        assert self.days() == [1, 2, 3, 4, 5, 6], self.days()
+        self.leave(0.5, like=6)
+
+    def leave(self, share, like):
+        self.volume.leave(share * space(self.path(like)))
+
+
+def warnings(step):
+    return " ".join(note for note in step["notes"] if note.startswith("warning: room is short"))
+
+
+def in_order(series, is_predicted):
+    """The older loss goes first. The newest is remembered without the file after it, although the queue is full."""
+    series.lose_twice()
+    for day, goes, remain in (7, 2, [1, 3, 4, 6, 7]), (8, 1, [3, 4, 7, 8]), (9, 4, [3, 8, 9]), (10, 8, [3, 9, 10]):
+        series.leave(0.5, like=day - 1)
+        planned = series.save(day, "--dry-run")["effects"]
+        step = series.save(day)
+        assert series.days() == remain, (series.days(), step)
+        assert (series.path(goes).name in warnings(step)) == (day < 10), step
+        announced, made = ([effect["id"] for effect in effects] for effects in (planned, step["effects"]))
+        assert announced == made if is_predicted else set(made) <= set(announced), (announced, made)
+    series.volume.hold(32 << 20)
+    assert series.path(3).name in " ".join(series.save(11)["notes"]) and series.days() == [3, 10, 11]
+
+
+def only_if_enough(cluster, volume):
+    """Another series, another program's file and a hard link make no room."""
+    series = Series(cluster, volume, "linked", "keep=2")
+    series.lose_twice()
+    volume.hold(32 << 20)
+    for day in 1, 2, 4, 5:
+        os.link(series.path(day), volume.path / f"link-{day}")
+    shutil.copyfile(series.path(1), volume.path / "other-20200101T000000Z.db")
+    (volume.path / "linked-20191231T000000Z.db").write_bytes(b"x" * 1_000_000)
+    series.leave(0.5, like=6)
+    before = set(os.listdir(volume.path))
+    message = series.save(7, code=3)["error"]["message"]
+    assert all(series.path(day).name in message for day in (1, 2, 3, 4)), message
+    assert set(os.listdir(volume.path)) == before
+
+
+def after_kill(cluster, volume):
+    """A run was killed while it wrote, after the oldest ordinary backup had gone. Its partial file is free room."""
+    series = Series(cluster, volume, "killed", "keep=2")
+    volume.hold(32 << 20)
+    for day in range(1, 5):
+        series.save(day, queue=day != 2)
+    for day in 2, 3:
+        series.path(day).unlink()
+    shutil.copyfile(series.path(4), volume.path / f".{series.path(5).name}.1.1.part")
+    series.leave(0.5, like=4)
+    series.save(6)
+    series.leave(0.5, like=6)
+    series.save(7)
+    assert series.days() == [1, 6, 7], series.days()
+
+    # Whoever has meant the purge deletes the file, and its marker follows.
+    assert (volume.path / f".{series.path(1).name}.before-mass-deletion").exists()
+    series.path(1).unlink()
+    series.save(8)
+    assert not list(volume.path.glob(".killed-*"))
+
+
+def periods(cluster, volume):
+    """The backups of the days that are asked for stay, although they are also those of an older loss."""
+    series = Series(cluster, volume, "daily", "keep-daily=7")
+    series.lose_twice()
+    series.save(7, code=3)
+    assert series.days() == [1, 2, 3, 4, 5, 6]
+
+
+def turned_off(cluster, volume):
+    series = Series(cluster, volume, "queue", "keep=1")
+    volume.hold(32 << 20)
+    for day in range(1, 4):
+        series.save(day, queue=day != 2)
+    assert series.days() == [1, 2, 3]
+    assert not series.save(4, "detect-mass-deletion=false", queue=False)["notes"] and series.days() == [4]
+    for has_queue in True, False:
+        series.save(5, "overwrite=true", queue=has_queue)
+        cluster.tool("run", "backup", "--set", "keep=1", "--set", "detect_mass_deletion=false")
+    assert len(os.listdir(cluster.folder / "backups")) == 1
+
+
+def grown(cluster, volume):
+    """Only the failed write shows that a compressed backup has grown. The same run makes room, and writes it again."""
+    series = Series(cluster, volume, "grown", "keep=2", "compress=true")
+    series.lose_twice()
+    series.leave(2.1, like=6)
+    cluster.ctl("put", "/noise", given=os.urandom(space(series.path(6)) * 3 // 2))
+    step = series.save(7)
+    assert {3, 6, 7} <= set(series.days()) and series.path(2).name in warnings(step), (series.days(), step)
+
+
+@mounting
+def room():
+    with Cluster() as cluster, Volume(cluster.folder / "volume") as volume:
+        add_ballast(cluster)
+        in_order(Series(cluster, volume, "plain", "keep=2"), is_predicted=True)
+        in_order(Series(cluster, volume, "secret", "keep=2", f"encrypt-for={RECIPIENT}"), is_predicted=True)
+        in_order(Series(cluster, volume, "small", "keep=2", "compress=true"), is_predicted=False)
+        for scene in only_if_enough, after_kill, periods, turned_off, grown:
+            for path in volume.path.iterdir():
+                path.unlink()
+            scene(cluster, volume)
