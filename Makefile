@@ -95,7 +95,7 @@ test-hosts: tools
 soak: tools
 	@seed=$(or $(SEED),$$(date +%s)); echo "make soak SEED=$$seed"; \
 		ETCD_PLAYBOOK_SOAK_SECONDS=$(SECONDS) ETCD_PLAYBOOK_SOAK_SEED=$$seed ETCD_PLAYBOOK_TEST_RESTARTS=100 \
-		ETCD_PLAYBOOK_TEST_LIMIT=$$((2 * $(SECONDS) + 1800)) scripts/test.sh --filter 'Histories|Restarts|atLength|SickMembers'
+		ETCD_PLAYBOOK_TEST_LIMIT=$$((2 * $(SECONDS) + 1800)) scripts/test.sh --filter 'Histories|Restarts|atLength|SickMembers|RandomFlows'
 
 build: libraries
 	@scripts/package/static-libraries.sh $(COMMIT_OBJECT)

@@ -5,6 +5,7 @@
 #   scripts/test/suite.sh manual [--write] [PAGE]…   checks, or replaces, the outputs in the README and the guides
 #   scripts/test/suite.sh output [--write]           checks, or replaces, the texts of an operator's scenes
 #   scripts/test/suite.sh applications [--help]      runs lease holders, a writer and a watcher beside the maintenance
+#   scripts/test/suite.sh flows [SEED [COUNT]]       follows values through random playbooks
 #   scripts/test/suite.sh ways | diagnosis | etcdctl
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."

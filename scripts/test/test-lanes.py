@@ -51,7 +51,7 @@ LONG = "|".join([
 # These run a sample of their repetitions in their own lane, and all of them in the long lane; see Repetitions.swift.
 SAMPLED = "|".join([
     r"CommandTests\.(KilledInCalls|Command/KilledInMemberCalls|Command/KilledAtLines)/",
-    r"CommandTests\.Command/(RandomPlans/|Lockouts/random|Accidents/(random|incidents))",
+    r"CommandTests\.Command/(RandomPlans/|RandomFlows/|Lockouts/random|Accidents/(random|incidents))",
     r"CommandTests\.ShippedPlaybookRunTests/recoverQuorum\(",
     r"CommandTests\.EtcdctlTests/random",
     r"CommandTests\.RebuildTests/(everyLine|random|choice|statefulSet)",
