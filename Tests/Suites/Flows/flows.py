@@ -1,6 +1,6 @@
 """Random playbooks that each hide one flow of a value, among comments and flows with similar names.
 
-Every playbook writes the value `LOST`, and the test loses the response to the first such write.
+Every playbook writes the value `LOST`, and some write `LOST_NEXT`. The response to the first write of each is lost.
 """
 
 import json
@@ -14,9 +14,11 @@ from routes import (
     Piece,
     Route,
     Rows,
+    after_step,
     for_all,
     in_called_text,
     in_condition_of_call,
+    in_defaults,
     in_steps,
     inserted,
     joined,
@@ -24,6 +26,7 @@ from routes import (
 )
 
 LOST = "this-response-is-lost"
+LOST_NEXT = "so-is-this-response"
 # Every value that must stay hidden begins with this.
 MARK = "M4RKED"
 COMMENTS = [
@@ -41,6 +44,8 @@ class Flow:
     hides_from_output = False
     # Whether no work depends on the lost response, so that `resume` has no reason to fail.
     must_resume = True
+    # Whether `resume` must give both forms the same verdict.
+    ends_as_written = True
 
     def __init__(self, seed, webhook):
         self.random, self.webhook = random.Random(seed), webhook
@@ -100,14 +105,13 @@ class Confidential(Flow):
     def mark(self):
         return f"{MARK}{self.random.getrandbits(48):012x}"
 
-    def uses(self, text, steps):
-        """`text` makes an argument from an expression, and `steps` takes that argument and a place."""
+    def uses(self, argument, text, steps):
+        """`text` makes the argument from an expression, and `steps` takes that text and a place."""
         def directly(value, place):
             return steps(text(value), place)
 
-        return [
-            in_steps(directly), in_called_text(text, steps),
-            in_steps(lambda value, place: [put(f"{place}/amid", LOST), *directly(value, place)])]
+        interrupted = after_step(lambda _value, place: put(f"{place}/amid", LOST), in_steps(directly))
+        return [in_steps(directly), interrupted] * 2 + [in_called_text(text, steps), in_defaults(argument, directly)]
 
     def add_marked(self, cargo, shapes):
         stop = [put("stop", LOST)]
@@ -160,7 +164,7 @@ class WebhookToken(Confidential):
         def url(value):
             return f"{self.webhook}/hooks/{inserted(value)}"
 
-        uses = self.uses(url, lambda text, place: [step("notify", url=text, message=f"at {place}")])
+        uses = self.uses("url", url, lambda text, place: [step("notify", url=text, message=f"at {place}")])
         self.add_marked(Cargo("string", uses, False), [self.add_string] * 3 + [self.add_strings])
         if self.inputs["token"]["type"] == "string" and self.random.random() < 0.3:
             self.sections["notify"] = {"url": url("inputs.token"), "on": ["done"]}
@@ -171,7 +175,7 @@ class HiddenValue(Confidential):
 
     def add_flow(self):
         text = self.random.choice([inserted, lambda value: "Bearer " + inserted(value)])
-        uses = self.uses(text, lambda text, place: [put(f"{place}/value", text)])
+        uses = self.uses("value", text, lambda text, place: [put(f"{place}/value", text)])
         shapes = [self.add_records] * 3 + [self.add_nested_records, self.add_string, self.add_strings]
         self.add_marked(Cargo("string", uses, True), shapes)
 
@@ -271,21 +275,34 @@ class Outcome(Flow):
         def text(value):
             return "is-" + inserted(value)
 
+        def stored(value, place):
+            return [put(f"{place}/value", text(value))]
+
         return Cargo(reading.type, [
             in_steps(lambda value, place: [{"when": condition(value), **put(f"{place}/after", "yes")}]),
             in_steps(lambda value, place: [{"when": f"not ({condition(value)})", **put(f"{place}/instead", "yes")}]),
             in_steps(lambda value, place: [{"when": condition(value), "block": [put(f"{place}/inside", "yes")]}]),
-            in_steps(lambda value, place: [put(f"{place}/value", text(value))]),
+            in_steps(stored),
+            in_steps(lambda value, place: [{"block": [put(f"{place}/work", "yes")], "always": stored(value, place)}]),
+            in_defaults("value", stored),
             in_steps(lambda value, place: [put(f"{place}/{text(value)}", "yes")]),
             in_called_text(text, lambda text, place: [put(f"{place}/value", text)]),
             in_condition_of_call(condition),
         ], True)
 
     def use(self, reading, place, depth):
-        return self.carried(self.cargo(reading), reading, place, depth)
+        if self.random.random() < 0.1:
+            return self.needed(place)
+        return self.carried(self.route(self.cargo(reading)), reading, place, depth)
 
-    def carried(self, cargo, reading, place, depth):
-        piece = self.route(cargo).value(reading.expression.format("put"), place, depth)
+    def needed(self, place):
+        file = self.route(VISIBLE).callee({"place": {"type": "string"}}, [put(inserted("inputs.place") + "/next", "1")])
+        return Piece(
+            [{"include": file, "needs": ["put"], "with": {"place": place}}],
+            lambda name, place: [{"needs": [name], **put(f"{place}/next", "1")}])
+
+    def carried(self, route, reading, place, depth):
+        piece = route.value(reading.expression.format("put"), place, depth)
         return Piece(piece.composed, lambda name, place: piece.written(reading.expression.format(name), place))
 
 
@@ -297,6 +314,26 @@ class AwaitedOutcome(Outcome):
     shapes = ["step", "step", "loop", "call"]
 
 
+class PendingOutcome(Outcome):
+    """The run stops on the route, before a step has acted on the unknown outcome: a check fails, or a write is lost."""
+
+    shapes = ["step"]
+
+    def use(self, reading, place, depth):
+        condition = self.random.choice(reading.conditions).format
+        stop = self.random.choice([
+            lambda value, place: {"require": condition(value), **put(f"{place}/checked", "yes")},
+            lambda value, _place: step("assert", that=[condition(value)]),
+            lambda _value, place: put(f"{place}/amid", LOST_NEXT),
+            lambda _value, place: put(f"{place}/amid", LOST_NEXT)])
+        uses = [after_step(stop, use) for use in self.cargo(reading).uses]
+        route = self.route(Cargo(reading.type, uses, False))
+        piece = self.carried(route, reading, place, depth)
+        # A resumed loop keeps the items that it began with, so the route cannot bring it the new outcome.
+        self.must_resume = self.ends_as_written = not route.has_loop
+        return piece
+
+
 class UnusedOutcome(Outcome):
     """At most a comment, a title or a string names the outcome, or a route passes it on to steps that ignore it."""
 
@@ -306,7 +343,7 @@ class UnusedOutcome(Outcome):
     def use(self, reading, place, depth):
         if self.random.random() < 0.5:
             ignored = in_steps(lambda _value, place: [put(f"{place}/anyway", "yes")])
-            return self.carried(Cargo(reading.type, [ignored], False), reading, place, depth)
+            return self.carried(self.route(Cargo(reading.type, [ignored], False)), reading, place, depth)
         mention = self.random.choice([
             {}, {"name": "Ignore steps.put.status"}, {"when": "run.id != 'steps.put.status'"}])
 
@@ -316,7 +353,8 @@ class UnusedOutcome(Outcome):
         return Piece(steps("put", place), steps)
 
 
-KINDS = [WebhookToken, HiddenValue, Outcome, UnusedOutcome, WebhookToken, HiddenValue, Outcome, AwaitedOutcome]
+KINDS = [WebhookToken, HiddenValue, Outcome, UnusedOutcome, PendingOutcome]
+KINDS += [WebhookToken, HiddenValue, Outcome, AwaitedOutcome]
 
 
 def flow_of(seed, webhook):

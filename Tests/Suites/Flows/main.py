@@ -17,7 +17,7 @@ from collections import Counter
 from dataclasses import dataclass
 from pathlib import Path
 
-from flows import LOST, MARK, flow_of
+from flows import LOST, LOST_NEXT, MARK, flow_of
 from servers import Servers
 
 HISTORY_FORMATS = ["text", "json", "markdown", "html"]
@@ -87,14 +87,14 @@ class Trial:
         if self.flow.hides_from_output or self.flow.is_saved:
             saving = ["--out=p.plan"] if self.flow.is_saved else []
             self.with_inputs("plan", "p.yaml", *saving, *self.reports("plan", PLAN_FORMATS))
-        self.servers.relay.doomed = LOST
+        self.servers.relay.doomed = {LOST, LOST_NEXT}
         try:
             if self.flow.is_saved:
                 self.command("run", "p.plan", *self.run_flags("run"), codes=[5])
             else:
                 self.with_inputs("run", "p.yaml", *self.run_flags("run"), codes=[5])
         finally:
-            self.servers.relay.doomed = None
+            self.servers.relay.doomed = set()
         code = self.command("resume", *self.run_flags("resume"), codes=[0, 1])
         if self.flow.hides_from_output:
             self.command("history", "last", *self.reports("history", HISTORY_FORMATS))
@@ -144,6 +144,8 @@ def judge(flow, undisturbed, composed, written):
             yield "resumed", f"resume of the {form} form has succeeded, but {wrong}"
         if ending.code != 0 and flow.must_resume:
             yield "resumed", f"resume of the {form} form has failed, although no work has used the unknown outcome"
+    if not flow.ends_as_written:
+        return
     if composed.code != written.code:
         yield "written", f"resume exits with {composed.code}, but with {written.code} for the written form"
     elif wrong := differences(composed, written):
@@ -178,7 +180,7 @@ def show_failure(seed, flow, complaints):
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("first", type=int, nargs="?", default=0, help="the first seed")
-    parser.add_argument("count", type=int, nargs="?", default=16, help="the number of seeds")
+    parser.add_argument("count", type=int, nargs="?", default=18, help="the number of seeds")
     arguments = parser.parse_args()
     tool = os.path.abspath(os.environ["ETCD_PLAYBOOK"])
     codes, failures = Counter(), Counter()

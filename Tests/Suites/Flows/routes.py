@@ -64,6 +64,7 @@ class Route:
     def __init__(self, random, called, cargo):
         """`called` collects the called playbooks by their file names."""
         self.random, self.called, self.cargo = random, called, cargo
+        self.has_loop = False
 
     def spelled(self, *path):
         """One of the ways to write a reference."""
@@ -75,9 +76,9 @@ class Route:
             spellings.append(f"[item][0].{path[1]}")
         return self.random.choice(spellings)
 
-    def callee(self, inputs, steps):
+    def callee(self, inputs, steps, **sections):
         name = f"part{len(self.called)}.yaml"
-        self.called[name] = {"name": "part", "inputs": inputs, "steps": steps}
+        self.called[name] = {"name": "part", "inputs": inputs, **sections, "steps": steps}
         return name
 
     def record_type(self, rows):
@@ -85,6 +86,7 @@ class Route:
         return {"type": "list", "of": dict(self.random.sample(fields, 2))}
 
     def looped(self, items, steps):
+        self.has_loop = True
         if len(steps) == 1 and "for-each" not in steps[0] and self.random.random() < 0.7:
             return [{"for-each": items, **steps[0]}]
         return [{"for-each": items, "block": steps}]
@@ -177,7 +179,7 @@ class Route:
         whole = self.random.choice(["[item]", [inserted("item")]])
         inner = self.call_with_rows(replace(rows, source=whole, count=1), depth)
         return Piece(
-            [{"for-each": rows.argument, **inner.composed[0]}],
+            self.looped(rows.argument, inner.composed),
             lambda pairs: joined(inner.written([pair]) for pair in pairs))
 
     def entries(self, rows, _depth):
@@ -231,6 +233,17 @@ def in_steps(steps):
     return lambda _route, value, place: Piece(steps(value, place), steps)
 
 
+def after_step(first, use):
+    """`first` takes an expression and a place, and returns the step that precedes another use."""
+    def both(route, value, place):
+        rest = use(route, value, place)
+        return Piece(
+            [first(value, place), *rest.composed],
+            lambda value, place: [first(value, place), *rest.written(value, place)])
+
+    return both
+
+
 def in_called_text(text, steps):
     """The caller makes a text from the value, and the called playbook uses that text in `steps`."""
     def use(route, value, place):
@@ -241,6 +254,18 @@ def in_called_text(text, steps):
         return Piece(
             [{"include": file, "with": {name: text(value), label: place}}],
             lambda value, place: steps(text(value), place))
+
+    return use
+
+
+def in_defaults(argument, steps):
+    """A called playbook has one argument of its only step in `defaults`."""
+    def use(route, value, place):
+        name, label = route.random.sample(INPUTS, 2)
+        [only] = steps(route.spelled("inputs", name), inserted(route.spelled("inputs", label)))
+        defaults = {"with": {only["action"]: {argument: only["with"].pop(argument)}}}
+        file = route.callee({name: {"type": route.cargo.type}, label: {"type": "string"}}, [only], defaults=defaults)
+        return Piece([{"include": file, "with": {name: inserted(value), label: place}}], steps)
 
     return use
 

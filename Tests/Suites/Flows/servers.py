@@ -43,10 +43,10 @@ class WebhookRequest(BaseHTTPRequestHandler):
 
 
 class Relay(Server):
-    """Forwards to etcd. It breaks the connection that next writes the value `doomed`, once etcd has that value."""
+    """Forwards to etcd. It breaks the connection that first writes a value of `doomed`, once etcd has the value."""
 
     def __init__(self, port, etcd):
-        self.port, self.etcd, self.doomed = port, etcd, None
+        self.port, self.etcd, self.doomed = port, etcd, set()
         super().__init__(RelayedConnection)
 
 
@@ -70,9 +70,8 @@ class RelayedConnection(socketserver.BaseRequestHandler):
         while data := self.request.recv(65536):
             # The value can arrive in two pieces.
             recent = recent[-100:] + data
-            value = self.server.doomed
-            if value and value.encode() in recent:
-                self.server.doomed = None
+            if value := next((value for value in self.server.doomed if value.encode() in recent), None):
+                self.server.doomed = self.server.doomed - {value}
                 self.lose_response(member, data, value)
                 return
             member.sendall(data)
