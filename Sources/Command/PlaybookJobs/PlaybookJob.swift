@@ -70,7 +70,8 @@ package struct PlaybookJob: Sendable {
         return await perform(.plan) { prepared async throws(SessionFailure) in
             var setting = prepared.setting
             setting.reporting.isSaved = file != nil
-            let plan = await progress.during { [setting] in await Planner.plan(setting) }
+            var plan = await progress.during { [setting] in await Planner.plan(setting) }
+            await plan.refuseDeletions(through: prepared.emptiedLists, setting)
             if let clash = clash(plan, prepared, saving: file?.path) { return clash }
             if let file { try file.check(prepared.inputs, in: prepared.setting.scope.version, output) }
             let isPending = detailed && plan.verdict == .done && plan.hasChanges
@@ -153,6 +154,7 @@ package struct PlaybookJob: Sendable {
         var limited = prepared.setting
         limited.host.end = end
         var plan = await progress.during { [limited] in await Planner.plan(limited, waitingForLock: lockTimeout) }
+        await plan.refuseDeletions(through: prepared.emptiedLists, limited)
         if let clash = clash(plan, prepared) { return clash }
         if let stale = staleness(of: plan) {
             return Outcome(record: Runner.refuse(plan, prepared.setting, because: stale))
@@ -244,6 +246,12 @@ package struct PlaybookJob: Sendable {
             if !origin.mayDestroy, !isConfirmed { setting.forbidIrreversibleChanges() }
             setting.consent.isConfirmed = origin.isConfirmed || isConfirmed
             setting.consent.acceptsChangedFiles = isConfirmed
+            // A run that such a list has stopped after its backups must not go on without it.
+            if !prepared.emptiedLists.isEmpty,
+                let objection = await Planner.plan(setting).objection(to: prepared.emptiedLists, setting)
+            {
+                throw SessionFailure(objection)
+            }
             if output.environment.inputIsTerminal { setting.host.operatorPrompt = TerminalPrompt(output.console) }
             return await journalled(setting, journal) { setting in
                 await progress.during { await Runner.resume(setting) }

@@ -22,8 +22,9 @@ package struct SavedPlan: Sendable {
 
     /// Version 2 plans each step on the result of the earlier ones. It adds the playbook, the digests of the effects'
     /// facts, and the revisions at which the keys were reviewed. Version 3 adds ``review``. Version 4 says which
-    /// effects a run may leave out, and carries the playbook without its comments.
-    package static let version = 4
+    /// effects a run may leave out, and carries the playbook without its comments. Version 5 leaves hidden values out of
+    /// the labels of loop items.
+    package static let version = 5
 
     /// What the reviewer has seen, beyond the record of the plan. All texts are digests.
     package struct Review: Sendable, Codable {

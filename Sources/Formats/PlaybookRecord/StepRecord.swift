@@ -19,6 +19,8 @@ package struct StepRecord: Sendable {
     package var iteration: Int?
     /// The labels of the current loop items, the outer one first.
     package var item: String?
+    /// The same items as titles name them; nil if that is their label.
+    package var itemTitle: String?
     /// The included file that contains the step; nil for the playbook's own file.
     package var file: String?
     /// The position of the step in its file.
@@ -171,11 +173,16 @@ package struct RecordedOutput: Sendable, Hashable, Codable {
     }
 }
 
+extension StepRecord {
+    /// What follows the title of an iteration, such as ` [orders]`; empty outside loops.
+    package var itemSuffix: String { (itemTitle ?? item).map { " [\($0)]" } ?? "" }
+}
+
 extension StepRecord: Codable {
     private enum Key: String, CodingKey {
         case number, id, title, action, parent, section, iteration, item, file, place, status, changed, effects,
             outputs,
-            guards, notes, doubt, error, started, seconds, presentation
+            guards, notes, doubt, error, started, seconds, presentation, itemTitle
     }
 
     /// The outputs are an object, `{"reclaimed": 4096}`.
@@ -189,6 +196,7 @@ extension StepRecord: Codable {
         try object.encodeIfPresent(section, forKey: .section)
         try object.encodeIfPresent(iteration, forKey: .iteration)
         try object.encodeIfPresent(item, forKey: .item)
+        try object.encodeIfPresent(itemTitle, forKey: .itemTitle)
         try object.encodeIfPresent(file, forKey: .file)
         try object.encode(place, forKey: .place)
         try object.encode(status, forKey: .status)
@@ -235,6 +243,7 @@ extension StepRecord: Codable {
         section = try object.decodeIfPresent(Section.self, forKey: .section)
         iteration = try object.decodeIfPresent(Int.self, forKey: .iteration)
         item = try object.decodeIfPresent(String.self, forKey: .item)
+        itemTitle = try object.decodeIfPresent(String.self, forKey: .itemTitle)
         file = try object.decodeIfPresent(String.self, forKey: .file)
         started = try object.decodeIfPresent(Timestamp.self, forKey: .started)
         seconds = try object.decodeIfPresent(Double.self, forKey: .seconds)

@@ -201,7 +201,7 @@ package struct ProgressState: Sendable {
         title = nil
         let seconds = record.seconds ?? 0
         let time = seconds < 1 ? "" : " after \(Self.duration(seconds))"
-        let item = record.item.map { " [\($0)]" } ?? ""
+        let item = record.itemSuffix
         // A resumed run first reports the steps that are already done.
         let place = count == 0 ? "\(record.number)" : "\(record.number)/\(count)"
         pending.append(Self.oneLine("[\(place)] \(record.title)\(item): \(record.status.rawValue)\(time)"))

@@ -19,15 +19,11 @@ extension CheckedPlaybook {
         var revealed: [ShownValues.Text] = texts.map { .plain($0.replacing(/\$\{\{.*?\}\}/, with: "0")) }
         for case .command(let words) in playbook.secrets { revealed.append(.command(words)) }
         // A condition can compare a value with a rendered password.
-        if texts.contains(where: { $0.contains(".value") && $0.contains(/["']|inputs\.|item/) }) {
-            revealed.append(.partOfValue())
-        }
-        let own = WrittenTexts(playbook: playbook, calls: [])
-        revealed += playbook.notify.map(own.texts(inArguments:)) ?? []
+        if playbook.allUses.besideValuesOfKeys.contains(where: \.mayComparePassword) { revealed.append(.partOfValue()) }
+        revealed += playbook.notify.map(WrittenTexts(uses: playbook.usesOfSections).texts(inArguments:)) ?? []
         for step in playbook.allSteps {
-            revealed += WrittenTexts(playbook: playbook, calls: step.calls).texts(inArguments: step.arguments)
-            guard let call = step.group?.call, let notify = call.notify else { continue }
-            revealed += WrittenTexts(playbook: playbook, calls: step.calls + [call]).texts(inArguments: notify)
+            let arguments = step.group == nil ? step.arguments : step.group?.call?.notify
+            revealed += arguments.map(WrittenTexts(uses: step.uses).texts(inArguments:)) ?? []
         }
         return revealed.contains(where: shown.hides)
     }
@@ -35,9 +31,8 @@ extension CheckedPlaybook {
 
 /// Finds the texts of a playbook that end up in a value or a webhook.
 private struct WrittenTexts {
-    let playbook: Playbook
-    /// The calls around the arguments, which say what their inputs are.
-    let calls: [PlaybookCall]
+    /// What the expressions in the arguments use.
+    let uses: [ValueUse]
 
     /// What the playbook itself says of the webhooks and the values in these arguments.
     func texts(inArguments node: Node) -> [ShownValues.Text] {
@@ -54,9 +49,7 @@ private struct WrittenTexts {
     /// A template or a comparison is also judged as a whole, together with its key.
     private func texts(ofValue value: Node, key: Node?) -> [ShownValues.Text] {
         let written = texts(of: value)
-        if let text = value.scalar?.text, !text.contains("${{") || text.wholeMatch(of: /\$\{\{[^}]*\}\}/) != nil {
-            return written
-        }
+        if value.scalar != nil, !uses.within(value).contains(where: \.isJudgedWithKey) { return written }
         var parts: [Node?] = [key, value]
         for entry in value.entries ?? [] { parts.append(entry.value) }
         let line = parts.compactMap { $0?.scalar?.text }.joined(separator: " ")
@@ -71,42 +64,36 @@ private struct WrittenTexts {
             return parts.flatMap(texts(of:)).map { isEncoded ? .indirect : $0 }
         }
         guard text.contains("${{") else { return text.isEmpty ? [] : [.new(Array(text.utf8))] }
-        guard let name = text.wholeMatch(of: /\$\{\{\s*(\w+)\.?([\w.\[\]]*)\s*\}\}/) else { return [.partOfValue()] }
-        switch name.1 {
-        case "steps", "run", "cluster", "member": return []
-        case "inputs":
-            if let passed = calls.last?.arguments[String(name.2.prefix { $0 != "[" })] {
-                return WrittenTexts(playbook: playbook, calls: Array(calls.dropLast())).texts(of: passed)
-            }
-            let inputs = calls.last?.inputs ?? playbook.inputs
-            guard let input = inputs.first(where: { $0.name == name.2 }) else { return [] }
-            if case .string(let text)? = input.byDefault, input.choices.isEmpty {
-                return text.isEmpty ? [] : [.indirect]
-            }
-            return input.choices.isEmpty && input.byDefault == nil ? [] : [.partOfValue()]
-        default:
-            return playbook.allSteps.contains(where: hasWrittenItems) ? [.partOfValue()] : []
-        }
-    }
-
-    private func hasWrittenItems(_ step: PlaybookStep) -> Bool {
-        let written = WrittenTexts(playbook: playbook, calls: step.calls)
-        let loops = [step.loop?.node].compactMap(\.self) + step.arguments.loopsOfEntries
-        return loops.flatMap { $0.items ?? [$0] }.contains { item in
-            // The item of an outer loop is judged with that loop.
-            guard item.scalar?.text.contains(/^\$\{\{\s*(?!inputs\.)[\w.\[\]]+\s*\}\}$/) != true else { return false }
-            // What a caller passes can be an item again.
-            let isPassed = step.calls.last?.arguments.entries?.contains { item.mentions(input: $0.key) } == true
-            return item.scalar == nil || isPassed || !written.texts(of: item).isEmpty
-        }
+        return uses.within(node).compactMap(\.writtenText)
     }
 }
 
-extension Node {
-    /// The values of `for-each` in the entries of its lists.
-    fileprivate var loopsOfEntries: [Node] {
-        let own = items?.compactMap { RepeatedEntry($0)?.items } ?? []
-        return own + (items ?? entries?.map(\.value) ?? []).flatMap(\.loopsOfEntries)
+extension ValueUse {
+    /// What the playbook's files give away of the value; nil if it does not come from them.
+    fileprivate var writtenText: ShownValues.Text? {
+        switch origin.root {
+        case .input, .result, .run, .cluster, .member, .written("", _): nil
+        case .written(let text, _): form == .whole ? .new(Array(text.utf8)) : .partOfValue()
+        case .template(let text, _): .partOfValue(text)
+        case .declared(isText: true, _) where form == .whole && !isFromItem: .indirect
+        case .declared, .constant: .partOfValue()
+        }
+    }
+
+    /// Whether the names around it decide if it is taken for a credential.
+    fileprivate var isJudgedWithKey: Bool {
+        if case .declared(isText: true, _) = origin.root { return true }
+        return form == .inText
+    }
+
+    /// Whether it is a text from the playbook or its inputs, other than the text around the expression itself.
+    fileprivate var mayComparePassword: Bool {
+        switch origin.root {
+        case .constant(let isText, _), .declared(let isText, _): isText
+        case .input, .written: true
+        case .template: form == .computed
+        case .result, .run, .cluster, .member: false
+        }
     }
 }
 

@@ -22,15 +22,15 @@ struct DestructiveSteps {
     init(_ playbook: Playbook, _ bytes: [UInt8], _ catalog: Catalog) {
         self.playbook = playbook
         let inputs = YAMLDocument.parse(bytes, name: "").root?["inputs"]?.entries ?? []
-        func add(_ step: PlaybookStep, below outer: [String]) {
+        func add(_ step: PlaybookStep, below outer: [String], using outerUses: [ValueUse]) {
             let own = [step.when.map { "when \($0.source)" }, step.loop.map { "for each of \($0.node.line())" }]
             let conditions = outer + own.compactMap(\.self)
-            for inner in step.group?.all ?? [] { add(inner, below: conditions) }
+            let uses = outerUses + step.uses.filter { $0.isInArguments || $0.isInForEach || $0.keys == ["when"] }
+            for inner in step.group?.all ?? [] { add(inner, below: conditions, using: uses) }
             guard let action = catalog.action(named: step.action),
                 action.has(.canDestroy) || action.has(.canDropAccessRules)
             else { return }
-            let written = conditions + [step.passedArguments.line()]
-            let used = Self.inputs(in: written)
+            let used = Set(uses.compactMap(\.origin.input))
             let defaults = inputs.filter { used.contains($0.key) }.compactMap { input in
                 input.value["default"].map { "the default of \(input.key) is \($0.line())" }
             }
@@ -41,7 +41,7 @@ struct DestructiveSteps {
             steps.append(
                 Step(number: step.number, title: step.title, meaning: text(hiding: nil), shown: text(hiding: "value")))
         }
-        for step in playbook.steps { add(step, below: []) }
+        for step in playbook.steps { add(step, below: [], using: []) }
     }
 
     private static func inputs(in texts: [String]) -> Set<String> {

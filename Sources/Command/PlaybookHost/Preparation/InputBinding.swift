@@ -11,6 +11,7 @@ struct InputBinding {
         var sources: [SourceText]
         /// The values that the inputs were given.
         var given: GivenInputs
+        var emptied: [EmptiedList]
     }
 
     private let request: PlaybookRequest
@@ -49,8 +50,9 @@ struct InputBinding {
         resolution.apply(to: &scope, playbook.inputs)
         scope.readFile = Self.content
         scope.expandHome = HomeFolder(environment).expand
-        given.webhooks = GivenInputs.webhooks(of: playbook, scope, checked.sources.map(\.text))
-        return Bound(scope: scope, findings: resolution.findings, sources: sources, given: given)
+        given.webhooks = GivenInputs.webhooks(of: playbook, scope)
+        return Bound(
+            scope: scope, findings: resolution.findings, sources: sources, given: given, emptied: resolution.emptied)
     }
 
     /// Whether the inputs come from the command line, and not from a saved plan or an earlier run.
@@ -110,25 +112,16 @@ extension SessionFailure {
 extension Playbook {
     /// Whether an input is a part of a path: in an argument that is one, in a command, or below a key such as `file` or `ca-file`.
     fileprivate func usesAsPath(input name: String, _ catalog: Catalog) -> Bool {
-        let connection = cluster.map { Self.files(in: $0) } ?? []
-        return connection.contains { $0.mentions(input: name) }
-            || allSteps.contains { step in
-                let fields = catalog.action(named: step.action)?.declaration.arguments ?? []
-                var used = fields.filter { $0.isPath || $0.name == "command" }.compactMap { step.arguments[$0.name] }
-                used += Self.files(in: step.arguments)
-                // In a called playbook, the inputs are what each caller passes.
-                for call in step.calls.reversed() {
-                    let passed = call.arguments.entries ?? []
-                    used = passed.filter { entry in used.contains { $0.mentions(input: entry.key) } }.map(\.value)
-                }
-                return used.contains { $0.mentions(input: name) }
-            }
-    }
-
-    private static func files(in node: Node) -> [Node] {
-        let own = (node.entries ?? []).flatMap { entry in
-            entry.key == "file" || entry.key.hasSuffix("-file") ? [entry.value] : files(in: entry.value)
+        func isFile(_ use: ValueUse) -> Bool {
+            let isRead = use.isInArguments || use.keys.first == "cluster"
+            return isRead && use.keys.contains { $0 == "file" || $0.hasSuffix("-file") }
         }
-        return own + (node.items ?? []).flatMap(files)
+        let inPaths = allSteps.flatMap { step in
+            let fields = catalog.action(named: step.action)?.declaration.arguments ?? []
+            let paths = fields.filter { $0.isPath || $0.name == "command" }.map { ["with", $0.name] }
+            return step.uses.filter { use in isFile(use) || paths.contains(where: use.keys.starts) }
+        }
+        // Other fields of a loop's items can be keys or values.
+        return (usesOfSections.filter(isFile) + inPaths).contains { $0.origin.input == name && !$0.isFromItem }
     }
 }

@@ -47,6 +47,10 @@ final class PlaybookPreparation {
             if playbook.omitsCluster(in: inputs.scope) { playbook.cluster = nil }
             let expansion = expand(playbook, in: inputs.scope)
             await register(expansion.secrets)
+            // The plan that judges an emptied list reads the secrets of the list that it has replaced.
+            if !inputs.emptied.isEmpty {
+                await register(expand(playbook, in: inputs.scope.restoring(inputs.emptied)).secrets)
+            }
             notice = try RunNotice(playbook, inputs.scope, checked.source, secrets)
             try expectNoErrors(in: expansion)
             let connection = try await connection(for: playbook, inputs.scope)
@@ -241,6 +245,7 @@ final class PlaybookPreparation {
         var prepared = PreparedPlaybook(
             setting: setting, findings: checked.findings + inputs.findings, sources: checked.sources + inputs.sources,
             inputs: given, notice: notice, connection: connection, claims: claims, secrets: secrets)
+        prepared.emptiedLists = inputs.emptied
         prepared.rehearsal = request.rehearsal?.record
         prepared.copy = copy(webhooks: given.webhooks)
         if request.isOnlyPlanned { prepared.checked = checked }

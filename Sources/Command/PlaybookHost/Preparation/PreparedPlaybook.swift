@@ -12,6 +12,8 @@ package struct PreparedPlaybook: Sendable {
     package var sources: [SourceText]
     /// The values that the inputs were given.
     package var inputs: GivenInputs
+    /// The lists of the file of inputs that an empty text has replaced.
+    package internal(set) var emptiedLists: [EmptiedList] = []
     /// The webhook for the result of the run; nil if there is none.
     package var notice: RunNotice?
     /// Nil for an offline plan.

@@ -1,33 +1,29 @@
 import PlaybookLanguage
 package import PlaybookRecord
-import YAMLSyntax
 
 /// The URLs of webhooks that a run got as inputs. Whoever knows one can post to it, and journals are kept for long. So
 /// the journal has marks in their place, and the URLs are with the copy of the playbook until the run is done.
 extension GivenInputs {
-    /// The values of those inputs that are the URL of a webhook, such URLs in lists and records, or a part that nothing else uses.
-    ///
-    /// - Parameter sources: the texts of the playbook.
-    static func webhooks(of playbook: Playbook, _ scope: Scope, _ sources: [String]) -> [String] {
-        func words(_ text: String) -> [Substring] { text.split { !$0.isLetter && !$0.isNumber && $0 != "_" } }
-        let senders = playbook.allSteps.filter { $0.action == "notify" }
-        func texts(_ node: Node) -> [String] { node.scalar.map { [$0.text] } ?? node.items?.flatMap(texts) ?? [] }
-        let sent = senders.compactMap { step in step.arguments["url"].map(step.withPassedValues) }
-        let inURLs = ([playbook.notify?["url"]].compactMap(\.self) + sent).flatMap(texts)
-        let inLoops = playbook.allSteps.filter { $0.withInner.contains { $0.action == "notify" } }
-            .compactMap { step in step.loop.map { step.withPassedValues($0.node) } }.flatMap(texts)
-        let named = Set((inURLs + (inURLs.flatMap(words).contains("item") ? inLoops : [])).flatMap(words))
-        let urls = playbook.inputs.filter { named.contains($0.name[...]) }.flatMap { input -> [String] in
-            guard case .value(let value) = scope.lookUp(["inputs", input.name]) else { return [] }
-            func uses(in texts: [String]) -> Int {
-                texts.reduce(0) { $0 + $1.ranges(of: "inputs.\(input.name)").count }
-            }
-            // A mark whose text is lost becomes empty, which must not change any other step.
-            if case .string(let text) = value, text.count >= 8, uses(in: sources) == uses(in: inURLs) { return [text] }
-            return value.texts.filter { WebhookURL(text: $0)?.host.isEmpty == false }
+    /// The texts among the inputs that are the URL of a webhook, or a part of one that nothing else uses.
+    static func webhooks(of playbook: Playbook, _ scope: Scope) -> [String] {
+        let uses = playbook.usesOfSections + playbook.allSteps.flatMap(\.usesBesideMessages)
+        let inURLs = uses.filter(\.isInWebhookURL).map(\.origin).filter { $0.input != nil }
+        guard !inURLs.isEmpty else { return [] }
+        let elsewhere = Set(uses.filter { !$0.isInWebhookURL }.map(\.origin).filter { $0.input != nil })
+        let texts = playbook.inputs.flatMap { input in
+            scope.lookUp(["inputs", input.name]).value?.texts(from: ValueOrigin(.input(input.name))) ?? []
+        }
+        let needed = texts.filter { elsewhere.contains(where: $0.origin.overlaps) }.map(\.text)
+        let hidden = texts.filter { origin, text in
+            guard inURLs.contains(where: { $0.root == origin.root }) else { return false }
+            if WebhookURL(text: text)?.host.isEmpty == false { return true }
+            // A mark whose text is lost becomes empty, which must not change any other step. Marks replace text, and
+            // the fields of a record often repeat each other.
+            let isNeeded = elsewhere.contains(where: origin.overlaps) || !origin.fields.isEmpty && needed.contains(text)
+            return text.count >= 8 && inURLs.contains(where: origin.overlaps) && !isNeeded
         }
         // One can be the beginning of another.
-        return Set(urls).sorted { ($0.count, $0) > ($1.count, $1) }
+        return Set(hidden.map(\.text)).sorted { ($0.count, $0) > ($1.count, $1) }
     }
 
     /// The same with a mark in place of each of ``webhooks``.
@@ -63,13 +59,26 @@ extension GivenInputs {
     }
 }
 
+extension PlaybookStep {
+    /// Its uses, without those that only hand a list to a loop, or only decide whether a message is sent.
+    fileprivate var usesBesideMessages: [ValueUse] {
+        let onlyNotifies = withInner.allSatisfy { $0.group != nil || $0.action == "notify" }
+        return uses.filter { use in
+            let handsOn = use.isInForEach && use.form != .computed
+            return !handsOn && !(onlyNotifies && use.decidesSkipping)
+        }
+    }
+}
+
 extension Value {
-    /// Its text, or all texts inside it.
-    fileprivate var texts: [String] {
+    /// All strings in it, each with the field that has it.
+    fileprivate func texts(from origin: ValueOrigin) -> [(origin: ValueOrigin, text: String)] {
         switch self {
-        case .list(let items): items.flatMap(\.texts)
-        case .record(let fields): fields.values.flatMap(\.texts)
-        default: [text].compactMap(\.self)
+        case .string(let text): [(origin, text)]
+        case .list(let items): items.flatMap { $0.texts(from: origin) }
+        case .record(let fields):
+            fields.flatMap { $0.value.texts(from: ValueOrigin(origin.root, fields: origin.fields + [$0.key])) }
+        default: []
         }
     }
 }

@@ -22,7 +22,7 @@ struct ShownStep {
     /// The title of the step, with its section and its loop item.
     var title: String {
         let section = step.section.map { $0 == .block ? "" : "\($0.rawValue): " } ?? ""
-        return section + step.title + (repeatsItem ? "" : step.item.map { " [\($0)]" } ?? "")
+        return section + step.title + (repeatsItem ? "" : step.itemSuffix)
     }
 
     /// The action; nil if the title is the same.

@@ -71,6 +71,7 @@ extension BareExpression: ArgumentValue {
             let text = Array(scalar.text.unicodeScalars)
             let expression = try ExpressionParser.parse(text[...], base: 0)
             reader.note(expression)
+            if reader.pass == .check { reader.note(.condition(expression, at: node.range)) }
             var typing = ExpressionTyping(scope: reader.scope)
             let type = typing.type(of: expression)
             if let last = typing.problems.popLast() {

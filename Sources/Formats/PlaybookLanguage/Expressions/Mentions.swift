@@ -10,6 +10,8 @@ package enum Mention: Sendable, Hashable {
     case secret(SecretReference)
     /// A reference to a secret that contains an expression, with the result if that is known.
     case composedSecret(SecretReference?)
+    /// A condition without `${{ }}`, and the YAML value that has it.
+    case condition(Expression, at: SourceRange)
 
     /// What costs a call to every member: quotas, and when members were started.
     static let quota: Set<Mention> = [.field("db_quota"), .field("db_quota_usage"), .field("running_since")]
@@ -22,7 +24,7 @@ package enum Mention: Sendable, Hashable {
         switch self {
         case .path(let path): path == "cluster" || path.hasPrefix("cluster.")
         case .function(let name): name == ExpressionFunction.member
-        case .field, .secret, .composedSecret: false
+        case .field, .secret, .composedSecret, .condition: false
         }
     }
 
@@ -97,12 +99,6 @@ extension Expression {
 }
 
 extension Node {
-    /// Whether the value is known only at run time: it contains an expression that uses the outcome of a step or the
-    /// cluster, or the name of a file, which an earlier step may write.
-    package var readsTheRun: Bool {
-        namesAFile || holds { node in node.mentions { $0.isOfSteps || $0.isOfCluster } }
-    }
-
     /// Whether it contains a value from a file.
     package var namesAFile: Bool { holds { node in node.entries?.contains { $0.key == "file" } == true } }
 
@@ -121,11 +117,6 @@ extension Node {
     /// Whether an expression in `${{ }}` uses the cluster.
     package var mentionsCluster: Bool { holds { $0.mentions(\.isOfCluster) } }
 
-    /// Whether it may use the size of a database. Only the action knows which of its arguments are bare expressions.
-    package var mayMentionSizes: Bool {
-        holds { node in Mention.sizeNames.contains { node.scalar?.text.contains("." + $0) == true } }
-    }
-
     /// Whether an expression in `${{ }}` uses the id or the time of the run.
     package var mentionsRun: Bool { holds { $0.mentions(\.isOfRun) } }
 
@@ -133,7 +124,7 @@ extension Node {
     var mentionsItem: Bool { holds { $0.mentions(\.isOfItem) } }
 
     /// Whether an expression in `${{ }}` uses this input.
-    package func mentions(input name: String) -> Bool { holds { $0.mentions { $0.isOf(input: name) } } }
+    func mentions(input name: String) -> Bool { holds { $0.mentions { $0.isOf(input: name) } } }
 
     /// Whether its expressions use nothing from the cluster or from a step.
     func isKnownBeforePlan(in scope: Scope) -> Bool {

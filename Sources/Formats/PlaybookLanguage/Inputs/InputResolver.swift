@@ -11,6 +11,8 @@ package struct InputResolver: Sendable {
     package struct Resolution: Sendable {
         package var values: [String: Value]
         package var findings: [Diagnostic] = []
+        /// The lists of the file that an empty text has replaced.
+        package fileprivate(set) var emptied: [EmptiedList] = []
         /// Inputs with an invalid value.
         fileprivate var refused: Set<String> = []
         /// Inputs that the caller has set.
@@ -52,8 +54,16 @@ package struct InputResolver: Sendable {
         var resolution = Resolution()
         for declaration in declarations { resolution.values[declaration.name] = declaration.byDefault }
         if let file { read(file, into: &resolution) }
+        let fromFile = resolution.values.filter { resolution.given.contains($0.key) }
         readEnvironment(environment, withoutText, into: &resolution)
         readSettings(settings, into: &resolution)
+        for declaration in declarations {
+            guard case .list(let items)? = fromFile[declaration.name], !items.isEmpty else { continue }
+            let setting = settings.last { $0.name == declaration.name }
+            guard setting?.text ?? environment[declaration.variable] == "" else { continue }
+            let source = setting == nil ? declaration.variable : "--set"
+            resolution.emptied.append(EmptiedList(input: declaration.name, source: source, replaced: .list(items)))
+        }
         for declaration in declarations where declaration.isRequired && resolution.values[declaration.name] == nil {
             // An invalid value has its own finding.
             guard !resolution.refused.contains(declaration.name) else { continue }

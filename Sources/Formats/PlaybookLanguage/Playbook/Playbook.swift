@@ -19,6 +19,8 @@ package struct Playbook: Sendable {
     package var mentionsBackupAge = false
     /// The names below `steps` that expressions use.
     var mentionedResults: Set<Mention> = []
+    /// The values that `cluster:` and `notify:` use.
+    package var usesOfSections: [ValueUse] = []
 
     /// All secrets that it refers to.
     package var secrets: Set<SecretReference>

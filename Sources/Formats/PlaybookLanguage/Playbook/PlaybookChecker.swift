@@ -68,6 +68,7 @@ package struct PlaybookChecker: Sendable {
         playbook.composesSecrets = mentions.contains { if case .composedSecret = $0 { true } else { false } }
         playbook.mentionsBackupAge = mentions.contains(.path(Scope.backupAge))
         playbook.mentionedResults = mentions.filter(\.isOfSteps)
+        if !findings.contains(where: \.isError) { ValueTracer.trace(&playbook, mentions, version: scope.version) }
         return playbook
     }
 

@@ -47,25 +47,6 @@ extension PlaybookStep {
     /// The calls around the place where its `as:` is written.
     package var callsOfLogin: ArraySlice<PlaybookCall> { calls.dropLast(callsInsideLogin) }
 
-    /// The arguments, and what the callers pass for the inputs in them.
-    package var passedArguments: Node { withPassedValues(arguments) }
-
-    /// A value of this step together with what the callers pass for the inputs in it. Whatever asks what the value
-    /// depends on then sees through the calls.
-    package func withPassedValues(_ node: Node) -> Node {
-        guard !calls.isEmpty else { return node }
-        var all = [node]
-        var used = [node]
-        for call in calls.reversed() {
-            let passed = (call.arguments.entries ?? []).filter { entry in
-                used.contains { $0.mentions(input: entry.key) }
-            }
-            used = passed.map(\.value)
-            all += used
-        }
-        return Node(.sequence(all), range: node.range)
-    }
-
     /// The step as a part of a call, with the steps inside it.
     ///
     /// - Parameter login: the `as:` of the call, or of a group around it.

@@ -42,6 +42,8 @@ package struct PlaybookStep: Sendable {
     package var file: String?
     /// The position of the step, at its action's name.
     package var range: SourceRange
+    /// The values that its own keys use, without those of the steps inside it.
+    package var uses: [ValueUse] = []
 
     package init(number: Int = 1, id: String? = nil, action: String, arguments: Node, range: SourceRange) {
         self.number = number

@@ -10,6 +10,8 @@ package struct StepLoop: Sendable {
     package var inner: [String: FieldType] = [:]
     /// The types of the same steps, and of the looped step itself, after the loop.
     package var outer: [String: FieldType] = [:]
+    /// What reports may say about its items.
+    package var fields = ItemFields()
 
     package init(node: Node, item: ValueType?) {
         self.node = node

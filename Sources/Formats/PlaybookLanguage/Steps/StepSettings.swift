@@ -2,7 +2,7 @@ package import YAMLSyntax
 
 /// `timeout:`: a duration, or an expression that is evaluated later.
 package struct TimeLimit: ArgumentValue {
-    private let node: Node
+    let node: Node
     /// The value, if it is written directly or is a constant expression.
     package let known: PlaybookDuration?
 
@@ -120,7 +120,7 @@ package enum ErrorClass: String, PlaybookEnum, Hashable {
 
 /// `keep-alive:`: the id of a lease, or an expression that is evaluated later.
 package struct KeptLease: ArgumentValue {
-    private let node: Node
+    let node: Node
 
     package static var shape: ArgumentShape { LeaseID.shape }
     package static var placeholder: KeptLease {

@@ -23,8 +23,8 @@ package indirect enum JournalRecord: Sendable {
     /// not say where to look for its call in the cluster's history. Up to version 4, only the help of a failure says what
     /// to do next, and the header does not have the files of keys. Up to version 5, its saved plan has no review.
     /// Up to version 6, a step does not have the revision at which it ended. Up to version 7, a person has no actor and
-    /// no commit.
-    package static let version = 8
+    /// no commit. Up to version 8, the label of a loop item has all its fields.
+    package static let version = 9
 }
 
 /// A step with the iterations and attempts around it, the outer one first.

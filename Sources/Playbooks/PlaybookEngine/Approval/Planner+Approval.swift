@@ -160,5 +160,6 @@ extension Planner {
 }
 
 extension StepRecord {
-    fileprivate var name: String { "step \(number), \"\(title)\"\(item.map { " [\($0)]" } ?? "")," }
+    /// The step as the subject of a sentence.
+    var name: String { "step \(number), \"\(title)\"\(itemSuffix)," }
 }

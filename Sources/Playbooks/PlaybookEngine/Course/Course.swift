@@ -13,8 +13,8 @@ package struct Course: Sendable {
     package let count: Int
     /// The entries of each step, in order.
     private var entries: [StepPath: [RunHistory.Entry]]
-    /// The steps in the order in which the run reached them.
-    private let order: [StepPath]
+    /// All entries that remain valid, in the order in which the run reached them.
+    private let held: [RunHistory.Entry]
     /// The steps that were not reached, by step number.
     private let unreached: [Int: [StepPath]]
     /// How many entries the resumed run has not taken yet.
@@ -29,7 +29,7 @@ package struct Course: Sendable {
 
     /// The course of a new run.
     init(_ journal: (any Journal)?) {
-        (count, entries, order, unreached, left, intents, repeated) = (0, [:], [], [:], 0, [:], [:])
+        (count, entries, held, unreached, left, intents, repeated) = (0, [:], [], [:], 0, [:], [:])
         totals = [:]
         self.journal = journal
     }
@@ -37,9 +37,8 @@ package struct Course: Sendable {
     /// The course of an interrupted run.
     package init(_ history: RunHistory, _ playbook: Playbook, _ journal: (any Journal)? = nil) {
         count = history.kept(playbook)
-        let held = history.entries.prefix(count).filter { $0.recovery == nil }
+        held = history.entries.prefix(count).filter { $0.recovery == nil }
         entries = Dictionary(grouping: held, by: \.path)
-        order = held.map(\.path)
         unreached = Dictionary(
             grouping: held.filter { $0.step?.record.status == .notReached }.map(\.path), by: \.step)
         left = held.count
@@ -74,10 +73,31 @@ package struct Course: Sendable {
             + intents.map { ($0.key, $0.value.filter { $0.isOpen || $0.isMade }.flatMap(\.intent.effects)) }
     }
 
-    /// Whether the interrupted run has come to one of these steps.
-    func hasReached(_ steps: [PlaybookStep]) -> Bool {
-        let numbers = Set(steps.map(\.number))
-        return order.contains { numbers.contains($0.step) }
+    /// How far the interrupted run has come with a step.
+    enum Progress: Comparable {
+        case notReached
+        /// It has only chosen the items of the step's loop.
+        case listed
+        /// The step's own `needs` or `when` has skipped it.
+        case skipped
+        case ran
+    }
+
+    /// How far the interrupted run has come with a step, in any of the iterations whose paths begin with these.
+    func progress(of step: Int, within iterations: [Int]) -> Progress {
+        func fits(_ path: StepPath) -> Bool { path.step == step && path.iterations.starts(with: iterations) }
+        if lastChanges.contains(where: { fits($0.path) && !$0.effects.isEmpty }) { return .ran }
+        let found = held.filter { fits($0.path) }.map { entry -> Progress in
+            switch entry {
+            case .loop, .turn: .listed
+            case .group(let group): group.decision == .skipped ? .skipped : .ran
+            // A step that was left out together with its group has not started, and has evaluated nothing.
+            case .step(let step) where step.record.started != nil && step.record.status != .notReached:
+                step.record.status == .skipped ? .skipped : .ran
+            case .step, .obstacle, .recovery: .notReached
+            }
+        }
+        return found.max() ?? .notReached
     }
 
     /// The members that were possibly still being defragmented or restarted when the run was interrupted.
@@ -119,7 +139,7 @@ package struct Course: Sendable {
     private var next: StepPath? {
         var left = entries.mapValues(\.count)
         var next: StepPath?
-        for path in order.reversed() {
+        for path in held.reversed().lazy.map(\.path) {
             guard let count = left[path], count > 0 else { continue }
             left[path] = count - 1
             next = path

@@ -23,7 +23,9 @@ extension Runner {
         {
             context.recovery.unlessComplete = step.onFailure == .continue ? .late : .leftBehind("was not completed")
             var result = await action.carryOut(in: context)
-            if result.failure == nil, hasActedOnFailure(of: step) { result.failure = .leftBehind("was applied") }
+            if result.failure == nil, hasActedOnFailure(of: step, at: done.path) {
+                result.failure = .leftBehind("was applied")
+            }
             recordResult(result, of: step, in: &record)
         }
         guard !record.isOpen || record.status == .unknown, !record.effects.isEmpty else {
@@ -40,14 +42,23 @@ extension Runner {
     }
 
     /// Whether the run has taken another course than it would have if the step had succeeded.
-    private func hasActedOnFailure(of step: PlaybookStep) -> Bool {
+    private func hasActedOnFailure(of step: PlaybookStep, at path: StepPath) -> Bool {
         guard step.onFailure == .continue else { return true }
-        guard let id = step.id else { return false }
-        let siblings = configuration.playbook.allSteps.filter { $0.calls.last?.number == step.calls.last?.number }
-        let dependent = siblings.filter {
-            $0.needs.contains(id) || $0.when?.source.contains("steps.\(id).") == true
+        return configuration.playbook.allSteps.contains { later in
+            let uses = later.uses.filter { $0.origin.root == .result(step: step.number) }
+            guard !uses.isEmpty else { return false }
+            // In a loop around both steps, each iteration uses its own outcome.
+            let shared = path.iterations.prefix(configuration.playbook.steps.repetitions(around: step, and: later))
+            switch course.progress(of: later.number, within: Array(shared)) {
+            case .notReached: return false
+            case .listed: return uses.contains { $0.keys == ["for-each"] }
+            case .skipped: return uses.contains { $0.keys == ["for-each"] || $0.decidesSkipping }
+            case .ran:
+                // A message that has reported the unknown outcome was true, and has changed nothing.
+                let isMessage = configuration.catalog.action(named: later.action)?.sendsMessage == true
+                return uses.contains { !(isMessage && $0.isInArguments) }
+            }
         }
-        return course.hasReached(dependent)
     }
 
     /// Makes the run fail at its end if it has left out work because a response was lost.
@@ -95,6 +106,19 @@ extension Runner {
         outputs = done.outputs.compactMapValues(\.value)
         scope.record(step, status: .succeeded, outputs: outputs)
         return done.whole
+    }
+}
+
+extension [PlaybookStep] {
+    /// How many loops and retried blocks lie around both steps. Their paths begin with one number for each of these.
+    fileprivate func repetitions(around one: PlaybookStep, and other: PlaybookStep) -> Int {
+        func haveBoth(_ steps: [PlaybookStep]) -> Bool {
+            Set(steps.flatMap(\.withInner).map(\.number)).isSuperset(of: [one.number, other.number])
+        }
+        guard let outer = first(where: { haveBoth([$0]) }), let group = outer.group else { return 0 }
+        let loops = outer.loop == nil ? 0 : 1
+        let retries = outer.retry != nil && haveBoth(group.steps) ? 1 : 0
+        return loops + retries + group.all.repetitions(around: one, and: other)
     }
 }
 

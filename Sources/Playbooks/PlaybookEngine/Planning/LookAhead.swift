@@ -70,7 +70,7 @@ extension Planner {
     /// - Returns: false if the arguments are not known yet.
     private mutating func add(_ step: PlaybookStep, _ turn: LookAhead.Turn, to reads: inout Reads) -> Bool {
         guard let (action, _) = try? bindOpen(step) else { return false }
-        ahead.ready[turn] = LookAhead.Ready(action: step.passedArguments.readsTheRun || model.hasNewIDs ? nil : action)
+        ahead.ready[turn] = LookAhead.Ready(action: step.argumentsReadTheRun || model.hasNewIDs ? nil : action)
         if let key = action.reads.first?.keyRange, key.isSingleKey { reads.append((turn, GetRequest(key))) }
         return true
     }

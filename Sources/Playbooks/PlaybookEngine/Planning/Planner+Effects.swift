@@ -83,7 +83,7 @@ extension Planner {
         let step = planned.step
         let happens = model.isComplete ? step.expectedError == nil : !place.isConditional
         let ofRun =
-            step.passedArguments.mentionsRun
+            !step.argumentsNamingRun.isEmpty
             ? [configuration.runID, configuration.started.stamp, "\(configuration.started)"] : []
         let isComplete = model.apply(
             happens ? ready.effects + possible : [], happens ? ready.edits : .unknown, of: step.title,

@@ -16,7 +16,7 @@ extension Planner {
         _ loop: StepLoop, of step: PlaybookStep, _ place: inout Placement
     ) async throws(StepOutcome) -> LoopRest {
         let path = place.path(of: step)
-        if let values = earlierRun?.known(\.loop, at: path)?.values { return LoopRest(values, of: step) }
+        if let values = earlierRun?.known(\.loop, at: path)?.values { return LoopRest(values, of: step, configuration) }
         switch LoopItems.bind(loop.node, in: scope.current) {
         case .bound(.values(let values)):
             if values.isEmpty, case .unknown = LoopItems.bind(loop.node, in: certainScope.current) {
@@ -27,12 +27,12 @@ extension Planner {
             {
                 throw .unlikely("its items are chosen during the run, after step \"\(earlier)\"")
             }
-            if loops.estimated == nil, step.withPassedValues(loop.node).readsTheRun,
+            if loops.estimated == nil, step.itemsReadTheRun,
                 let earlier = changes.touched.step(touching: [.storage, .revision])
             {
                 loops.estimated = (loop, earlier)
             }
-            return LoopRest(values, of: step)
+            return LoopRest(values, of: step, configuration)
         case .bound(.members(let choice)):
             guard let view = modelledView else {
                 throw .undetermined(
@@ -90,7 +90,7 @@ extension Planner {
             guard let view = modelledView, !members.isEmpty else { return nil }
             let member = members.removeFirst()
             rest = .members(choice, members)
-            return LoopIteration(label: "\(member.reference)", value: view.value(of: member), view: view)
+            return LoopIteration(label: ItemLabel("\(member.reference)"), value: view.value(of: member), view: view)
         }
     }
 

@@ -15,7 +15,7 @@ extension Planner {
     func bindOpen(_ step: PlaybookStep) throws(StepOutcome) -> (any Action, OpenValues) {
         let standIns = (configuration.catalog.action(named: step.action) as? any AcceptsStandIns.Type)?.standIns ?? [:]
         guard model.isComplete, configuration.client != nil || configuration.cluster.recorded != nil, !standIns.isEmpty,
-            model.hasNewIDs || step.arguments.readsTheRun
+            model.hasNewIDs || step.argumentsReadTheRun
         else { return (try bind(step), OpenValues()) }
         var open = OpenValues()
         let arguments = step.arguments.replacingFields { field in

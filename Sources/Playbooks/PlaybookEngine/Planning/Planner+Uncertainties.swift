@@ -39,7 +39,7 @@ extension Planner {
     private func doubt(about open: OpenValues, _ effects: [Effect], _ step: PlaybookStep) -> String? {
         guard !effects.isEmpty else { return nil }
         if let id = open.doubtfulStep { return "it uses a result of step \"\(id)\"" }
-        let mentionsRun = step.passedArguments.mentionsRun
+        let mentionsRun = !step.argumentsNamingRun.isEmpty
         let mayBeEqual = effects.contains { effect in
             guard case .key = effect.change else { return open.mayBeOld }
             guard let old = effect.contents.old, effect.after != nil else { return false }
@@ -54,7 +54,7 @@ extension Planner {
         if step.arguments.mentionsCluster, let known = changes.touched.step(touching: Self.clusterState) {
             return "step \"\(known)\" changes the cluster state that its arguments use"
         }
-        if let estimated = loops.estimated, step.arguments.mayMentionSizes {
+        if let estimated = loops.estimated, step.argumentsUseSizes {
             return "step \"\(estimated.step)\" changes the sizes that its arguments use"
         }
         return writer(of: step).map { "step \"\($0)\" writes a file that it uses" }
@@ -175,9 +175,7 @@ extension Planner {
 
     /// Why a value that the step writes may be another one in the run; nil if the run will write the planned one.
     func valueMayDiffer(_ step: PlaybookStep) -> String? {
-        let hasRun =
-            step.passedArguments.mentionsRun
-            && step.withPassedValues(step.arguments.replacingFields { $0.key == "key" ? "" : nil }).mentionsRun
+        let hasRun = step.argumentsNamingRun.contains { !$0.keys.contains("key") }
         let reason =
             argumentsMayDiffer(step)
             ?? (hasRun ? "it contains the run's id or time" : nil)

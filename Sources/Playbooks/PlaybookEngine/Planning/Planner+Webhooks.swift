@@ -16,7 +16,7 @@ extension Planner {
         let earlier = plan.steps[..<index].filter { !$0.isConditional && $0.record.status != .skipped }
         var planner = Planner(configuration)
         let isCheck =
-            !planner.changesCluster(check.step) || check.step.require != nil || check.step.passedArguments.readsTheRun
+            !planner.changesCluster(check.step) || check.step.require != nil || check.step.argumentsReadTheRun
         guard isCheck,
             earlier.contains(where: { configuration.catalog.action(named: $0.step.action)?.sendsMessage == true })
         else { return plan }

@@ -204,7 +204,7 @@ package struct Planner: PlaybookWalk {
                 planned.action = ready
                 // A run can reuse only an observation of the cluster itself.
                 let isFixed =
-                    uncertainties.isEmpty && step.login == nil && !step.passedArguments.readsTheRun
+                    uncertainties.isEmpty && step.login == nil && !step.argumentsReadTheRun
                     && changes.touched.step(touching: reads) == nil
                 planned.isCertain = isFixed && !place.isRepeated
                 planned.isCertainIteration = isFixed && place.iteration != nil && place.hasFixedItems

@@ -15,7 +15,7 @@ extension Runner {
             if loop.node.mentionsCluster { try await runner.refreshCluster() }
             switch try runner.items(of: loop) {
             case .values(let values):
-                new = LoopRest(values, of: step)
+                new = LoopRest(values, of: step, runner.configuration)
                 return .loop(JournalLoop(path, items: values.map { JournalValue($0, showingValues: false) }))
             case .members(let choice):
                 let view = try await runner.look(quotas: choice.mentionsQuota)
@@ -24,10 +24,10 @@ extension Runner {
                 return .loop(JournalLoop(path, members: members.map(\.hexID)))
             }
         }
-        if let rest = new ?? decided?.values.map({ LoopRest($0, of: step) }) { return rest }
+        if let rest = new ?? decided?.values.map({ LoopRest($0, of: step, configuration) }) { return rest }
         // The journal does not store values of keys, and of members only the ids.
         switch try items(of: loop) {
-        case .values(let values): return LoopRest(values, of: step)
+        case .values(let values): return LoopRest(values, of: step, configuration)
         case .members(let choice):
             let members = (decided?.members ?? []).compactMap { MemberID.parse($0) }
             return .members(choice, members.map { plan.view?.member($0) ?? MemberView(id: $0) })
@@ -83,7 +83,7 @@ extension Runner {
         let isCheck = step.group == nil && configuration.catalog.action(named: step.action)?.has(.check) == true
         let earlier = isCheck && view.member(id)?.isReachable == true ? nil : turn.value.value
         let value = earlier ?? view.value(of: view.member(id) ?? MemberView(id: id))
-        return (id, LoopIteration(label: turn.label, value: value, view: view))
+        return (id, LoopIteration(label: ItemLabel(turn.label), value: value, view: view))
     }
 
     mutating func visitEmpty(_ step: PlaybookStep, _ place: Placement) {

@@ -71,7 +71,7 @@ extension Runner {
         outputs = [:]
         var record = StepRecord(step, place)
         record.started = .now()
-        let title = record.title + (record.item.map { " [\($0)]" } ?? "")
+        let title = record.title + record.itemSuffix
         configuration.log.report(
             .stepStarted(number: record.number, count: configuration.survey.count, title: title, action: record.action))
         configuration.log.restart(step.number)
@@ -117,9 +117,8 @@ extension Runner {
         }
         // The message of a group already names the step that failed.
         guard step.group == nil else { return StepFailure(kind, error.message, advisedAs: StepFailure(error)) }
-        let item = record.item.map { " [\($0)]" } ?? ""
-        return StepFailure(
-            kind, "step \(record.number), \"\(record.title)\"\(item): \(error.message)", advisedAs: StepFailure(error))
+        let name = "step \(record.number), \"\(record.title)\"\(record.itemSuffix)"
+        return StepFailure(kind, "\(name): \(error.message)", advisedAs: StepFailure(error))
     }
 
     /// - Parameter earlierReadRevision: the revision at which the step read before the run was interrupted, if it only

@@ -10,8 +10,8 @@ enum LoopRest: Sendable {
     /// The members that were chosen when the loop started. A run determines before each iteration which one is next.
     case members(MemberLoop, [MemberView])
 
-    init(_ values: [Value], of step: PlaybookStep) {
-        let labels = values.labels(step.showsValues ? .all : .none)
+    init(_ values: [Value], of step: PlaybookStep, _ configuration: RunConfiguration) {
+        let labels = ItemLabel.labels(of: values, in: step, configuration)
         self = .items(zip(values, labels).map { LoopIteration(label: $1, value: $0) }[...])
     }
 
@@ -23,10 +23,10 @@ enum LoopRest: Sendable {
     }
 
     /// The labels of the iterations.
-    var labels: [String] {
+    var labels: [ItemLabel] {
         switch self {
         case .items(let iterations): iterations.map(\.label)
-        case .members(_, let members): members.map { "\($0.reference)" }
+        case .members(_, let members): members.map { ItemLabel("\($0.reference)") }
         }
     }
 }
@@ -34,7 +34,7 @@ enum LoopRest: Sendable {
 /// One iteration of a loop.
 struct LoopIteration: Sendable {
     /// The label of the iteration.
-    var label: String
+    var label: ItemLabel
     /// The value of `item` or `member`.
     var value: Value
     /// The state of the cluster before the iteration; nil if the loop iterates over a list.

@@ -25,7 +25,7 @@ struct Placement: Sendable {
     /// The iterations and attempts around the step, counted from 1, the outer one first.
     var iterations: [Int] = []
     /// The labels of the current iterations, the outer one first.
-    var items: [String] = []
+    var items: [ItemLabel] = []
     /// Whether the items of all loops around the steps are known before the run.
     var hasFixedItems = true
     /// Why a step here may not run, or may have other effects.
@@ -77,7 +77,7 @@ struct Placement: Sendable {
     }
 
     /// The placement in one iteration, counted from 1.
-    func iterating(_ iteration: Int, _ item: String) -> Placement {
+    func iterating(_ iteration: Int, _ item: ItemLabel) -> Placement {
         var inner = self
         inner.iteration = iteration
         inner.iterations.append(iteration)
@@ -101,33 +101,10 @@ extension StepRecord {
         parent = place.parent
         section = place.section
         iteration = place.iteration
-        item = place.items.isEmpty ? nil : place.items.joined(separator: ", ")
-    }
-}
-
-extension Value {
-    /// A short description of the value as a loop item: a string, or the fields of a record.
-    var label: String {
-        if let text { return text }
-        switch self {
-        case .record(let fields):
-            return fields.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value.label)" }.joined(separator: " ")
-        case .list(let items): return items.map(\.label).joined(separator: " ")
-        case .bytes(let bytes): return KeyText(bytes).description
-        default: return "?"
-        }
-    }
-}
-
-extension [Value] {
-    /// The labels of the iterations; repeated labels get their position as a suffix, and a hidden value has only that.
-    func labels(_ shown: ShownValues) -> [String] {
-        var used: Set<String> = []
-        return enumerated().map { index, value in
-            var label = shown.hides(item: value) ? "item \(index + 1)" : value.label
-            while !used.insert(label).inserted { label += " (\(index + 1))" }
-            return label
-        }
+        guard !place.items.isEmpty else { return }
+        item = place.items.map(\.text).joined(separator: ", ")
+        let title = place.items.map(\.title).joined(separator: ", ")
+        if title != item { itemTitle = title }
     }
 }
 

@@ -119,7 +119,7 @@ extension PlaybookWalk {
         do throws(LoopProblem) {
             rest = try await begin(loop, of: step, &place)
             if case .members = rest { place.hasFixedItems = false }
-            if step.withPassedValues(loop.node).readsTheRun { place.hasFixedItems = false }
+            if step.itemsReadTheRun { place.hasFixedItems = false }
             if rest.isEmpty { visitEmpty(step, place) }
             while !rest.isEmpty {
                 let path = StepPath(step.number, place.iterations + [iteration + 1])

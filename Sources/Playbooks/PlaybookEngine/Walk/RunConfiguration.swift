@@ -45,6 +45,11 @@ final class RunConfiguration: Sendable {
 
     var lockKey: String { playbook.lock.key }
     var isResumed: Bool { history != nil }
+    /// Whether it applies a saved plan, or resumes a run, of release 0.7.0 or earlier.
+    var continuesRelease07: Bool {
+        let saved = consent.approval?.saved ?? history?.header.origin.saved
+        return saved?.savedPlan ?? .max <= 4 || history?.header.version ?? .max <= 8
+    }
     /// Whether the run is a command that changes a single key.
     var changesOneKey: Bool { locking.onlyKey != nil }
 
