@@ -1,5 +1,4 @@
 import FoundationEssentials
-import Glibc
 package import PlaybookLanguage
 import Synchronization
 import YAMLSyntax
@@ -16,7 +15,7 @@ package final class Redactor: Sendable {
         /// The forms of all secrets.
         var known: Set<[UInt8]> = []
         /// Those that are removed from text.
-        var forms: Set<[UInt8]> = []
+        var forms = SecretIndex()
         /// Texts that are no secret.
         var fixed: [String] = []
         var hasShortSecret = false
@@ -54,7 +53,7 @@ package final class Redactor: Sendable {
         state.withLock { state in
             state.secrets.insert(bytes)
             state.known.formUnion(new)
-            state.forms.formUnion(new.filter { !state.isOrdinary($0) })
+            for form in new where !state.isOrdinary(form) { state.forms.insert(form) }
         }
     }
 
@@ -63,7 +62,7 @@ package final class Redactor: Sendable {
     package func keep(_ text: String) {
         state.withLock { state in
             state.fixed.append(text)
-            state.forms = state.known.filter { !state.isOrdinary($0) }
+            state.forms = SecretIndex(state.known.filter { !state.isOrdinary($0) })
         }
     }
 
@@ -73,7 +72,7 @@ package final class Redactor: Sendable {
         var text = text
         return text.withUTF8 { bytes in
             let bytes = UnsafeRawBufferPointer(bytes)
-            let places = (Self.places(of: known, in: bytes) + (keepsAgeKeys ? [] : AgeSecrets.places(in: bytes))).merged
+            let places = (known.places(in: bytes) + (keepsAgeKeys ? [] : AgeSecrets.places(in: bytes))).merged
             return places.isEmpty ? nil : Self.without(places, bytes)
         } ?? text
     }
@@ -82,26 +81,7 @@ package final class Redactor: Sendable {
     package func knowsSecret(in text: String) -> Bool {
         let known = state.withLock { $0.forms }
         var text = text
-        return text.withUTF8 { !Self.places(of: known, in: UnsafeRawBufferPointer($0)).isEmpty }
-    }
-
-    private static func places(of known: Set<[UInt8]>, in text: UnsafeRawBufferPointer) -> [Range<Int>] {
-        var found: [Range<Int>] = []
-        for form in known where form.count <= text.count { add(form, in: text, to: &found) }
-        return found
-    }
-
-    private static func add(_ form: [UInt8], in text: UnsafeRawBufferPointer, to found: inout [Range<Int>]) {
-        guard let start = text.baseAddress, let first = form.first else { return }
-        var from = 0
-        while from + form.count <= text.count,
-            let place = memchr(start + from, Int32(first), text.count - form.count + 1 - from)
-        {
-            let lower = UnsafeRawPointer(place) - start
-            if memcmp(place, form, form.count) == 0 { found.append(lower..<lower + form.count) }
-            // A repetitive secret can start again inside its own match.
-            from = lower + 1
-        }
+        return text.withUTF8 { !known.places(in: UnsafeRawBufferPointer($0)).isEmpty }
     }
 
     private static func without(_ places: [Range<Int>], _ text: UnsafeRawBufferPointer) -> String {
