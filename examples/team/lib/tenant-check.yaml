@@ -9,7 +9,7 @@ defaults:
 steps:
   - name: The tenant can read its keys
     action: get
-    with: {prefix: "/tenants/${{ inputs.tenant }}/", count-only: true}
+    with: {key: "/tenants/${{ inputs.tenant }}/probe", count-only: true}
   - name: The tenant cannot read the configuration
     action: get
     with: {prefix: /config/, count-only: true}
