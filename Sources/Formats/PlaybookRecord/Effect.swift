@@ -24,6 +24,8 @@ package struct Effect: Sendable, Hashable, Codable {
         /// The values of a key; nil for a key that does not exist.
         package var old: [UInt8]?
         package var new: [UInt8]?
+        /// Whether the key is written from a secret, so that no flag shows either value.
+        package var isSecret = false
         /// None of the keys that the effect overwrites or deletes was written after this revision. Nil if it loses no
         /// value of a key.
         package var oldRevision: Int64?

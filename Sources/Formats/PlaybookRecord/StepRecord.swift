@@ -9,6 +9,8 @@ package struct StepRecord: Sendable {
     /// The title of the step: its `name`, otherwise its id, otherwise its action.
     package var title: String
     package var action: String
+    /// The name of the playbook that the step calls; nil for all other steps.
+    package var playbook: String?
     /// How reports show the step. No file keeps it: a record that is read back needs `Catalog.addingPresentations`.
     package var presentation = ActionPresentation.standard
     /// The number of the group around the step; nil at the top level.
@@ -182,7 +184,7 @@ extension StepRecord: Codable {
     private enum Key: String, CodingKey {
         case number, id, title, action, parent, section, iteration, item, file, place, status, changed, effects,
             outputs,
-            guards, notes, doubt, error, started, seconds, presentation, itemTitle
+            guards, notes, doubt, error, started, seconds, presentation, itemTitle, playbook
     }
 
     /// The outputs are an object, `{"reclaimed": 4096}`.
@@ -192,6 +194,7 @@ extension StepRecord: Codable {
         try object.encodeIfPresent(id, forKey: .id)
         try object.encode(title, forKey: .title)
         try object.encode(action, forKey: .action)
+        try object.encodeIfPresent(playbook, forKey: .playbook)
         try object.encodeIfPresent(parent, forKey: .parent)
         try object.encodeIfPresent(section, forKey: .section)
         try object.encodeIfPresent(iteration, forKey: .iteration)
@@ -239,6 +242,7 @@ extension StepRecord: Codable {
             presentation = try object.decode(ActionPresentation.self, forKey: .presentation)
         }
         doubt = try object.decodeIfPresent(String.self, forKey: .doubt)
+        playbook = try object.decodeIfPresent(String.self, forKey: .playbook)
         parent = try object.decodeIfPresent(Int.self, forKey: .parent)
         section = try object.decodeIfPresent(Section.self, forKey: .section)
         iteration = try object.decodeIfPresent(Int.self, forKey: .iteration)

@@ -5,6 +5,8 @@
 package enum StoredPhrase {
     /// The note of a loop that has nothing to do.
     package static let emptyLoop = "for-each has no items"
+    /// Begins the note that lists a step's references to secrets.
+    package static let readsSecrets = "reads secrets from "
     /// Begins a guard's warning that lists the alarms.
     package static let raisedAlarms = "alarms are raised"
     /// Begins the moment of a quorum margin at which no change is under way.

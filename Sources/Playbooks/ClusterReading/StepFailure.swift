@@ -16,6 +16,8 @@ package struct StepFailure: Error, Sendable, Hashable {
     package var cause: FailureRecord.Cause?
     /// The server's error code, if the server rejected the call.
     package var code: EtcdError.Code?
+    /// The words of that error, without the call, the endpoint and the client's advice.
+    package var serverMessage: String?
 
     /// Whether it concerns another service than the cluster, such as a webhook.
     package var isOutsideCluster = false
@@ -140,6 +142,7 @@ extension StepFailure {
         }
         self.init(error.failureKind ?? .unreachable, error.certain.description)
         code = error.code
+        serverMessage = error.message
         if kind == .denied { restsOn = [.auth] }
         if code == .userEmpty { help = logIn }
         if kind != .unknown { self = explained(by: error.remedy) }
@@ -185,6 +188,7 @@ extension StepFailure {
         case .refused: self.init(error.failureKind ?? .failed, error.description)
         }
         code = error.code
+        serverMessage = error.message
         if code == .userEmpty { help = logIn }
         if kind != .unknown { self = explained(by: error.remedy) }
     }

@@ -29,6 +29,91 @@ extension Command {
             steps: [{id: inner, action: put, with: {key: /stamp, value: "${{ inputs.text }}"}}]
             """
 
+        @Test("An empty variable that replaces a list is refused only if something would be deleted because of it")
+        func emptiedList() async throws {
+            let zone = """
+                version: 2
+                name: zone
+                inputs: {hosts: {type: list, of: string}}
+                steps:
+                  - {action: snapshot, with: {to: "${{ run.id }}.db"}}
+                  - {id: old, action: delete, with: {prefix: /old/}}
+                  - id: zone
+                    action: sync
+                    with: {prefix: /zone/, allow-empty: true, keys: [{for-each: "${{ inputs.hosts }}", key: "/zone/${{ item }}", value: up}]}
+                """
+            let ended = try await run(
+                """
+                zone() { tool "$1" zone.yaml --inputs hosts.yaml "${@:2}"; }
+                count() { [ "$(tool get --prefix /zone/ --keys-only | grep -c /zone/)" = "$1" ]; }
+                tool put /old/a x
+                zone run --confirm zone --set hosts=
+                zone run --confirm zone
+                ETCD_PLAYBOOK_INPUT_HOSTS= fails 3 zone plan
+                ETCD_PLAYBOOK_INPUT_HOSTS= fails 3 zone run --confirm zone
+                [ "$(ls ./*.db | wc -l)" = 3 ]
+                fails 3 tool resume --confirm zone
+                count 2
+                zone run --confirm zone --set 'hosts=[]'
+                count 0
+                """, files: ["zone.yaml": zone, "hosts.yaml": "hosts: [web, mail]"])
+            ended.expect(0, "ETCD_PLAYBOOK_INPUT_HOSTS is empty")
+        }
+
+        @Test("No flag shows a key that sync writes from a secret, and --show-new-values shows nothing of the cluster")
+        func secretAmongFiles() async throws {
+            let config = """
+                version: 2
+                name: config
+                steps:
+                  - action: sync
+                    with: {prefix: /c/, from: keys.yaml, keys: [{key: /c/password, value: {file: password}}]}
+                """
+            let ended = try await run(
+                """
+                tool put /c/password old-Kq7vXw2m; tool put /c/mode old-mode; tool put /c/gone old-gone
+                tool plan config.yaml --show-values --report json=all.json >all.txt
+                grep old-mode all.txt
+                fails 1 grep -e Kq7vXw2m all.txt all.json
+                tool do record-state to=state.yaml prefixes=/c/
+                tool plan config.yaml --show-new-values >live.txt
+                tool plan config.yaml --show-values --against state.yaml >recorded.txt
+                for plan in live.txt recorded.txt; do
+                    grep '+ new-mode' $plan
+                    fails 1 grep -e old- -e Kq7vXw2m -e binary $plan
+                done
+                tool run config.yaml --confirm config
+                [ "$(tool get /c/password --print-value-only)" = new-Kq7vXw2m ]
+                """,
+                files: [
+                    "config.yaml": config, "keys.yaml": "/c: {mode: new-mode, password: x}", "password": "new-Kq7vXw2m",
+                ])
+            ended.expect(0)
+        }
+
+        @Test("A login is not reused after the run has changed the password")
+        func changedPassword() async throws {
+            let rotate = """
+                version: 2
+                name: rotate
+                steps:
+                  - action: auth-bootstrap
+                    with:
+                      roles: [{name: app, permissions: [{read: {prefix: /}}]}]
+                      users:
+                        - {name: root, password: {env: OLD}, roles: [root]}
+                        - {name: app, password: {env: OLD}, roles: [app]}
+                  - {action: get, with: {key: /a}, as: &app {username: app, password: {env: OLD}}}
+                  - {action: get, with: {key: /a}, as: *app}
+                  - {action: user-passwd, with: {user: app, password: {env: NEW}}}
+                  - {action: get, with: {key: /a}, as: *app, expect-error: {message: authentication failed}}
+                """
+            let ended = try await run(
+                "OLD=Kq7vXw2mZp9s NEW=Zp9sKq7vXw2m tool run rotate.yaml --confirm rotate",
+                files: ["rotate.yaml": rotate])
+            ended.expect(0, "failed as expected")
+        }
+
         @Test("A saved plan carries what it calls, and the run passes its own time")
         func savedPlan() async throws {
             let main = """

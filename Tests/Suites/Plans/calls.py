@@ -79,21 +79,22 @@ TOOL, ENDPOINT = sys.argv[1:3]
 ETCD = Etcd(ENDPOINT)
 
 
-def calls(method=r"\w+"):
+def calls(method=r"\w+", code=None):
+    counter = f'handled_total{{grpc_code="{code}",' if code else "started_total{"
     with ETCD.opener.open(f"{ENDPOINT}/metrics", timeout=120) as page:
-        counts = re.findall(rf'^grpc_server_started_total{{grpc_method="{method}".* (\S+)$', page.read().decode(), re.M)
+        counts = re.findall(rf'^grpc_server_{counter}grpc_method="{method}".* (\S+)$', page.read().decode(), re.M)
     return int(sum(map(float, counts)))
 
 
-def count(folder, steps, method=r"\w+", words=("run", "--confirm", "p")):
+def count(folder, steps, method=r"\w+", words=("run", "--confirm", "p"), code=None):
     Path(folder, "p.yaml").write_text("version: 2\nname: p\nsteps:\n" + "".join(f"- {{{step}}}\n" for step in steps))
     environment = {
         "PATH": os.environ["PATH"], "HOME": folder, "ETCDCTL_ENDPOINTS": ENDPOINT, "ETCDCTL_USER": "root:first-4711",
         "PASSWORD": "first-4711", "OTHER": "second-4711", "THIRD": "third-4711"}
-    before = calls(method)
+    before = calls(method, code)
     done = subprocess.run([TOOL, *words, "p.yaml"], cwd=folder, env=environment, capture_output=True, text=True)
     assert done.returncode == 0, done.stdout + done.stderr
-    return calls(method) - before
+    return calls(method, code) - before
 
 
 def counts_at(size):
@@ -109,6 +110,24 @@ def counts_at(size):
             yield count(folder, [step.replace("NUMBERS", str(numbers))], words=["plan"])
 
 
+def repeated_logins(folder):
+    """Each login costs etcd a bcrypt hash, so a run may log in only once as each tenant. The run itself needs a few."""
+    ETCD.reset()
+    names = [f"t{number}" for number in range(LARGE)]
+    password = "password: {env: PASSWORD}"
+    users = f"[{{name: root, {password}, roles: [root]}}, {{for-each: {names}, name: '${{{{ item }}}}', {password}}}]"
+    deployment = [f"action: auth-bootstrap, with: {{users: {users}}}"]
+    count(folder, deployment)
+    read = "{action: get, with: {key: /a}, expect-error: {class: denied}}"
+    checks = [f"for-each: {names}, as: {{username: '${{{{ item }}}}', {password}}}, block: [{read}, {read}]"]
+    for name, steps in ("an unchanged deployment", deployment), ("a check of the tenants", checks):
+        # A login without a name only asks whether authentication is on, and costs no hash.
+        logins = count(folder, steps, "Authenticate", code="OK")
+        if logins > LARGE + SLACK:
+            yield f"{name} logs in {logins} times for {LARGE} tenants"
+    count(folder, ["action: auth-disable"])
+
+
 def main():
     manual = subprocess.run([TOOL, "actions", "--format", "markdown"], capture_output=True, text=True, check=True)
     known = set(STEPS) | set(" ".join(NOT_COUNTED.values()).split())
@@ -119,6 +138,9 @@ def main():
         idle = ["action: defragment, with: {min-reclaim: 1GiB}", "action: check-hash"]
         if (hashes := count(folder, idle, "HashKV")) != 1:
             faults.append(f"a run that changes nothing hashes {hashes} times")
+        # etcd 3.4 does not say whether its users have changed, so no login is reused there.
+        if not ETCD.call("maintenance/status")["version"].startswith("3.4."):
+            faults += repeated_logins(folder)
     assert not faults, faults
     print(f"{len(STEPS)} actions were counted")
 

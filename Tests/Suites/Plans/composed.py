@@ -51,7 +51,7 @@ class Pair:
         self.parts = Parts(self.random, length=0)
         self.called = {}
         self.seeded = {self.parts.key(): self.parts.value() for _ in range(6)}
-        kinds = [self.call, self.call, self.transaction, self.tenants, self.result]
+        kinds = [self.call, self.call, self.transaction, self.tenants, self.result, self.zone]
         pairs = [self.random.choice(kinds)() for _ in range(4)]
         pairs.insert(self.random.randrange(4), self.call([WAITING] if waits else []))
         self.written = [one for written, _ in pairs for one in written]
@@ -95,9 +95,33 @@ class Pair:
         forms = self.repeated(self.random.sample(invent.NAMES, self.random.randint(0, 3)), put)
         return [[step("txn", then=[*form, {"put": {"key": "/last", "value": "x"}}])] for form in forms]
 
+    def zone(self):
+        """Keys of sync from a list. Written out, they are a file, which needs no entries at all."""
+        prefix = self.parts.prefix()
+        hosts = [
+            {"name": name, "value": self.random.choice(invent.VALUES), "listed": self.random.choice("yyn")}
+            for name in self.random.sample(invent.NAMES, self.random.randint(1, 3))]
+        base = {prefix + name: "base" for name in self.random.sample(invent.NAMES, self.random.randint(0, 2))}
+        listed = {prefix + host["name"]: host["value"] for host in hosts if host["listed"] == "y"}
+        whole, layer = f"{self.parts.name()}.json", f"{self.parts.name()}.json"
+        for name, pairs in (whole, base | listed), (layer, base):
+            self.parts.files[name] = [{"key": key, "value": value} for key, value in pairs.items()]
+        entry = {
+            "for-each": hosts, "when": "item.listed == 'y'", "key": prefix + "${{ item.name }}",
+            "value": "${{ item.value }}"}
+        common = {"prefix": prefix, "allow-empty": True}
+        layers = {"from": layer} if base else {}
+        return [step("sync", **common, **{"from": whole})], [step("sync", **common, **layers, keys=[entry])]
+
     def tenants(self):
         names = self.random.sample(invent.USERS, self.random.randint(0, 2))
-        roles = self.repeated(names, {"name": ITEM, "permissions": [{"read": {"prefix": f"/{ITEM}/"}}]})
+        writer = self.random.choice(invent.USERS)
+        conditions = {"read": f"item != '{writer}'", "readwrite": f"item == '{writer}'"}
+        choice = [{"when": condition, kind: {"prefix": f"/{ITEM}/"}} for kind, condition in conditions.items()]
+        roles = (
+            [{"name": name, "permissions": [{"readwrite" if name == writer else "read": {"prefix": f"/{name}/"}}]}
+             for name in names],
+            [{"for-each": names, "name": ITEM, "permissions": choice}])
         users = self.repeated(names, {"name": ITEM, "no-password": True, "roles": [ITEM]})
         return [
             [step("auth-bootstrap", roles=own_roles, users=own_users, enable=False, prune=True)]

@@ -113,7 +113,7 @@ final class PlaybookPreparation {
 
     /// Tells the redactor about secrets, unless the plan can show no value that has one.
     private func register(_ references: some Sequence<SecretReference>) async {
-        if !request.isOffline || request.showsValues { await secrets.acquaint(references) }
+        if !request.isOffline || request.showsValues || request.showsNewValues { await secrets.acquaint(references) }
     }
 
     /// Finds the secrets that depend on the inputs and the context, before any program starts that could inherit one.
@@ -198,11 +198,16 @@ final class PlaybookPreparation {
         }
 
         setting.reporting.isOnlyPlanned = request.isOnlyPlanned
-        setting.reporting.shownValues =
-            request.showsValues ? .all : ShownValues(writtenIn: playbook, checked.scope.version)
+        setting.reporting.shownValues = shownValues(of: playbook)
         setting.reporting.warnings = (connection?.warnings ?? []) + warnings
         if let saved = request.saved { setting.consent.approval = Approval(saved, for: setting) }
         setting.reporting.isShown = request.isOnlyPlanned || environment.inputIsTerminal
+    }
+
+    private func shownValues(of playbook: Playbook) -> ShownValues {
+        // A recorded state has no values to show.
+        if request.showsValues { return request.recorded == nil ? .all : .new }
+        return request.showsNewValues ? .new : ShownValues(writtenIn: playbook, checked.scope.version)
     }
 
     private var warnings: [String] {

@@ -23,6 +23,8 @@ package struct PlaybookRequest: Sendable {
     @Indirect package var recorded: (path: String, state: RecordedState)?
     /// Whether the plan shows all values of keys, and not only those that are written in the playbook.
     package var showsValues = false
+    /// Whether it shows all values that steps write, but none that the cluster has.
+    package var showsNewValues = false
     /// The key of a command that changes nothing else.
     package var onlyKey: [UInt8]?
     /// The copy of the cluster to run on; nil for the cluster itself.

@@ -28,7 +28,8 @@ extension SavedPlan {
             throw .stale("it was made at \(plan.run.started) and expired at \(expires)", self)
         }
         guard playbook.digest == plan.playbook.digest else {
-            throw .stale("the playbook \(playbook.path) has changed since it was made", self)
+            throw .stale(
+                "the playbook \(playbook.path) has changed since it was made, or a file that it includes", self)
         }
     }
 

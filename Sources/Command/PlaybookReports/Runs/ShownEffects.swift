@@ -2,8 +2,8 @@ import PlaybookRecord
 
 /// The effects that are listed for people; an import can have a million.
 ///
-/// A list that is complete keeps its order. One that is cut begins with the irreversible effects, and then the other
-/// deletions, so that additions never hide them.
+/// A list that is complete keeps its order. One that is cut begins with the grants of root or of all keys, the
+/// irreversible effects and the other deletions, so that additions never hide them.
 struct ShownEffects {
     /// The positions of the listed effects, in the order in which they are listed.
     let indices: [Int]
@@ -44,6 +44,7 @@ struct ShownEffects {
 
     /// What a reviewer must see first comes first.
     private enum Kind: String, CaseIterable {
+        case fullAccess = "far-reaching grant"
         case irreversible = "irreversible change"
         case deletion
         case downtime
@@ -51,7 +52,9 @@ struct ShownEffects {
         case addition
 
         init(_ effect: EffectRecord) {
-            if effect.kind == .destructive {
+            if effect.grantsEverything {
+                self = .fullAccess
+            } else if effect.kind == .destructive {
                 self = .irreversible
             } else if effect.kind == .blocking {
                 self = .downtime

@@ -7,7 +7,9 @@ enum StepRow {
 
     /// - Parameter folds: false to give every step its row.
     static func all(of steps: [ShownStep], folds: Bool = true) -> [StepRow] {
-        guard folds, steps.count > mostUnfolded else { return steps.map(StepRow.step) }
+        guard folds else { return steps.map(StepRow.step) }
+        let steps = FoldedIterations.folding(steps[...])
+        guard steps.count > mostUnfolded else { return withoutStepsOfSkippedGroups(steps).map(StepRow.step) }
         let quiet = quietness(of: steps)
         var rows: [StepRow] = []
         var start = 0
@@ -17,6 +19,19 @@ enum StepRow {
             start = end
         }
         return rows
+    }
+
+    /// In a long list, such a group and its steps are quiet, and share a row anyway.
+    private static func withoutStepsOfSkippedGroups(_ steps: [ShownStep]) -> [ShownStep] {
+        var shown: [ShownStep] = []
+        for step in steps {
+            if let last = shown.last, last.step.status == .skipped, last.depth < step.depth {
+                shown[shown.count - 1].hidesInnerSteps = true
+            } else {
+                shown.append(step)
+            }
+        }
+        return shown
     }
 
     /// For each step, whether it may be folded. A group stays as the heading of any step in it that does.
@@ -59,6 +74,7 @@ extension ShownStep {
         guard [.planned, .succeeded, .skipped].contains(step.status), !step.changed, step.effects.isEmpty else {
             return false
         }
+        guard folded == nil else { return false }
         let hasRemark = doubt != nil || !notes.isEmpty || step.guards.contains { $0.ruling != .holds }
         return !hasRemark && (feedsLaterSteps || mainOutputs(isAlone: false, isVerbose: false).isEmpty)
     }

@@ -4,7 +4,7 @@ import PlaybookRecord
 struct ShownStep {
     /// The index in the record; steps in a loop share their number.
     let index: Int
-    let step: StepRecord
+    var step: StepRecord
     let kind: RunRecord.Kind
     /// The nesting depth of the step.
     let depth: Int
@@ -14,6 +14,12 @@ struct ShownStep {
     let isRescued: Bool
     /// Whether the step failed and later steps of its list, or of one around it, still ran.
     fileprivate(set) var isContinued = false
+    /// Whether it is a skipped group that is shown without its steps.
+    var hidesInnerSteps = false
+    /// The iterations that it is shown for; nil if it stands only for itself.
+    var folded: FoldedIterations?
+    /// The title of the items that the group around it shows; nil if there are none.
+    fileprivate let outerItem: String?
     /// Whether the group around it already shows the loop item.
     fileprivate let repeatsItem: Bool
     /// The errors of the steps inside it, which a group repeats as its own.
@@ -22,17 +28,33 @@ struct ShownStep {
     /// The title of the step, with its section and its loop item.
     var title: String {
         let section = step.section.map { $0 == .block ? "" : "\($0.rawValue): " } ?? ""
-        return section + step.title + (repeatsItem ? "" : step.itemSuffix)
+        let name = step.title == step.playbook ? "call of \(step.title)" : step.title
+        guard let folded else { return section + name + (repeatsItem ? "" : step.itemSuffix) }
+        return "\(section)\(name) [\(HumanValue.sample(folded.items))]"
     }
 
-    /// The action; nil if the title is the same.
-    var action: String? { step.title == step.action ? nil : step.action }
+    /// The title of the item of its own loop, without those of the loops around it.
+    var ownItem: String {
+        let all = step.itemTitle ?? step.item ?? ""
+        return outerItem.map { String(all.trimmingPrefix($0).trimmingPrefix(", ")) } ?? all
+    }
+
+    /// The action, or the playbook that it calls; nil if the title says so.
+    var action: String? {
+        if let playbook = step.playbook { return step.title == playbook ? nil : "call of \(playbook)" }
+        return step.title == step.action ? nil : step.action
+    }
 
     /// Whether the step failed and was not rescued.
     var hasFailed: Bool { step.hasFailed && !isGroup && !isRescued }
 
     /// The outcome, or the prediction, in a few words.
     var result: String {
+        guard let count = folded?.items.count else { return ownResult }
+        return (ownResult.isEmpty ? "no change" : ownResult) + " in \(count) iterations"
+    }
+
+    private var ownResult: String {
         if step.action == StepRecord.groupAction, kind == .plan, step.effects.isEmpty {
             if step.status == .planned || step.status == .may { return "" }
         }
@@ -79,7 +101,7 @@ struct ShownStep {
     }
 
     /// Why it failed or did not run; nil if a step inside it says so.
-    var error: FailureRecord? { step.error.flatMap { isSaidInside($0.message) ? nil : $0 } }
+    var error: FailureRecord? { step.error.flatMap { isSaidInside($0.message) && !hidesInnerSteps ? nil : $0 } }
 
     var notes: [String] { step.notes.filter { !isSaidInside($0) && $0 != doubt } }
 
@@ -118,7 +140,8 @@ struct ShownStep {
         let isWhole = isAlone && step.effects.isEmpty || isVerbose && listsKeys
         var main = isVerbose ? returned : returned.compactMap(news)
         guard listsKeys else { return main.map { ShownOutput($0, isWhole: isWhole) } }
-        main.removeAll { ["keys", "values"].contains($0.name) }
+        // Among other steps, the revision of a read says nothing, and differs each time.
+        main.removeAll { ["keys", "values"].contains($0.name) || $0.name == "revision" && !isAlone && !isVerbose }
         return main.map { ShownOutput($0) } + [ShownOutput(pairsOf: step, isWhole: isWhole)].compactMap(\.self)
     }
 
@@ -240,6 +263,7 @@ struct StepTree {
                 ShownStep(
                     index: index, step: step, kind: record.kind, depth: open.count,
                     isRescued: Self.isRescued(step, in: parent),
+                    outerItem: parent?.step.itemTitle ?? parent?.step.item,
                     repeatsItem: parent != nil && parent?.step.item == step.item))
             if let last = open.last { steps[last].isGroup = true }
             if let error = step.error { for group in open { steps[group].errorsInside.append(error.message) } }

@@ -52,7 +52,7 @@ enum FlagTable {
         "allow-literal-secrets": .toggle, "offline": .toggle, "against": .path, "show-values": .toggle,
         "values": .toggle, "detailed-exitcode": .toggle, "out": .path, "valid-for": .value, "strict": .toggle,
         "assume": .value, "limit": .value, "last": .value, "since": .value, "failed": .toggle, "prune": .toggle,
-        "keep": .value, "older-than": .value, "until": .value, "changed": .toggle,
+        "keep": .value, "show-new-values": .toggle, "older-than": .value, "until": .value, "changed": .toggle,
         // Clusters
         "for": .value, "etcd-config": .path, "log": .paths, "metrics": .path, "prefix": .value, "largest": .value,
         "kubernetes": .value, "members": .value, "etcd": .path, "fill": .value, "quota": .value, "tls": .toggle,

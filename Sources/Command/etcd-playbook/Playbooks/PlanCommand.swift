@@ -47,6 +47,9 @@ struct PlanCommand: ClusterCommand {
     @Flag(help: "Show the old and the new values of keys, not only the values that are written in the playbook.")
     var showValues = false
 
+    @Flag(help: "Show the values that the run would write, but none that the cluster has.")
+    var showNewValues = false
+
     @Flag(name: .customLong("detailed-exitcode"), help: "Exit with 2 if the playbook would change the cluster.")
     var detailedExitCode = false
 
@@ -98,6 +101,7 @@ struct PlanCommand: ClusterCommand {
         var request = playbook.request(file, typed)
         request.source.findBuiltIn(output)
         (request.isOffline, request.showsValues) = (offline || against != nil, showValues)
+        request.showsNewValues = showNewValues
         request.connection.clusterFile = typed.connection.flags.clusterFile
         request.connection.context = context
         if !request.isOffline { request.connection.flags = typed.connection.settings(output) }

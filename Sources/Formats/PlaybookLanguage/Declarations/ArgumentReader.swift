@@ -72,6 +72,15 @@ package final class ArgumentReader {
         return read()
     }
 
+    /// Reads a value that is not needed: only its names and secrets count, and its findings are dropped.
+    func notingOnlyMentions(_ read: () -> Void) {
+        let before = (findings: findings, unknown: unknown, mark: mark)
+        read()
+        findings = before.findings
+        unknown = before.unknown
+        mark = before.mark
+    }
+
     /// Records an error that is reported elsewhere.
     package func passOver() { mark += 1 }
 

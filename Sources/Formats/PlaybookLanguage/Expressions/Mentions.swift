@@ -168,7 +168,7 @@ extension PlaybookStep {
     /// Whether the step itself, without the steps inside it, uses the state of the cluster at its start.
     package var mentionsCluster: Bool {
         [when, require].contains { $0?.mentionsCluster == true } || timeout?.mentionsCluster == true
-            || [arguments, question?.node, login].contains { $0?.mentionsCluster == true }
+            || argumentsUseCluster || [question?.node, login].contains { $0?.mentionsCluster == true }
     }
 }
 

@@ -77,13 +77,13 @@ package struct Expansion {
 
     private mutating func countEntries(in node: Node, _ scope: Scope) {
         guard entries <= Self.mostEntries, node.hasRepeatedEntry else { return }
-        guard let entry = RepeatedEntry(node) else {
+        guard let entry = RepeatedEntry(node), let items = entry.items else {
             for inner in node.items ?? node.entries?.map(\.value) ?? [] { countEntries(in: inner, scope) }
             return
         }
-        let scopes = LoopItems.scopes(entry.items, in: scope) ?? []
+        let scopes = LoopItems.scopes(items, in: scope) ?? []
         entries += scopes.count
-        if entries > Self.mostEntries { keep([.tooManyEntriesInAll(at: entry.items.range)]) }
+        if entries > Self.mostEntries { keep([.tooManyEntriesInAll(at: items.range)]) }
         for scope in entry.body.hasRepeatedEntry ? scopes : [] { countEntries(in: entry.body, scope) }
     }
 

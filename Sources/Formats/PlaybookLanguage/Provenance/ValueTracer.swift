@@ -118,10 +118,15 @@ struct ValueTracer {
     private func uses(in node: Node?, _ keys: [String], _ names: Names) -> [ValueUse] {
         guard let node else { return [] }
         if let entry = RepeatedEntry(node) {
-            let list = flow(of: entry.items, names)
             var inner = names
-            inner.item = list.item
-            return uses(of: list, keys + [RepeatedEntry.key], at: entry.items.range) + uses(in: entry.body, keys, inner)
+            var found: [ValueUse] = []
+            if let items = entry.items {
+                let list = flow(of: items, names)
+                inner.item = list.item
+                found = uses(of: list, keys + [RepeatedEntry.key], at: items.range)
+            }
+            found += uses(in: entry.condition, keys + [RepeatedEntry.conditionKey], inner)
+            return found + uses(in: entry.body, keys, inner)
         }
         if let entries = node.entries { return entries.flatMap { uses(in: $0.value, keys + [$0.key], names) } }
         if let items = node.items { return items.flatMap { uses(in: $0, keys, names) } }

@@ -112,6 +112,12 @@ extension PlaybookStep {
         }
     }
 
+    /// Whether its arguments, or the conditions of their entries, use the state of the cluster.
+    package var argumentsUseCluster: Bool {
+        let inConditions = uses.filter { $0.isInArguments && $0.keys.last == RepeatedEntry.conditionKey }
+        return arguments.mentionsCluster || inConditions.contains { $0.origin.root == .cluster && !$0.isFromItem }
+    }
+
     /// The uses of the run's ID or time in its arguments.
     package var argumentsNamingRun: [ValueUse] {
         uses.filter { use in

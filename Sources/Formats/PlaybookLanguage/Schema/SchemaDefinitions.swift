@@ -77,7 +77,7 @@ struct SchemaDefinitions {
 
     private mutating func list(of element: ArgumentShape, _ takesExpressions: Bool) -> JSONValue {
         let items =
-            if case .set(let set) = element { reference(to: set, adding: [RepeatedEntry.field]) } else {
+            if case .set(let set) = element { reference(to: set, adding: RepeatedEntry.fields) } else {
                 schema(for: element, takesExpressions: takesExpressions)
             }
         let list = JSONValue.object([("type", .string("array")), ("items", items)])

@@ -7,6 +7,8 @@ package struct PlaybookCall: Sendable {
 
     /// The number of the calling step.
     package let number: Int
+    /// The name of the called playbook.
+    package let name: String
     /// The value of `with:`; an empty mapping if it is missing.
     package let arguments: Node
     /// The inputs of the called playbook.

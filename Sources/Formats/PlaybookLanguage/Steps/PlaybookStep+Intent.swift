@@ -58,11 +58,15 @@ private struct IntentWords {
     }
 
     /// An entry of a list, once for each item of its `for-each`; once without an item if these are not known.
+    /// Those that `when` leaves out are missing.
     private func repeated(_ node: Node) -> [(node: Node, scope: Scope)] {
         guard let entry = RepeatedEntry(node) else { return [(node, scope)] }
-        var withoutItem = scope
-        withoutItem.declareItem(of: entry.items)
-        return (LoopItems.scopes(entry.items, in: scope) ?? [withoutItem]).map { (entry.body, $0) }
+        var scopes = [scope]
+        if let items = entry.items {
+            scopes[0].declareItem(of: items)
+            scopes = LoopItems.scopes(items, in: scope) ?? scopes
+        }
+        return scopes.filter { !entry.isLeftOut(in: $0) }.map { (entry.body, $0) }
     }
 
     /// With the values of its expressions if all are known, otherwise as it is written.

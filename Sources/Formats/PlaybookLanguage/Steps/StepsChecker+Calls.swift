@@ -23,7 +23,8 @@ extension StepsChecker {
         }
         let callee = checkSteps(of: playbook, head, in: names)
         let call = PlaybookCall(
-            number: number, arguments: site.arguments, inputs: head.inputs, notify: head.notify, names: callee.scope)
+            number: number, name: site.name, arguments: site.arguments, inputs: head.inputs, notify: head.notify,
+            names: callee.scope)
         var group = StepGroup(steps: callee.steps.map { $0.inside(call, login: login) })
         group.call = call
         return group
@@ -52,7 +53,7 @@ private struct CallSite {
     let arguments: Node
     let place: SourceRange
 
-    private var name: String { playbook["name"]?.scalar?.text ?? "" }
+    var name: String { playbook["name"]?.scalar?.text ?? "" }
 
     func checkInputs(by reader: ArgumentReader) {
         guard let entries = arguments.entries else { return reader.reportKind(arguments, wanted: "a mapping") }

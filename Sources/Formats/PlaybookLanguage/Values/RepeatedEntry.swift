@@ -1,53 +1,98 @@
-package import YAMLSyntax
+import YAMLSyntax
 
-/// An entry of a list among the arguments that has `for-each`. It stands for one entry for each item, so no action knows
-/// of it.
+/// An entry of a list among the arguments that has `for-each` or `when`. It stands for one entry for each item for which
+/// the condition holds, so no action knows of it.
 package struct RepeatedEntry {
     /// The maximum number of entries that `for-each` can make in the arguments of one step.
     package static let limit = 10_000
 
     static let key = "for-each"
-    static var field: FieldDeclaration {
-        FieldDeclaration(
-            name: key, help: "Repeat this entry for each element of a list.",
-            shape: .either([.list(.anything), .text(expected: "an expression", pattern: "\\$\\{\\{")]),
-            isRequired: false)
+    static let conditionKey = "when"
+    static var fields: [FieldDeclaration] {
+        [
+            FieldDeclaration(
+                name: key, help: "Repeat this entry for each element of a list.",
+                shape: .either([.list(.anything), .text(expected: "an expression", pattern: "\\$\\{\\{")]),
+                isRequired: false),
+            FieldDeclaration(
+                name: conditionKey, help: "Leave this entry out unless this is true.", shape: .expression,
+                isRequired: false),
+        ]
     }
 
-    /// The value of `for-each:`.
-    package let items: Node
-    /// The entry without that key.
+    /// The value of `for-each:`; nil if the entry is not repeated.
+    let items: Node?
+    /// The value of `when:`.
+    let condition: Node?
+    /// The entry without these keys.
     let body: Node
 
-    /// Nil if the node has no `for-each`.
-    package init?(_ node: Node) {
-        guard let items = node[Self.key] else { return nil }
+    /// Nil if the node has neither key.
+    init?(_ node: Node) {
+        items = node[Self.key]
+        condition = node[Self.conditionKey]
+        guard items != nil || condition != nil else { return nil }
         var body = node
-        body.content = .mapping(node.entries?.filter { $0.key != Self.key } ?? [])
-        self.items = items
+        body.content = .mapping(node.entries?.filter { $0.key != Self.key && $0.key != Self.conditionKey } ?? [])
         self.body = body
     }
 
-    /// Reads the entry for each item; nil after a finding, and while the items have no values.
+    /// Reads the entry for each item; nil after a finding, and while the items or the condition have no values.
     func read<Element>(by reader: ArgumentReader, _ readBody: (Node) -> Element?) -> [Element]? {
+        guard let items else { return readOnce(by: reader, readBody) }
         var scope = reader.scope
         scope.declareItem(of: items)
-        guard let values = values(by: reader), reader.pass == .bind else {
+        guard let values = values(of: items, by: reader), reader.pass == .bind else {
             // Its mistakes and its names are the same for each item.
             reader.passOver()
-            _ = reader.withScope(scope) { readBody(body) }
+            _ = reader.withScope(scope) { readOnce(by: reader, readBody) }
             return nil
         }
         var elements: [Element] = []
+        var isComplete = true
         for value in values {
-            guard !reader.isFull, count(in: reader) else { return nil }
+            guard !reader.isFull, count(items, in: reader) else { return nil }
             scope.set("item", value)
-            if let element = reader.withScope(scope, { readBody(body) }) { elements.append(element) }
+            let read = reader.withScope(scope) { readOnce(by: reader, readBody) }
+            elements += read ?? []
+            isComplete = isComplete && read != nil
         }
-        return elements.count == values.count ? elements : nil
+        return isComplete ? elements : nil
     }
 
-    private func values(by reader: ArgumentReader) -> [Value]? {
+    /// Whether `when` is known to be false in this scope.
+    func isLeftOut(in scope: Scope) -> Bool { holds(by: ArgumentReader(scope: scope, pass: .bind)) == false }
+
+    /// The entry for one item, or nothing if its condition is false.
+    private func readOnce<Element>(by reader: ArgumentReader, _ readBody: (Node) -> Element?) -> [Element]? {
+        switch holds(by: reader) {
+        case true?: return readBody(body).map { [$0] }
+        case false?:
+            // While secrets are looked for, no file is read. Those of this entry must still be kept from programs.
+            if reader.scope.readFile == nil { reader.notingOnlyMentions { _ = readBody(body) } }
+            return []
+        case nil:
+            reader.passOver()
+            // An entry that may be left out must not fail the step with a value that it would then not need.
+            if reader.pass == .check { _ = readBody(body) } else { reader.notingOnlyMentions { _ = readBody(body) } }
+            return nil
+        }
+    }
+
+    /// Nil after a finding, and while the condition has no value.
+    private func holds(by reader: ArgumentReader) -> Bool? {
+        guard let condition else { return true }
+        guard let expression = BareExpression.read(condition, by: reader), reader.pass == .bind else { return nil }
+        switch expression.evaluate(in: reader.scope) {
+        case .value(let value): return value.bool
+        case .unknown(let names): reader.reportUnknown(names)
+        case .missing(let reason): reader.report(Diagnostic(.evaluation, at: condition.range.firstLine, reason))
+        case .failed(let finding): reader.report(finding)
+        }
+        return nil
+    }
+
+    private func values(of items: Node, by reader: ArgumentReader) -> [Value]? {
         guard items.entries == nil, items.scalar?.text != "members" else {
             reader.report(.entryForMembers(at: items.range))
             return nil
@@ -57,7 +102,7 @@ package struct RepeatedEntry {
     }
 
     /// Counts one more entry; false beyond the limit, which is reported once.
-    private func count(in reader: ArgumentReader) -> Bool {
+    private func count(_ items: Node, in reader: ArgumentReader) -> Bool {
         reader.repeatedEntries += 1
         guard reader.repeatedEntries > Self.limit else { return true }
         reader.passOver()

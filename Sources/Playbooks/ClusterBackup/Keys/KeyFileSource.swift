@@ -67,9 +67,16 @@ package struct KeyFileSource: Sendable {
         }
         var all = KeyPairs(pairs)
         all.isCut = isCut
-        self.init(name, nil, KeyFileReader(path: name), ValueDigest(ofPairs: all))
+        self.init(all, name: name)
+    }
+
+    /// Keys that are in memory, each of them once.
+    package init(_ pairs: [KeyFile.Pair], name: String) { self.init(KeyPairs(pairs), name: name) }
+
+    private init(_ pairs: KeyPairs, name: String) {
+        self.init(name, nil, KeyFileReader(path: name), ValueDigest(ofPairs: pairs))
         folder = []
-        merged = all
+        merged = pairs
     }
 
     private init(_ from: String, _ local: LocalBackup?, _ file: KeyFileReader, _ digest: ValueDigest) {

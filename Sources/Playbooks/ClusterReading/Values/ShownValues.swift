@@ -8,6 +8,8 @@ package enum ShownValues: Sendable {
     case none
     /// Only new values that are one of these texts.
     case written(Set<[UInt8]>)
+    /// The values that steps write, but none that the cluster has.
+    case new
     case all
 
     /// Those that are written in a playbook, without an expression: its reader sees them anyway.
@@ -21,11 +23,20 @@ package enum ShownValues: Sendable {
         self = version.has(.writtenValues) ? .written(Set(written)) : .none
     }
 
+    /// Whether the operator has asked to see the values that are written.
+    package var showsAllNewValues: Bool {
+        switch self {
+        case .new, .all: true
+        case .none, .written: false
+        }
+    }
+
     /// The lines for an effect; nil if its values are not shown.
     ///
     /// - Parameter redact: removes secrets, before one can be divided between lines.
     package func diff(of effect: Effect, _ redact: (String) -> String) -> [String]? {
-        if case .all = self, let keys = effect.contents.keys, keys.entries.contains(where: { $0.shown.new != nil }) {
+        guard !effect.contents.isSecret else { return nil }
+        if showsAllNewValues, let keys = effect.contents.keys, keys.entries.contains(where: { $0.shown.new != nil }) {
             return keys.entries.prefix(ChangedKeys.mostShown).flatMap { entry in
                 let one = Effect(
                     "", .key(KeyText(entry.key)), contents: .init(old: entry.shown.old, new: entry.shown.new))
@@ -33,7 +44,10 @@ package enum ShownValues: Sendable {
             }
         }
         let (old, new) = (effect.contents.old, effect.contents.new)
-        let before = old.map { visibility(of: .stored($0, effect.change)) } ?? .hidden
+        // If the new value has a secret, the old one has its predecessor, which the redactor does not know.
+        let hasSecret = new.map { String(decoding: $0, as: UTF8.self) }.map { showsAllNewValues && redact($0) != $0 }
+        var before = old.map { visibility(of: .stored($0, effect.change)) } ?? .hidden
+        if before == .shown, hasSecret == true { before = .hidden }
         let after = new.map { visibility(of: .new($0, effect.change)) } ?? .hidden
         guard before != .hidden || after != .hidden else { return nil }
         let diff = ValueDiff.lines(
@@ -91,11 +105,11 @@ extension ShownValues {
     private func visibility(of text: Text) -> Visibility {
         switch (text, self) {
         case (.plain(let text), _): Self.visibility(ofValue: Array(text.utf8), at: nil)
-        case (.stored(let value, let key), .all), (.new(let value, let key), .all):
+        case (.stored(let value, let key), .all), (.new(let value, let key), .all), (.new(let value, let key), .new):
             Self.visibility(ofValue: value, at: key)
         case (.new(let value, let key), .written(let texts)) where texts.contains(value):
             Self.visibility(ofValue: value, at: key)
-        case (.partOfValue(let text), .written), (.partOfValue(let text), .all):
+        case (.partOfValue(let text), .written), (.partOfValue(let text), .new), (.partOfValue(let text), .all):
             Self.namesCredential(text.lowercased()) ? .hidden : .shown
         case (.command(let words), _):
             Self.passesCredential(words.joined(separator: " ").lowercased()) ? .hidden : .shown

@@ -2,7 +2,6 @@ import ClusterReading
 import EtcdClient
 import PlaybookEngine
 import PlaybookRecord
-import SystemTools
 
 /// The name of the superuser, and of its role.
 let rootName = "root"
@@ -71,13 +70,7 @@ struct AuthSeen: Sendable {
         _ logins: [(user: String, password: String)], _ cluster: ClusterReader
     ) async throws(StepFailure) {
         guard isOn else { return }
-        let existing = logins.filter { users[$0.user] != nil }
-        // Each login costs the server a bcrypt hash, so a few at a time are enough.
-        let results = try await concurrently(existing, atMost: 4) { login async throws(StepFailure) in
-            guard try await cluster.canTryPassword(of: login.user) else { return false }
-            return try await cluster.canLogIn(login.user, password: login.password)
-        }
-        accepted.formUnion(zip(existing, results).filter(\.1).map(\.0.user))
+        accepted.formUnion(try await cluster.accepted(of: logins.filter { users[$0.user] != nil }))
     }
 
     /// The users and roles; a role whose permissions were not read has none.

@@ -95,6 +95,8 @@ struct MirrorComparison {
     var keepsLeases = false
     /// Collects the keys that differ.
     var changedKeys = ChangedKeys()
+    /// The keys whose values no plan shows.
+    var secretKeys: Set<[UInt8]> = []
     /// Whether the source is in the same cluster as the target.
     var isInOneCluster = false
     /// Gives a pair of the target in a form that can be compared with a value.
@@ -143,7 +145,7 @@ struct MirrorComparison {
         guard let original else { return difference.deleted.add(write.key, found: write.found) }
         // A Secret stays hidden under another name.
         let isShown =
-            difference.written.count < ChangedKeys.mostShown
+            difference.written.count < ChangedKeys.mostShown && !secretKeys.contains(write.key)
             && !ShownValues.isSecretOfKubernetes(.key(KeyText(original.key)))
         difference.written.add(
             write.key, value: write.value, found: write.found,

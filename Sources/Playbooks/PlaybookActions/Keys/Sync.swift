@@ -6,12 +6,12 @@ import PlaybookEngine
 import PlaybookLanguage
 import PlaybookRecord
 
-/// `sync`: makes the keys below a prefix equal to those of a file.
+/// `sync`: makes the keys below a prefix equal to those of files, or of the playbook.
 struct Sync: Action, ReadsFiles, ReadsKeys {
     static let name = "sync"
     static let needs = ClusterNeed.keys
     static let otherNames = ["apply"]
-    static let summary = "Make all keys under a prefix equal to a file or directory, and delete the others."
+    static let summary = "Make all keys under a prefix equal to files or a list, and delete the others."
     static let discussion = """
         The file or directory has one of the forms that import reads, with complete keys or add-prefix. The step \
         writes the keys that are missing or have another value, and deletes the keys under the prefix that are not in \
@@ -19,7 +19,8 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
         without keys is refused unless allow-empty is true.
 
         If from is a list, its entries are layers: they are merged first, and the last one that has a key decides its \
-        value. Each key is written once. Every layer must exist, and all of them must fit into memory.
+        value. Each key is written once. Every layer must exist, and all of them must fit into memory. The entries of keys are the last \
+        layer, or the only one.
 
         The plan lists every change like a diff: + is added, ~ is changed, - is deleted. Values are shown only with \
         show-values: true, or plan --show-values. If there are many changes, the plan also counts them by prefix, and more than 1,000 are \
@@ -35,7 +36,18 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
             """
             - action: sync
               with: {prefix: /config/, from: config.yaml}
-            """)
+            """),
+        ActionExample(
+            "Keep one key for each host of a list, and delete those of other hosts.",
+            """
+            - action: sync
+              with:
+                prefix: /zone/
+                keys:
+                  - for-each: [web, mail]
+                    key: /zone/${{ item }}
+                    value: up
+            """),
     ]
     static let traits: Set<ActionTrait> = [.canDestroy, .findsKeysToDelete]
 
@@ -43,9 +55,10 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
     @Argument(
         "The file or directory to read, or s3://BUCKET/NAME. In a list of them, a later one overrides the earlier ones.",
         isPath: true, mayBeObject: true)
-    var from: PathList
+    var from: PathList?
+    @Argument("Keys with their values, which override those of the files.") var keys: [SyncedKey]?
     @Argument("A prefix to add to each key in the file, for example for a .env file.") var addPrefix: ByteText?
-    @Argument("Delete every key under the prefix if the file has none.") var allowEmpty = false
+    @Argument("Delete every key under the prefix if the files and the list have none.") var allowEmpty = false
     @Argument("The number of keys in one transaction; fewer if the server accepts fewer.", in: 1...10_000)
     var batch: Int64 = 127
     @ArgumentGroup var place: OldBackupArguments
@@ -57,23 +70,39 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
         @Output("The number of keys that were already equal.") var unchanged: Int64?
     }
 
-    var reads: [Subject] { [.keys(range.key, end: range.rangeEnd)] + from.paths.map(Subject.file) }
+    static let constraints: [FieldConstraint] = [.atLeastOne(["from", "keys"]), .requires("add-prefix", ["from"])]
+
+    var reads: [Subject] { [.keys(range.key, end: range.rangeEnd)] + sourceFiles.map(Subject.file) }
     var secretReferences: [SecretReference] { place.secretReferences }
 
     func validate() -> [FieldProblem] {
         if prefix.isEmpty { return [FieldProblem("prefix", "the prefix must not be empty")] }
         if let problem = prefix.shortened("prefix") { return [problem] }
-        return from.problems("from")
+        return (from?.problems("from") ?? []) + (keys?.problems(below: prefix.bytes) ?? [])
     }
 
-    var sourceFiles: [String] { from.paths }
+    var sourceFiles: [String] { from?.paths ?? [] }
+
+    /// Where its keys come from, for messages.
+    private var sourceName: String {
+        (sourceFiles + (keys == nil ? [] : ["the list of keys"])).joined(separator: " + ")
+    }
+
+    /// The files with their added prefix, and over them the keys of the playbook.
+    private func source(_ cluster: ClusterReader) async throws(StepFailure) -> KeyFileSource {
+        guard let keys else { return try await place.keys(in: sourceFiles, adding: addPrefix, cluster) }
+        let own = KeyFileSource(keys.map { KeyFile.Pair(key: $0.key.bytes, value: $0.value.bytes) }, name: sourceName)
+        guard from != nil else { return own }
+        let files = try await place.keys(in: sourceFiles, adding: addPrefix, cluster)
+        return try await KeyFileSource(layers: [files, own], name: sourceName)
+    }
 
     func content(of file: String, _ cluster: ClusterReader) async throws(StepFailure) -> String {
         var source = KeySource(try await place.keys(in: [file], adding: addPrefix, cluster), below: prefix.bytes)
         var keys = KeyTally()
         while let pair = try await source.next() { keys.add(pair.key) }
         // One of several layers may well be empty.
-        guard keys.count > 0 || allowEmpty || from.paths.count > 1 else {
+        guard keys.count > 0 || allowEmpty || sourceFiles.count > 1 || self.keys != nil else {
             throw StepFailure(.file, StepFailure.empty(file, KeyWords.range(range)).message)
         }
         return keys.words
@@ -82,7 +111,7 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
     func needsValues(_ cluster: ClusterReader) -> Bool { false }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> SyncChanges {
-        var changes = SyncChanges(below: prefix.bytes, showsValues: cluster.showsValues)
+        var changes = SyncChanges(below: prefix.bytes, showsValues: cluster.showsValues, hiding: keys?.secretKeys ?? [])
         var edits = cluster.edits
         changes.difference = try await compare(at: 0, cluster) { writes in
             changes.add(writes)
@@ -94,7 +123,7 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
 
     func predict(_ seen: SyncChanges) throws(StepFailure) -> Prediction<Outputs> {
         let difference = seen.difference
-        guard difference.count > 0 || allowEmpty else { throw .empty("\(from)", KeyWords.range(range)) }
+        guard difference.count > 0 || allowEmpty else { throw .empty(sourceName, KeyWords.range(range)) }
         var outputs = Outputs()
         (outputs.written, outputs.deleted) = (difference.writes, difference.surplus)
         outputs.unchanged = difference.equal
@@ -130,7 +159,7 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
                 }
                 try await writer.write(part, as: effects, at: revision, &done, of: total)
             }
-            guard again == seen.difference else { throw .changedMeanwhile("\(from)") }
+            guard again == seen.difference else { throw .changedMeanwhile(sourceName) }
         }
         var outputs = prediction.outputs
         (outputs.written, outputs.deleted) = (writer.written, writer.deleted)
@@ -158,13 +187,14 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
         request.countOnly = true
         let revision = revision == 0 ? try await cluster.get(request).header.revision : revision
         var comparison = MirrorComparison(
-            source: KeySource(try await place.keys(in: from.paths, adding: addPrefix, cluster), below: prefix.bytes),
+            source: KeySource(try await source(cluster), below: prefix.bytes),
             target: KeySource(RangeReader(range, revision: revision), of: cluster),
             renaming: MirrorRenaming(from: [], to: []), leavingOut: cluster.lockKey)
         (comparison.comparable, comparison.changedKeys) = (cluster.comparable, cluster.changedKeys)
+        comparison.secretKeys = keys?.secretKeys ?? []
         do throws(StepFailure) {
             let difference = try await comparison.run(revision: revision, take)
-            guard !comparison.isCut || difference.surplus == 0 else { throw .cut("\(from)") }
+            guard !comparison.isCut || difference.surplus == 0 else { throw .cut(sourceName) }
             return difference
         } catch {
             guard error.code == .compacted else { throw error }

@@ -19,13 +19,19 @@ struct SyncChanges: Sendable {
     private var digests = (written: PairsDigest(), deleted: [UInt8]())
     private let prefix: [UInt8]
     private let showsValues: Bool
+    /// The keys whose values are not shown even then.
+    private let secretKeys: Set<[UInt8]>
 
     private struct Part {
         var (added, changed, deleted) = (0, 0, 0)
         var sum: Int { added + changed + deleted }
     }
 
-    init(below prefix: [UInt8], showsValues: Bool) { (self.prefix, self.showsValues) = (prefix, showsValues) }
+    init(below prefix: [UInt8], showsValues: Bool, hiding secretKeys: Set<[UInt8]> = []) {
+        self.prefix = prefix
+        self.showsValues = showsValues
+        self.secretKeys = secretKeys
+    }
 
     /// Adds some changes, in the order of the keys.
     mutating func add(_ some: [MirrorWrite]) {
@@ -87,13 +93,15 @@ struct SyncChanges: Sendable {
             return .deletion(of: write.found ?? KeyValue(key: write.key, value: []), showsValues: showsValues)
         }
         var words = KeyWords.change(from: write.found, to: KeyValue(key: write.key, value: value))
-        if showsValues, let after = KeyWords.shown(value) {
+        var contents = Effect.Contents(replacing: write.found, with: value)
+        contents.isSecret = secretKeys.contains(write.key)
+        if showsValues, !contents.isSecret, let after = KeyWords.shown(value) {
             let before = write.found.map { KeyWords.shown($0.value) }
             if before != .some(nil) { words = (before ?? nil, after) }
         }
         return Effect(
             "put:\(key)", .key(key), before: words.before, after: words.after, value: ValueDigest(of: value),
-            contents: .init(replacing: write.found, with: value))
+            contents: contents)
     }
 
     var notes: [String] {

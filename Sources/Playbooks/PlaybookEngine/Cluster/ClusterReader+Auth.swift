@@ -3,6 +3,7 @@ package import ClusterReading
 package import EtcdClient
 package import PlaybookLanguage
 package import PlaybookRecord
+import Synchronization
 import SystemTools
 
 extension ClusterReader {
@@ -108,17 +109,38 @@ extension ClusterReader {
         return false
     }
 
+    /// Those of the users who can log in with their password; requires that authentication is enabled.
+    package func accepted(of logins: [(user: String, password: String)]) async throws(StepFailure) -> [String] {
+        // Asking whether the earlier results still hold is not worth a single login.
+        let memory = logins.count > 1 ? await context.run.logins.current(asking: context.run.client) : nil
+        // Each login costs the server a bcrypt hash, so a few at a time are enough.
+        let results = try await concurrently(logins, atMost: 4) { login async throws(StepFailure) in
+            guard try await self.canTryPassword(of: login.user) else { return false }
+            return try await self.canLogIn(login.user, password: login.password, memory)
+        }
+        return zip(logins, results).filter(\.1).map(\.0.user)
+    }
+
     /// Whether a user can log in with this password; requires that authentication is enabled.
     package func canLogIn(_ name: String, password: String) async throws(StepFailure) -> Bool {
+        try await canLogIn(name, password: password, nil)
+    }
+
+    private func canLogIn(_ name: String, password: String, _ memory: KnownLogins.Memory?) async throws(StepFailure)
+        -> Bool
+    {
         if let change = changedAccess?.access.last(where: { $0.decidesPassword(of: name) }) {
             guard let reference = change.password else { return false }
             return isRecorded ? "\(reference)" == password : try await secret(reference).revealText() == password
         }
         context.plan?.recorded?.assumePassword()
         guard !isRecorded else { return true }
+        let known = KnownLogins.Login(user: name, password: password)
+        if let result = memory?.results.withLock({ $0[known] }) { return result }
         let login = try await existing(unless: .authFailed) { () async throws(EtcdError) in
             try await client.authenticate(name: name, password: password)
         }
+        memory?.results.withLock { $0[known] = login != nil }
         return login != nil
     }
 

@@ -24,9 +24,10 @@ extension Planner {
             planned.record.effects[index].keys = names.map { KeyText(StandIn.shown(.key(KeyText($0))).singleKey ?? $0) }
             planned.record.effects[index].keyCount = count
         }
-        if case .all = configuration.reporting.shownValues { return }
+        guard !configuration.reporting.shownValues.showsAllNewValues else { return }
         let hidesValue = zip(effects, planned.record.effects).contains { effect, record in
-            effect.contents.old != nil || effect.contents.new != nil && record.diff == nil
+            guard !effect.contents.isSecret else { return false }
+            return effect.contents.old != nil || effect.contents.new != nil && record.diff == nil
                 || effect.contents.keys?.entries.first?.shown.new != nil
         }
         guard hidesValue, !hasNamedFlagForValues, configuration.reporting.isOnlyPlanned,

@@ -51,7 +51,7 @@ extension Planner {
 
     /// Why the arguments may have other values when the step runs.
     func argumentsMayDiffer(_ step: PlaybookStep) -> String? {
-        if step.arguments.mentionsCluster, let known = changes.touched.step(touching: Self.clusterState) {
+        if step.argumentsUseCluster, let known = changes.touched.step(touching: Self.clusterState) {
             return "step \"\(known)\" changes the cluster state that its arguments use"
         }
         if let estimated = loops.estimated, step.argumentsUseSizes {
@@ -179,7 +179,7 @@ extension Planner {
         let reason =
             argumentsMayDiffer(step)
             ?? (hasRun ? "it contains the run's id or time" : nil)
-            ?? (step.arguments.mentionsCluster ? "it uses the cluster's state" : nil)
+            ?? (step.argumentsUseCluster ? "it uses the cluster's state" : nil)
         return reason.map { "the value is \(StandIn.words): \($0)" }
     }
 

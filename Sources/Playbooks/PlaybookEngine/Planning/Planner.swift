@@ -77,6 +77,7 @@ package struct Planner: PlaybookWalk {
             }
         }
         view = plan.view
+        configuration.logins.consider(view, configuration)
         if plan.failure == nil {
             configuration.consent.approval?.state?.begin(at: view?.revision ?? 0)
             _ = await walkSteps(configuration.playbook.steps, .top)
@@ -416,7 +417,7 @@ package struct Planner: PlaybookWalk {
         else { return false }
         planned.record.status = uncertainties.isEmpty ? .planned : .may
         planned.record.doubt = uncertainties.first
-        planned.record.notes = ["fails as expected: \(failure.message)"]
+        planned.record.notes = ["fails as expected: \(failure.withoutAdvice)"]
         return true
     }
 
@@ -432,7 +433,7 @@ package struct Planner: PlaybookWalk {
             configuration.reporting.composedSecrets.contains($0) && seen.insert($0).inserted
         }
         .map(ShownValues.words(for:))
-        return names.isEmpty ? [] : ["reads secrets from \(names.joined(separator: ", "))"]
+        return names.isEmpty ? [] : [StoredPhrase.readsSecrets + names.joined(separator: ", ")]
     }
 
     /// The prompt before a step, as a note.

@@ -3,6 +3,7 @@ import ClusterReading
 import EtcdClient
 import PlaybookLanguage
 import PlaybookRecord
+import Synchronization
 import YAMLSyntax
 
 /// Runs one step, and records how it has ended. ``StepAttempts`` adds the timeout and the retries.
@@ -214,7 +215,12 @@ extension Runner {
             guard let password = secret.revealText(), !password.isEmpty else {
                 throw StepFailure(.configuration, "the password of user \(login.username) is empty or not valid UTF-8")
             }
-            return own.acting(as: { .user(name: login.username, password: password) })
+            let known = KnownLogins.Login(user: login.username, password: password)
+            return await configuration.logins.current(asking: own).clients.withLock { clients in
+                let client = clients[known] ?? own.acting(as: { .user(name: known.user, password: known.password) })
+                clients[known] = client
+                return client
+            }
         case .unknown(let names):
             throw StepFailure(
                 .failed, "cannot determine the user to run as, no value for: \(names.joined(separator: ", "))")

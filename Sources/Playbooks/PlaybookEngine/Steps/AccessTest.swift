@@ -52,7 +52,9 @@ extension Planner {
     }
 
     private func rules(of user: String, _ cluster: ClusterReader) async throws(StepFailure) -> AccessRules {
-        var rules = AccessRules(isOn: try await cluster.authIsOn())
+        // Only a failed login shows whether authentication is on, unless the run's own login has proved it.
+        let isProved = cluster.isLoggedIn && model.access.isEmpty
+        var rules = AccessRules(isOn: isProved ? true : try await cluster.authIsOn())
         rules.users[user] = try await cluster.roles(ofUser: user)
         for role in rules.users[user] ?? [] { rules.roles[role] = try await cluster.permissions(ofRole: role) }
         return rules

@@ -29,7 +29,7 @@ extension ExpectedError {
             }
             if isOnlyLogin(failure) { judged.notes.append(StepNote.warning + Self.untested) }
             judged.failure = nil
-            judged.notes.append("failed as expected: \(failure.message)")
+            judged.notes.append("failed as expected: \(failure.withoutAdvice)")
         } else {
             let isDone = changes && result.effects.isEmpty
             let what = isDone ? "there was nothing to do" : "it succeeded"
@@ -53,6 +53,9 @@ extension ExpectedError {
 }
 
 extension StepFailure {
+    /// What has happened, for a failure that needs no repair. The message of a rejected call ends with advice.
+    var withoutAdvice: String { serverMessage ?? message }
+
     /// The error class of the failure in playbooks; nil for failures that a playbook cannot name, such as a refusal by
     /// a guard.
     var errorClass: ErrorClass? { ErrorClass(rawValue: kind.rawValue) }

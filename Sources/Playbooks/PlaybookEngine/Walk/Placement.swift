@@ -97,6 +97,7 @@ extension StepRecord {
         self.init(
             number: step.number, id: step.id, title: step.title, action: step.action, place: step.range.start,
             status: status)
+        playbook = step.group?.call?.name
         file = step.file
         parent = place.parent
         section = place.section

@@ -22,6 +22,7 @@ final class RunConfiguration: Sendable {
     let consent: RunSetting.Consent
     let locking: RunSetting.Locking
     let survey: PlaybookSurvey
+    let logins: KnownLogins
 
     init(_ setting: RunSetting) {
         playbook = setting.playbook
@@ -41,6 +42,7 @@ final class RunConfiguration: Sendable {
         consent = setting.consent
         locking = setting.locking
         survey = setting.survey
+        logins = setting.logins
     }
 
     var lockKey: String { playbook.lock.key }

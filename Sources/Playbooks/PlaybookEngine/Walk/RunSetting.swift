@@ -26,6 +26,7 @@ package struct RunSetting: Sendable {
     @Indirect package var consent = Consent()
     package var locking = Locking()
     let survey: PlaybookSurvey
+    let logins = KnownLogins()
 
     /// How the run sees its cluster.
     package struct Cluster: Sendable {

@@ -94,9 +94,13 @@ extension MarkdownReport {
             let reason = shown.error.map { ": \($0.message)" } ?? ""
             return [
                 mark(shown.step), indent + "\(shown.step.number). \(MarkdownText.of(shown.title))",
-                MarkdownText.code(shown.step.action), MarkdownText.of(shown.result + reason), shown.time ?? "",
+                action(of: shown), MarkdownText.of(shown.result + reason), shown.time ?? "",
             ]
         }
+    }
+
+    private static func action(of shown: ShownStep) -> String {
+        shown.step.playbook == nil ? MarkdownText.code(shown.step.action) : MarkdownText.of(shown.action ?? "")
     }
 
     mutating func addMembers() {
@@ -143,7 +147,10 @@ extension MarkdownReport {
     }
 
     private mutating func add(_ listed: ListedChanges) {
-        let changes = record.steps.flatMap { step in listed.effects(of: step).map { (step, $0) } }
+        let changes = record.steps.flatMap { step in
+            let effects = listed.effects(of: step)
+            return (isVerbose ? effects : AccessLines.joining(effects)).map { (step, $0) }
+        }
         guard !changes.isEmpty else { return }
         add("### \(listed.title)")
         var list = ""
@@ -160,9 +167,11 @@ extension MarkdownReport {
     }
 
     mutating func addNotes() {
-        let notes = StepTree(record).steps.flatMap { shown in
-            ((shown.doubt.map { [$0] } ?? []) + shown.notes).map {
-                "- \(MarkdownText.of($0)) (step \(shown.step.number))\n"
+        let steps = StepTree(record).steps
+        let notes = (isVerbose ? steps : FoldedIterations.folding(steps[...])).flatMap { shown in
+            ((shown.doubt.map { [$0] } ?? []) + shown.notes).map { note in
+                let text = isVerbose ? note : SecretPatterns.summarising(note)
+                return "- \(MarkdownText.of(text)) (step \(shown.step.number))\n"
             }
         }
         guard !notes.isEmpty else { return }
@@ -211,10 +220,10 @@ extension MarkdownReport {
 }
 
 extension StepRow {
-    /// Whether its step fails, or has an irreversible effect.
+    /// Whether its step fails, has an irreversible effect, or grants everything.
     fileprivate var isUrgent: Bool {
         guard case .step(let shown) = self else { return false }
-        return shown.hasFailed || shown.step.effects.contains { $0.kind == .destructive }
+        return shown.hasFailed || shown.step.effects.contains { $0.kind == .destructive || $0.grantsEverything }
     }
 
     /// The number of its steps.

@@ -109,6 +109,11 @@ extension TextReport {
                 lastOpen = nil
                 continue
             }
+            if shown.hidesInnerSteps, indent > 0 {
+                addTitle(shown, shown.title, shown.result + (shown.error.map { ": \($0.message)" } ?? ""))
+                lastOpen = nil
+                continue
+            }
             let open = openResult(shown)
             // The iterations of a loop that only the run can judge share one line.
             let isBare = open != nil && shown.step.effects.isEmpty && shown.notes.isEmpty
@@ -179,7 +184,8 @@ extension TextReport {
                 let text = String(note.dropFirst(StepNote.warning.count))
                 page.advice(text, head: StepNote.warning, tone: .doubtful, indent: indent)
             } else if !isNeedless(note, of: shown) {
-                page.advice(note, head: "note: ", tone: .faint, indent: indent)
+                let text = style.isVerbose ? note : SecretPatterns.summarising(note)
+                page.advice(text, head: "note: ", tone: .faint, indent: indent)
             }
         }
     }
@@ -208,7 +214,8 @@ extension TextReport {
     private mutating func addEffects(of step: StepRecord, withRemarks: Bool = true) {
         // The table of the step has the measured sizes of the members that were defragmented.
         let hasTable = step.outputs.contains { $0.name == "members" && !$0.value.records.isEmpty }
-        let all = step.effects.filter { !(hasTable && $0.kind == .blocking && $0.outcome == .done) }
+        var all = step.effects.filter { !(hasTable && $0.kind == .blocking && $0.outcome == .done) }
+        if !style.isVerbose { all = AccessLines.joining(all) }
         let effects = ShownEffects(all, most: style.isVerbose ? .max : ShownEffects.mostOfStep)
         for (effect, words) in lines(of: effects.indices.map { all[$0] }, in: step)
         where !(style.isBrief && withRemarks && effect.outcome == .notReached) {

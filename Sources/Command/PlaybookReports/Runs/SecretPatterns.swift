@@ -1,0 +1,47 @@
+import PlaybookRecord
+
+/// Shortens the note that lists the secrets of a step, which has one for each tenant.
+enum SecretPatterns {
+    /// The note with a pattern, such as `file secrets/staging/*`, for references that differ only in some words.
+    /// Other notes stay as they are.
+    static func summarising(_ note: String) -> String {
+        guard note.hasPrefix(StoredPhrase.readsSecrets) else { return note }
+        let references = note.dropFirst(StoredPhrase.readsSecrets.count)
+            .split(separator: /, (?=(?:env|file|command) )/).map(words)
+        let alike = Dictionary(grouping: references.indices) { family(references[$0]) }
+        let shown = references.indices.compactMap { index -> String? in
+            guard let same = alike[family(references[index])], same.count >= fewest else {
+                return references[index].joined()
+            }
+            return index == same.first ? "\(pattern(of: same.map { references[$0] })) (\(same.count))" : nil
+        }
+        return StoredPhrase.readsSecrets + shown.joined(separator: ", ")
+    }
+
+    private static let fewest = 4
+
+    /// The parts of a reference, each with the character that ends it. The first two are its kind, and the program of a
+    /// command or the beginning of a path or a variable.
+    private static func words(of reference: Substring) -> [String] {
+        var words = [""]
+        for character in reference {
+            words[words.count - 1].append(character)
+            let isProgram = words.count == 2 && words[0] == "command "
+            let isPrefixOfVariable = words.count == 2 && words[0] == "env " && character == "_"
+            if character == " " || character == "/" && !isProgram || isPrefixOfVariable { words.append("") }
+        }
+        return words
+    }
+
+    /// References share a pattern only if they run the same program, or begin alike.
+    private static func family(_ words: [String]) -> [String] { words.prefix(2) + ["\(words.count)"] }
+
+    private static func pattern(of references: [[String]]) -> String {
+        let first = references[0]
+        let words = first.indices.map { index in
+            guard references.contains(where: { $0[index] != first[index] }) else { return first[index] }
+            return index == first.count - 1 ? "*" : "*" + first[index].suffix(1)
+        }
+        return words.joined()
+    }
+}

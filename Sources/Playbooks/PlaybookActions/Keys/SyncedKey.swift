@@ -1,0 +1,48 @@
+import PlaybookLanguage
+import PlaybookRecord
+import YAMLSyntax
+
+/// A key that `sync` takes from the playbook.
+struct SyncedKey: ArgumentSet {
+    @Argument("The complete key, which must be under the prefix.") var key: KeyArgument<ByteText>
+    @Argument("Its value. One from a file counts as a secret, and is never shown.") var value: Content
+
+    /// The bytes of a value, and whether they were read from a file.
+    struct Content: ArgumentValue {
+        let bytes: [UInt8]
+        let isSecret: Bool
+
+        static var shape: ArgumentShape { ByteText.shape }
+        static var placeholder: Content { Content(bytes: [], isSecret: false) }
+        static var absent: Content? { nil }
+        var printed: Value { .string("") }
+
+        static func read(_ node: Node, by reader: ArgumentReader) -> Content? {
+            ByteText.read(node, by: reader).map { Content(bytes: $0.bytes, isSecret: node["file"] != nil) }
+        }
+    }
+}
+
+extension [SyncedKey] {
+    /// The keys whose old and new values no report shows.
+    var secretKeys: Set<[UInt8]> { Set(filter(\.value.isSecret).map(\.key.bytes)) }
+
+    /// What is wrong with the argument `keys` of a step with this prefix.
+    func problems(below prefix: [UInt8]) -> [FieldProblem] {
+        var seen: Set<[UInt8]> = []
+        for key in map(\.key.bytes) {
+            guard key.starts(with: prefix) else {
+                let message = "the key \(KeyText(key)) is not under the prefix \(KeyText(prefix))"
+                return [
+                    FieldProblem("keys", with: ["prefix"], message, help: "write the complete key, with the prefix")
+                ]
+            }
+            guard seen.insert(key).inserted else {
+                return [
+                    FieldProblem("keys", "the key \(KeyText(key)) is listed twice", help: "remove one of the entries")
+                ]
+            }
+        }
+        return []
+    }
+}
