@@ -44,7 +44,7 @@ public struct GetRequest: Sendable, Hashable {
     public var sort: Sort?
     /// Whether the member may respond from its own data without asking the others: faster, but possibly outdated.
     public var serializable = false
-    /// Omit the values.
+    /// Omit the values. etcd 3.7 then also omits the leases.
     public var keysOnly = false
     /// Omit the pairs, and return only their number.
     public var countOnly = false

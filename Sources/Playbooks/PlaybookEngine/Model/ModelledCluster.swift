@@ -150,14 +150,17 @@ final class ModelledCluster: ClusterSource {
         }
     }
 
+    /// - Parameter needsLeases: whether the pairs must have their leases, even if only keys are requested.
     private func merged(
-        _ request: GetRequest, maxBytes: Int?
+        _ request: GetRequest, maxBytes: Int?, needsLeases: Bool = false
     ) async throws(StepFailure) -> GetResponse {
         let limit = request.countOnly ? 0 : request.limit == 0 ? Int.max : Int(clamping: request.limit)
         let entries = model.keys.entries(in: request.range)
         var own = entries.compactMap(\.pair)
         var (pairs, count) = ([KeyValue](), Int64(own.count - entries.count(where: \.hidesBase)))
         var (page, header) = (request, ResponseHeader?.none)
+        // etcd 3.7 omits the leases together with the values. A recorded state has the leases, but no values.
+        if needsLeases, !(base is RecordedCluster) { page.keysOnly = false }
         for part in model.keys.remainder(of: request.range) {
             page.range = part
             while true {
@@ -234,7 +237,8 @@ final class ModelledCluster: ClusterSource {
         var request = GetRequest(compare.range)
         request.limit = Self.mostCompared
         if case .value = compare.operand {} else { request.keysOnly = true }
-        let found = try await merged(request, maxBytes: nil)
+        let needsLeases = if case .lease = compare.operand { true } else { false }
+        let found = try await merged(request, maxBytes: nil, needsLeases: needsLeases)
         if found.more { doubt("it compares more than \(Self.mostCompared) keys that an earlier step changes") }
         var pairs = found.keyValues
         switch compare.operand {
