@@ -94,10 +94,8 @@ extension RunOrigin {
         self.inputs = inputs.withoutWebhooks
         folder = absolutePath(".")
         self.person = person
-        connection = Connection(request.connection)
-        if request.connection.context == nil, request.connection.clusterFile == nil {
-            connection.variables = environment.addressOfCluster
-        }
+        connection = ConnectionFlags(request.connection)
+        connection.variables = ConnectionVariables.stored(from: environment, for: connection)
         allowsCommands = request.permissions.allowsCommands
         hasTypedCommand = request.permissions.hasTypedCommand ? true : nil
         allowsLiteralSecrets = request.permissions.allowsLiteralSecrets

@@ -2,10 +2,6 @@ import PlaybookLanguage
 package import PlaybookRecord
 import SystemTools
 
-/// The connection flags without secrets. The command line gives this value, the journal stores it, `resume` reads it
-/// back, and printed commands repeat it.
-package typealias ConnectionFlags = RunOrigin.Connection
-
 extension ConnectionFlags {
     /// The flags of a request, which also work from another directory.
     package init(_ request: ConnectionRequest) {

@@ -149,33 +149,6 @@ extension ConnectionSettings {
     }
 }
 
-extension HostEnvironment {
-    private static let addressVariables = [
-        "ETCDCTL_ENDPOINTS", "ETCDCTL_DISCOVERY_SRV", "ETCDCTL_DISCOVERY_SRV_NAME", "ETCDCTL_CACERT", "ETCDCTL_CERT",
-        "ETCDCTL_KEY",
-    ]
-
-    /// The variables that say where the cluster is, and which certificates to use; nil if none says where. They have no
-    /// secret, so a journal can keep them.
-    package var addressOfCluster: [String: String]? {
-        guard ContextChoice.variableWithPlace(self) != nil else { return nil }
-        // An endpoint with a password is refused only if it is used.
-        return variables.filter {
-            Self.addressVariables.contains($0.key) && !($0.key == "ETCDCTL_ENDPOINTS" && $0.value.contains("@"))
-        }
-    }
-
-    /// This environment with those variables of an interrupted run, unless something names a cluster now.
-    func resuming(_ request: PlaybookRequest) -> HostEnvironment {
-        guard let earlier = request.history?.header.origin.connection.variables, addressOfCluster == nil,
-            request.connection.context == nil, request.connection.clusterFile == nil
-        else { return self }
-        var environment = self
-        environment.variables.merge(earlier) { now, _ in now }
-        return environment
-    }
-}
-
 extension String {
     fileprivate var trimmed: String {
         var text = self[...]

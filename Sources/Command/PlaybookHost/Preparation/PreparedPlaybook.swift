@@ -48,8 +48,9 @@ package struct PreparedPlaybook: Sendable {
         var request = request
         request.useStoredCopy()
         let bytes = try await request.source.read()
-        return try await PlaybookPreparation(request, bytes, catalog, environment.resuming(request), redactor).prepare(
-            log)
+        request.warnings += ConnectionVariables.warnings(in: environment, for: request)
+        let environment = ConnectionVariables.restored(in: environment, for: request)
+        return try await PlaybookPreparation(request, bytes, catalog, environment, redactor).prepare(log)
     }
 
     /// The copy that a saved plan may carry; nil if the playbook has text that the plan hides.

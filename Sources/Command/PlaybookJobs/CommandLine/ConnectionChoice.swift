@@ -3,7 +3,7 @@ import ClusterReading
 package import EtcdClient
 import PlaybookEngine
 package import PlaybookHost
-import PlaybookRecord
+package import PlaybookRecord
 import PlaybookReports
 import Synchronization
 

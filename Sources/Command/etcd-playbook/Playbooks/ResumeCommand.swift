@@ -141,7 +141,7 @@ struct ResumeCommand: ClusterCommand {
     /// The context of the flags. Variables and the current context count only if the run was not started with a
     /// connection of its own.
     private func context(
-        _ typed: TypedLine, instead before: RunOrigin.Connection
+        _ typed: TypedLine, instead before: ConnectionFlags
     ) throws(SessionFailure) -> ContextChoice? {
         let hasOwn = before.context != nil || before.clusterFile != nil || before.settings.hasPlace
         return typed.connection.flags.context == nil && hasOwn
@@ -178,7 +178,7 @@ extension JournalFile {
 
 extension ConnectionChoice {
     /// These flags; if they have no login, the one that the run started with.
-    fileprivate func given(_ before: RunOrigin.Connection) -> ConnectionChoice {
+    fileprivate func given(_ before: ConnectionFlags) -> ConnectionChoice {
         var choice = self
         choice.user = user ?? before.user
         choice.flags.user = flags.user ?? before.user

@@ -87,7 +87,7 @@ package struct RunOrigin: Sendable, Codable {
     /// The folder in which the run was started; relative paths refer to it.
     package var folder = ""
     package var person = JournalPerson()
-    package var connection = Connection()
+    package var connection = ConnectionFlags()
     package var allowsCommands = false
     /// True if the operator has typed the command of the step.
     package var hasTypedCommand: Bool?
@@ -104,34 +104,35 @@ package struct RunOrigin: Sendable, Codable {
     package var lacksConfirmation: Bool?
 
     package init() {}
+}
 
-    /// The connection flags.
-    package struct Connection: Sendable, Hashable, Codable {
-        package var endpoints: [String]?
-        package var discoverySRV: String?
-        package var discoverySRVName: String?
-        package var clusterFile: String?
-        package var statefulSet: String?
-        package var forward: [String]?
-        /// The name of the context; nil if the run did not use one.
-        package var context: String?
-        /// Whether the operator named the context for this run.
-        package var contextIsFixed: Bool?
-        package var trustedCAFile: String?
-        package var certFile: String?
-        package var keyFile: String?
-        package var serverName: String?
-        package var insecureSkipTLSVerify: Bool?
-        /// As they are typed, such as `5s`.
-        package var commandTimeout: String?
-        package var dialTimeout: String?
-        /// Only the name; the password is requested again.
-        package var user: String?
-        /// The variables of etcdctl that said where the cluster is, and which certificates to use; nil if there were none.
-        package var variables: [String: String]?
+/// The connection flags without secrets. The command line gives this value, the journal stores it, `resume` reads it
+/// back, and printed commands repeat it.
+package struct ConnectionFlags: Sendable, Hashable, Codable {
+    package var endpoints: [String]?
+    package var discoverySRV: String?
+    package var discoverySRVName: String?
+    package var clusterFile: String?
+    package var statefulSet: String?
+    package var forward: [String]?
+    /// The name of the context; nil if the run did not use one.
+    package var context: String?
+    /// Whether the operator named the context for this run.
+    package var contextIsFixed: Bool?
+    package var trustedCAFile: String?
+    package var certFile: String?
+    package var keyFile: String?
+    package var serverName: String?
+    package var insecureSkipTLSVerify: Bool?
+    /// As they are typed, such as `5s`.
+    package var commandTimeout: String?
+    package var dialTimeout: String?
+    /// Only the name; the password is requested again.
+    package var user: String?
+    /// The variables of etcdctl without secrets, also those that flags have set; nil if there were none.
+    package var variables: [String: String]?
 
-        package init() {}
-    }
+    package init() {}
 }
 
 /// The process that wrote the following lines.
