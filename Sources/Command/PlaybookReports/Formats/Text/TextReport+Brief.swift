@@ -156,9 +156,10 @@ extension TextReport {
 
     /// Whether a note of a plan only has figures that the run will measure, or repeats the result of its step.
     func isNeedless(_ note: String, of shown: ShownStep) -> Bool {
-        guard style.isBrief, record.kind == .plan, !record.isOffline else { return false }
-        if let marker = shown.step.presentation.estimateMarker, note.contains(marker) { return true }
-        return note.hasPrefix(StoredPhrase.emptyLoop)
+        guard style.isBrief, record.kind == .plan else { return false }
+        let isEstimate = shown.step.presentation.estimateMarker.map { note.contains($0) } ?? false
+        // Whether a plan is offline takes a look at all its steps, so that is asked last.
+        return (isEstimate || note.hasPrefix(StoredPhrase.emptyLoop)) && !record.isOffline
     }
 
     /// The warnings about the whole run. The known bugs of a version are one line, and need none beside a failure.
