@@ -20,6 +20,8 @@ package final class ArgumentReader {
     private(set) var mark = 0
     /// How many entries of lists `for-each` has made so far.
     var repeatedEntries = 0
+    /// What expressions may still produce; nil while a value without such limits is read.
+    var sizeBudget: SizeBudget?
 
     package init(scope: Scope, pass: Pass) {
         self.scope = scope

@@ -5,6 +5,8 @@ struct ExpressionEvaluator {
     let scope: Scope
     /// The position of the expression, for findings.
     let scalar: Scalar
+    /// Whether a function fails before it makes a text that is too long for one value.
+    var limitsText = false
 
     func evaluate(_ expression: Expression) -> Evaluation {
         switch expression.form {

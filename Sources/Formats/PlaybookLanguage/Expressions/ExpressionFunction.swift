@@ -1,3 +1,5 @@
+import YAMLSyntax
+
 /// A function of the expression language: how it is called, the type of its result, and its value. None has side
 /// effects.
 package struct ExpressionFunction: Sendable {
@@ -100,13 +102,15 @@ extension ExpressionFunction {
             result: { $0[0] == .string ? .record(RecordType(Scope.memberFields)) : nil },
             value: .arguments { arguments, evaluator in evaluator.all(arguments) { evaluator.member($0[0]) } }),
         ExpressionFunction(
-            name: "json", usage: "json(value)", argumentCount: 1...1,
+            name: json, usage: "json(value)", argumentCount: 1...1,
             result: { _ in .string }, value: .values { .success(.string($0[0].written.line)) }),
     ]
 
     // Only these two accept a value that may be missing.
     fileprivate static let exists = "exists"
-    fileprivate static let fallback = "default"
+    static let fallback = "default"
+
+    fileprivate static let json = "json"
 
     /// The type of the smallest or largest of some quantities.
     private static func quantity(_ types: [ValueType]) -> ValueType? {
@@ -151,7 +155,13 @@ extension ExpressionEvaluator {
             function.argumentCount.contains(call.arguments.count)
         else { return mismatch(expression) }
         return switch function.value {
-        case .values(let value): all(call.arguments) { outcome(value($0), of: expression) }
+        case .values(let value):
+            all(call.arguments) { values in
+                guard limitsText, function.name == ExpressionFunction.json, !SizeBudget.fitsInOneText(values[0]) else {
+                    return outcome(value(values), of: expression)
+                }
+                return .failed(.textTooLong(at: scalar.range(of: expression.place)))
+            }
         case .arguments(let value): value(call.arguments, self)
         }
     }

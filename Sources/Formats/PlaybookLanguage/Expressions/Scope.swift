@@ -29,6 +29,9 @@ package struct Scope: Sendable {
     /// The texts that a caller has passed, and that end with an expression without text. As a prefix, each would select
     /// too many keys.
     var shortenedTexts: Set<String> = []
+    var origins = NameOrigins()
+    /// Whether a prefix may be only `/` because of an empty default.
+    private(set) var acceptsEmptyDefaults = true
 
     private enum Known: Sendable {
         case value(Value)
@@ -57,13 +60,32 @@ package struct Scope: Sendable {
     mutating func declareItem(of forEach: Node) {
         var item = FieldType(LoopItems.itemType(forEach, in: self) ?? .anything)
         item.isFromRun = !forEach.isKnownBeforePlan(in: self)
+        origins.items = WrittenValue(forEach, in: self)
         variables["item"] = item
         values["item"] = nil
     }
 
-    /// The scope of a called playbook: its own names, and the values of `cluster` and `run`.
-    func calling(_ names: Scope) -> Scope {
+    /// Sets `item` to an element of a loop.
+    ///
+    /// - Parameter outside: the scope in which the loop has found its items.
+    package mutating func setItem(_ value: Value, of loop: StepLoop, from outside: Scope) {
+        declareVariable("item", loop.item ?? value.type)
+        set("item", value)
+        origins.items = WrittenValue(loop.node, in: outside)
+    }
+
+    /// The same scope, in which an empty default is no reason for a prefix to be only `/`.
+    package var rejectingEmptyDefaults: Scope {
         var scope = self
+        scope.acceptsEmptyDefaults = false
+        return scope
+    }
+
+    /// The scope of a called playbook: its own names, and the values of `cluster` and `run`.
+    func calling(_ names: Scope, with arguments: Node) -> Scope {
+        var scope = self
+        scope.origins = NameOrigins(
+            declarations: names.origins.declarations, arguments: WrittenValue(arguments, in: self))
         scope.roots = names.roots
         scope.variables = [:]
         scope.values = values.filter { $0.key == "cluster" || $0.key.hasPrefix("run.") }
@@ -76,6 +98,7 @@ package struct Scope: Sendable {
         roots[name] = other.roots[name]
         variables[name] = other.variables[name]
         values[name] = other.values[name]
+        if name == "item" { origins.items = other.origins.items }
     }
 
     /// The same scope with only one root.

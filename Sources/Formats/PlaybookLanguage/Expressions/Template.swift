@@ -137,10 +137,15 @@ extension ArgumentReader {
     func evaluate(
         _ scalar: Scalar, at range: SourceRange, as wanted: ValueType, isMessage: Bool = false
     ) -> Value? {
+        guard sizeBudget?.isExceeded != true else {
+            passOver()
+            return nil
+        }
         let (template, problems) = Template.parse(scalar)
         guard problems.isEmpty else { return reportAll(problems, in: scalar) }
         guard let whole = template.whole else {
-            return text(of: template, scalar, at: range, as: wanted, isMessage: isMessage)
+            let text = text(of: template, scalar, at: range, as: wanted, isMessage: isMessage)
+            return text.flatMap { withinBudget($0, at: range) }
         }
         guard let type = checkedType(of: whole, in: scalar) else { return nil }
         guard type.fits(wanted) || type == .integer && ValueType.string.fits(wanted) else {
@@ -150,7 +155,7 @@ extension ArgumentReader {
                     "expected \(wanted.inWords), but this expression is \(type.inWords)"))
             return nil
         }
-        let value = value(of: whole, in: scalar)
+        let value = value(of: whole, in: scalar).flatMap { withinBudget($0, at: range) }
         if type == .integer, ValueType.string.fits(wanted) { return value?.text.map(Value.string) }
         return value
     }
@@ -169,6 +174,7 @@ extension ArgumentReader {
         }
         let before = findings.count
         var known: [String] = []
+        var length = 0
         var place = JSONPlace()
         // Each finding needs a search in the source, so stop after a number of repetitions.
         for part in template.parts where findings.count - before < Diagnostic.shownAtMost {
@@ -177,7 +183,13 @@ extension ArgumentReader {
                 if isMessage { place.pass(text) }
                 known.append(text)
             case .expression(let expression):
-                if let text = text(of: expression, in: scalar, as: wanted) { known.append(place.fitting(text)) }
+                guard let text = text(of: expression, in: scalar, as: wanted) else { continue }
+                known.append(place.fitting(text))
+                length += text.utf8.count
+            }
+            if sizeBudget != nil, length > SizeBudget.longestText {
+                report(.textTooLong(at: range))
+                return nil
             }
         }
         return known.count == template.parts.count ? .string(known.joined()) : nil
@@ -221,7 +233,7 @@ extension ArgumentReader {
             reportUnknown(expression.paths.map { $0.joined(separator: ".") })
             return nil
         }
-        switch ExpressionEvaluator(scope: scope, scalar: scalar).evaluate(expression) {
+        switch ExpressionEvaluator(scope: scope, scalar: scalar, limitsText: sizeBudget != nil).evaluate(expression) {
         case .value(let value): return value
         case .unknown(let names): reportUnknown(names)
         case .missing(let reason):

@@ -107,22 +107,27 @@ package struct Expansion {
     /// Other errors are left to the plan, which knows the results of the earlier steps.
     private mutating func keep(_ found: [Diagnostic]) {
         guard willRun else { return }
-        findings.formUnion(found.filter { [.badSecretWord, .badInputValue, .tooManySteps].contains($0.code) })
+        findings.formUnion(found.filter { [.badSecretWord, .badInputValue, .tooManySteps, .limit].contains($0.code) })
     }
 }
 
 extension PlaybookChecker {
-    /// The errors that these inputs cause in references to secrets and in calls, as far as they show without a context.
+    /// What these inputs cause in references to secrets, in calls and in loops, as far as it shows without a context.
     package func errors(in checked: CheckedPlaybook, with inputs: InputResolver.Resolution) -> [Diagnostic] {
         guard let playbook = checked.playbook else { return [] }
         var scope = checked.scope
         inputs.apply(to: &scope, playbook.inputs)
-        return Expansion(of: playbook, in: scope, actions: Array(actions.values)).errors(in: checked)
+        let errors = Expansion(of: playbook, in: scope, actions: Array(actions.values)).errors(in: checked)
+        guard errors.isEmpty, !checked.findings.contains(where: { $0.code == .tooManyIterations }) else {
+            return errors
+        }
+        let findings = Diagnostic.inOrder(Array(LoopLimits(of: playbook, in: scope).findings))
+        return findings.map { $0.located(among: checked.sources.map(\.name)) }
     }
 }
 
 extension Node {
-    fileprivate var hasRepeatedEntry: Bool {
+    var hasRepeatedEntry: Bool {
         self[RepeatedEntry.key] != nil || (items ?? entries?.map(\.value) ?? []).contains(where: \.hasRepeatedEntry)
     }
 }

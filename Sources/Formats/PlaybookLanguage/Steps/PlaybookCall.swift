@@ -23,14 +23,13 @@ package struct PlaybookCall: Sendable {
     /// - Returns: also the errors in the values.
     package func enter(from caller: Scope) -> (scope: Scope, errors: [Diagnostic]) {
         let reader = ArgumentReader(scope: caller, pass: .bind)
-        var scope = caller.calling(names)
-        scope.shortenedTexts.formUnion(reader.shortenedTexts(in: arguments))
+        var scope = caller.calling(names, with: arguments)
         for input in inputs {
             let path = "inputs.\(input.name)"
             let written = arguments[input.name]
             let value: Value?
             if let written {
-                value = InputValueReader(reader: reader, takesExpressions: true).read(written, for: input)
+                value = reader.passedValue(written, for: input)
             } else {
                 value = input.byDefault
             }
@@ -41,7 +40,18 @@ package struct PlaybookCall: Sendable {
             }
             if value?.hasNoText ?? true { scope.emptyInputs[input.name] = written == nil ? .notSet : .accident }
         }
+        // This evaluates the arguments again, and without limits.
+        if !reader.findings.contains(where: { $0.code == .limit }) {
+            scope.shortenedTexts.formUnion(reader.shortenedTexts(in: arguments))
+        }
         return (scope, reader.findings.filter(\.isError))
+    }
+}
+
+extension ArgumentReader {
+    /// The value that a call passes for an input; nil after a finding, and if it is not known yet.
+    func passedValue(_ node: Node, for input: InputDeclaration) -> Value? {
+        withSizeBudget(for: node) { InputValueReader(reader: self, takesExpressions: true).read(node, for: input) }
     }
 }
 

@@ -62,7 +62,7 @@ package enum LoopItems: ArgumentValue {
         guard let items = node.items else { return MemberLoop.read(node, by: reader).map(LoopItems.members) }
         guard !isTooLong(items.count, at: node.range, by: reader) else { return nil }
         let form = ElementForm(items)
-        let values = items.map { form.read($0, by: reader) }
+        let values = reader.withSizeBudget(for: node) { items.map { form.read($0, by: reader) } }
         let known = values.compactMap { $0 }
         return known.count == values.count ? .values(known) : nil
     }

@@ -164,6 +164,13 @@ package struct LoginFields: ArgumentSet {
     package func validate() -> [FieldProblem] {
         username.isEmpty ? [FieldProblem("username", "the user name is empty", code: .invalidText)] : []
     }
+
+    /// The password in these fields; nil if its reference is not known yet, or not valid.
+    package static func password(in node: Node, _ scope: Scope) -> SecretReference? {
+        Binding<SecretReference>(in: scope) { reader in
+            node["password"].flatMap { SecretReference.read($0, by: reader) }
+        }.value
+    }
 }
 
 extension Diagnostic {

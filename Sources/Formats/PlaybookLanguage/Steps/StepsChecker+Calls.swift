@@ -70,7 +70,7 @@ private struct CallSite {
                 if input.isRequired, !meant.contains(input.name) { reader.report(.noValue(input, of: name, at: place)) }
                 continue
             }
-            _ = InputValueReader(reader: reader, takesExpressions: true).read(value, for: input)
+            _ = reader.passedValue(value, for: input)
             // A resumed run would pass another value than the interrupted one.
             if value.mentionsCluster { reader.report(.passesCluster(at: value.range)) }
         }

@@ -8,6 +8,8 @@ package struct KeyArgument<Wrapped: KeySpelling>: ArgumentValue, Hashable {
     package var value: Wrapped
     /// Why an expression at its end has no text; nil if there is no such expression.
     package var emptyEnd: EmptyCause?
+    /// Why empty values have left nothing but slashes of it; nil if it has other text, or is written like that.
+    package var onlySlashes: EmptyCause?
 
     package init(_ value: Wrapped) { self.value = value }
 
@@ -24,6 +26,10 @@ package struct KeyArgument<Wrapped: KeySpelling>: ArgumentValue, Hashable {
         var argument = KeyArgument(value)
         if let scalar = node.scalar {
             argument.emptyEnd = reader.emptyEnd(of: scalar)
+            if !argument.isEmpty, argument.bytes.areSlashes, Template.isTemplate(scalar) {
+                let cause = EmptyValueTrace.cause(in: scalar, reader.scope)
+                argument.onlySlashes = reader.scope.acceptsEmptyDefaults ? cause : cause.map { _ in .accident }
+            }
         } else if argument.isEmpty, let source = node.entries?.first, let scalar = source.value.scalar {
             argument.emptyEnd = source.key == "file" ? .accident : reader.emptyEnd(of: scalar)
         }
@@ -43,6 +49,18 @@ package enum EmptyCause: Sendable, Comparable {
 
 extension Value {
     var hasNoText: Bool { self == .string("") || self == .bytes([]) }
+}
+
+extension Sequence<UInt8> {
+    fileprivate var areSlashes: Bool { allSatisfy { $0 == UInt8(ascii: "/") } }
+}
+
+extension Node {
+    /// Whether it contains a text with expressions that has nothing but slashes around them.
+    package var mayBeOnlySlashes: Bool {
+        guard let scalar else { return (items ?? entries?.map(\.value) ?? []).contains(where: \.mayBeOnlySlashes) }
+        return Template.isTemplate(scalar) && Template.texts(of: scalar).allSatisfy(\.utf8.areSlashes)
+    }
 }
 
 /// A type in which a key can be written.
@@ -78,6 +96,18 @@ extension KeyArgument {
         return FieldProblem(
             field, "\"\(field)\" ends with an expression that has no text, so it would select more keys than intended",
             help: "set the value; if all these keys are meant, write their start without that expression")
+    }
+
+    /// The problem with the start of a range to delete, overwrite or grant, if an empty value has left nothing but `/` of
+    /// it; nil if there is none. An empty default counts as meant in both versions of the language, and a plan warns.
+    ///
+    /// - Parameter isPath: whether several slashes mean the same as one.
+    package func reducedToSlash(_ field: String, accepting accepted: EmptyCause, isPath: Bool = false) -> FieldProblem?
+    {
+        guard let onlySlashes, onlySlashes > accepted, isPath || bytes.count == 1 else { return nil }
+        return FieldProblem(
+            field, "an empty value leaves only \"/\" of \"\(field)\", which selects every key under /",
+            help: "set the value; if all these keys are meant, write / without an empty value")
     }
 
     fileprivate func endsInNothing(accepting accepted: EmptyCause?) -> Bool {
@@ -179,6 +209,11 @@ package struct KeyRangeArgument: ArgumentSet {
             value.emptied(field, everything: "all-keys: true", accepting: accepted)
                 ?? value.shortened(field, accepting: accepted)
         }
+    }
+
+    /// The same for a range to delete or grant, of which an empty value must also leave more than `/`.
+    package func widened(accepting accepted: EmptyCause) -> FieldProblem? {
+        shortened(accepting: accepted) ?? start.flatMap { $0.value.reducedToSlash($0.field, accepting: accepted) }
     }
 
     /// Where a range of several keys starts; nil for one key and for every key.

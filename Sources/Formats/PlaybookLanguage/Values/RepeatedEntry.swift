@@ -118,7 +118,7 @@ extension Diagnostic {
             help: "write a list, or an expression such as ${{ inputs.tenants }} or ${{ cluster.members }}")
     }
 
-    fileprivate static func tooManyEntries(at range: SourceRange) -> Diagnostic {
+    static func tooManyEntries(at range: SourceRange) -> Diagnostic {
         Diagnostic(
             .tooManySteps, at: range.firstLine,
             "with for-each, the lists of this step have more than \(RepeatedEntry.limit) entries",

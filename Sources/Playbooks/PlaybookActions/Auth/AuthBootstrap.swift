@@ -319,7 +319,7 @@ struct PermissionFields: ArgumentSet {
     func validate() -> [FieldProblem] {
         let ranges = [("read", read), ("write", write), ("readwrite", readwrite)]
         return ranges.compactMap { field, range in
-            range?.shortened(accepting: .setToDefault).map { FieldProblem(field, $0.message, help: $0.help) }
+            range?.widened(accepting: .setToDefault).map { FieldProblem(field, $0.message, help: $0.help) }
         }
     }
 

@@ -83,7 +83,7 @@ struct Delete: Action, ReadsFiles, ReadsKeys, HasMomentaryOutputs {
 
     func validate() -> [FieldProblem] {
         if listedIn == "" { return [FieldProblem("listed-in", "the file name is empty", code: .invalidText)] }
-        return [range.shortened(accepting: .notSet)].compactMap(\.self)
+        return [range.widened(accepting: .notSet)].compactMap(\.self)
     }
 
     var outputsOfTheMoment: [String] { ["revision"] }

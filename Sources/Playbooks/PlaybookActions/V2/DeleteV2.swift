@@ -52,7 +52,7 @@ struct DeleteV2: Action {
     }
 
     func validate() -> [FieldProblem] {
-        if let problem = scope.widened(accepting: .notSet) { return [problem] }
+        if let problem = scope.widenedDeletion { return [problem] }
         // Without users, everyone could read and change the keys outside of the path.
         guard access, scope.path.value != "/" else { return [] }
         return [

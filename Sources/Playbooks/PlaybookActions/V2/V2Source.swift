@@ -115,8 +115,13 @@ struct V2Scope: ArgumentSet {
     }
 
     /// The problem if an expression without text makes the path select more keys; nil if there is none.
-    func widened(accepting meant: EmptyCause) -> FieldProblem? {
+    private func widened(accepting meant: EmptyCause) -> FieldProblem? {
         path.emptied("path", everything: "path: /", accepting: meant) ?? path.shortened("path", accepting: meant)
+    }
+
+    /// The same for a step that deletes keys.
+    var widenedDeletion: FieldProblem? {
+        widened(accepting: .notSet) ?? path.reducedToSlash("path", accepting: .notSet, isPath: true)
     }
 
     private static func noPath(_ field: String, _ text: String) -> FieldProblem {

@@ -53,7 +53,7 @@ extension Planner {
         let outside = scope
         var reads: Reads = []
         for (offset, iteration) in iterations.prefix(LookAhead.window).enumerated() {
-            scope.enter(loop, iteration)
+            scope.enter(loop, iteration, from: outside)
             guard add(step, .init(step: step.number, iteration: number + offset), to: &reads) else { break }
         }
         scope = outside

@@ -127,7 +127,7 @@ extension PlaybookWalk {
                 if let failure, !goesOn(after: failure, &place) { break }
                 guard let next = try await next(in: &rest, of: step, place, at: path) else { break }
                 iteration += 1
-                scope.enter(loop, next)
+                scope.enter(loop, next, from: outside)
                 for id in loop.outer.keys { statuses[id] = nil }
                 let end = await walkOnce(step, place.iterating(iteration, next.label))
                 failure = failure ?? end

@@ -64,6 +64,11 @@ package struct RunScope: Sendable {
         step.login.map { LoginFields.bind($0, in: names(in: step.callsOfLogin)) }
     }
 
+    /// Only the password of that user, which can be known before the name is.
+    func password(of step: PlaybookStep) -> SecretReference? {
+        step.login.flatMap { LoginFields.password(in: $0, names(in: step.callsOfLogin)) }
+    }
+
     private func names(in calls: ArraySlice<PlaybookCall>) -> Scope {
         let number = calls.last?.number ?? 0
         if number == call { return scope }
@@ -100,13 +105,10 @@ package struct RunScope: Sendable {
     // MARK: Loops
 
     /// Starts an iteration, in which no step has outputs yet.
-    mutating func enter(_ loop: StepLoop, _ iteration: LoopIteration) {
+    mutating func enter(_ loop: StepLoop, _ iteration: LoopIteration, from outside: RunScope) {
         for id in loop.outer.keys { reset(id) }
         for (id, type) in loop.inner { scope.declare("steps", id, type) }
-        guard let view = iteration.view else {
-            scope.declareVariable("item", loop.item ?? iteration.value.type)
-            return scope.set("item", iteration.value)
-        }
+        guard let view = iteration.view else { return scope.setItem(iteration.value, of: loop, from: outside.scope) }
         scope = scope.seeing(view).withMember()
         scope.set("member", iteration.value)
     }
