@@ -18,6 +18,8 @@ package struct Plan: Sendable {
     package var comparison = PlanComparison()
     /// What the plan is bound to; nil unless it is saved.
     package var review: SavedPlan.Review?
+    /// What the reader should know about single steps, although they may run.
+    var stepWarnings: [String] = []
     /// How much of the time for waiting for the run lock is used up.
     var waitedForLock = Duration.zero
     /// How much of its timeout a step has used up before the cluster responded, by its number.
@@ -95,6 +97,10 @@ package struct PlannedStep: Sendable {
     /// The effects, by their ids, that need no confirmation before the run.
     var confirmedLater: Set<String> = []
     var version2 = InVersion2()
+    /// Why its arguments would be rejected if an empty default did not count as meant.
+    @Indirect var emptyDefault: StepFailure?
+    /// The password of its `as:`; nil if it has none, if it is skipped, or if the reference is not known yet.
+    var password: SecretReference?
     /// Whether the step runs only after a failure.
     let isConditional: Bool
     /// The path of the step in the journal.
@@ -120,6 +126,10 @@ package struct PlannedStep: Sendable {
         var mayFindOtherFile = false
         /// Whether the step needs something that only the cluster has, and the plan is made without the cluster.
         var lacksCluster = false
+        /// What later steps must doubt because of ``mayChange``; nil for everything.
+        var reach: [Subject]?
+
+        var mayChangeKeys: Bool { mayChange && reach?.contains { $0.keyRange != nil } != false }
     }
 
     /// How version 2 of the language would treat a step of version 1, for the warnings of its plan.

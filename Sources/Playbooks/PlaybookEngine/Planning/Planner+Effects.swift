@@ -5,9 +5,10 @@ import PlaybookRecord
 
 /// The effects of a step that could be predicted: their records, their guards, and what they leave for later steps.
 extension Planner {
+    /// - Parameter assumed: those of the uncertainties that are about passwords, which a recorded state lacks.
     mutating func record(
         _ ready: any PlannedAction, of action: any Action, in planned: inout PlannedStep, _ uncertainties: [String],
-        _ place: Placement
+        assuming assumed: [String], _ place: Placement
     ) async {
         let step = planned.step
         let possible = possibleEffects(of: ready, step, place, hasDoubt: !uncertainties.isEmpty)
@@ -38,7 +39,9 @@ extension Planner {
         }
         if followsChanges { await postponeConfirmation(of: action, possible, in: &planned) }
         planned.confirmedLater.formUnion(further.map(\.id))
-        apply(ready, possible, of: &planned, place)
+        // Whatever the passwords are, the step leaves the same users, roles and permissions.
+        let isCertain = uncertainties == assumed && possible.isEmpty && planned.record.status != .refused
+        apply(ready, possible, of: &planned, isCertain: isCertain, place)
         if let id = model.newID, planned.isInModel { outputs[CommonOutput.id] = .string(String(id, radix: 16)) }
         if doubt == nil { scope.expect(step, outputs: outputs) }
         // Reports show these estimates, but no later step is planned on them.
@@ -78,7 +81,8 @@ extension Planner {
 
     /// Applies a step to the model. One with a doubt is applied too, so that later steps show what is likely.
     private mutating func apply(
-        _ ready: any PlannedAction, _ possible: [Effect], of planned: inout PlannedStep, _ place: Placement
+        _ ready: any PlannedAction, _ possible: [Effect], of planned: inout PlannedStep, isCertain: Bool,
+        _ place: Placement
     ) {
         let step = planned.step
         let happens = model.isComplete ? step.expectedError == nil : !place.isConditional
@@ -88,7 +92,7 @@ extension Planner {
         let isComplete = model.apply(
             happens ? ready.effects + possible : [], happens ? ready.edits : .unknown, of: step.title,
             isKnown: { value in !ofRun.contains { value.firstRange(of: $0.utf8) != nil } })
-        planned.isInModel = isComplete && planned.record.status == .planned
+        planned.isInModel = isComplete && isCertain
         for effect in ready.effects + possible {
             changes.touched.add(effect.change, by: step.title)
             if !planned.isInModel { changes.uncertain.add(effect.change, by: step.title) }

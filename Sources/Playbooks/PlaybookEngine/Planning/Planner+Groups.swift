@@ -121,7 +121,8 @@ extension Planner {
                 changes.touched.add(effect.change, by: planned.step.title)
                 if !planned.isInModel { changes.uncertain.add(effect.change, by: planned.step.title) }
             }
-            if planned.unknown.mayChange || waitsForOthers(planned.step) { addUnknown(by: planned.step.title) }
+            if planned.unknown.mayChange { addUnknownChanges(of: planned) }
+            if waitsForOthers(planned.step) { addUnknown(by: planned.step.title) }
         }
     }
 

@@ -18,6 +18,15 @@ extension Planner {
             ? ["a recorded state does not contain passwords, so the run may also change a password"] : []
     }
 
+    /// All that a step can change if a recorded state cannot predict it; nil if that may be anything.
+    func reachInRecordedState(of action: any Action) -> [Subject]? {
+        guard configuration.cluster.recorded != nil else { return nil }
+        if action is any ReadsKeys { return action.reads.filter { $0.keyRange != nil } + [.revision, .storage] }
+        // Some actions on users and roles also read keys, but change none.
+        let isOfAuth = action.reads.filter { $0.keyRange == nil } == [.auth]
+        return isOfAuth ? [.auth] : nil
+    }
+
     /// Reads the files of a step that cannot be predicted, and says whether it can destroy something.
     mutating func addIntent(of action: any Action, to planned: inout PlannedStep) async {
         let type = type(of: action)

@@ -146,7 +146,7 @@ extension Planner {
     /// recorded state has no such protection, so the reviewer must see these changes. As long as the state has answered
     /// everything, the plan is the same as that against the cluster.
     func effectsAfterUnknownStep(of ready: any PlannedAction, besides known: [Effect]) -> [Effect] {
-        guard configuration.cluster.recorded != nil, planned.contains(where: \.unknown.mayChange),
+        guard configuration.cluster.recorded != nil, planned.contains(where: \.unknown.mayChangeKeys),
             planned.contains(where: { $0.unknown.lacksCluster || $0.leavesKeysUnknown })
         else { return [] }
         let ids = Set(known.map(\.id))

@@ -87,6 +87,7 @@ package struct Planner: PlaybookWalk {
             for step in configuration.playbook.steps { addUnreached(step, .top) }
         }
         (plan.steps, plan.comparison) = (planned, comparison)
+        plan.stepWarnings = await emptyDefaultWarnings + missingPasswordWarnings()
         let refused = planned.first { $0.record.status == .refused && $0.record.error != nil }
         plan.refusal = refused?.record.error.map { StepFailure(.refused, $0.message, advisedAs: StepFailure($0)) }
         plan.quorum = view?.showsMargin == true ? simulation?.lowestMargin : nil
@@ -181,6 +182,7 @@ package struct Planner: PlaybookWalk {
             planned.uncertainties = uncertainties
             try checkTime(of: step)
             try await checkLease(of: step)
+            planned.emptyDefault = emptyDefault(in: step)
             let (action, open) = if let bound = early?.action { (bound, OpenValues()) } else { try bindOpen(step) }
             bound = action
             planned.version2.refusal = refusalInVersion2(of: step)
@@ -189,7 +191,11 @@ package struct Planner: PlaybookWalk {
                 return addUnknown(by: step.title)
             }
             var found = try await predicted(action, step, before, on: model, early)
-            planned.unknown.mayChange = !found.assumed.isEmpty
+            if !found.assumed.isEmpty {
+                // Later steps ask for passwords themselves, and get the same doubt then.
+                planned.unknown.mayChange = true
+                planned.unknown.reach = []
+            }
             let excuse = await noteReads(of: action, in: step, found)
             var missingRights: [String] = []
             found.outcome = await expectRights(expectSpace(found.outcome), of: action, step, &missingRights)
@@ -209,13 +215,14 @@ package struct Planner: PlaybookWalk {
                     && changes.touched.step(touching: reads) == nil
                 planned.isCertain = isFixed && !place.isRepeated
                 planned.isCertainIteration = isFixed && place.iteration != nil && place.hasFixedItems
-                await record(ready, of: action, in: &planned, uncertainties, place)
+                await record(ready, of: action, in: &planned, uncertainties, assuming: found.assumed, place)
                 planned.record.notes += missingRights + ready.effects.flatMap(\.notesOnLogin)
                 if earlierRun == nil { planned.record.notes += configuration.log.log(of: step.number).notes }
             }
         } catch {
             recordOutcome(error.whereItRuns(planned.uncertainties ?? []), in: &planned)
             planned.unknown.lacksCluster = error.lacksCluster
+            planned.unknown.reach = error.lacksCluster ? bound.flatMap(reachInRecordedState) : nil
             if error.lacksCluster, let bound { await addIntent(of: bound, to: &planned) }
         }
         if let bound { planned.record.notes += composedSecrets(of: bound, step) }
@@ -230,6 +237,15 @@ package struct Planner: PlaybookWalk {
     mutating func addUnknown(by step: String) {
         changes.touched.addUnknown(by: step)
         changes.uncertain.addUnknown(by: step)
+    }
+
+    /// Adds what a step may change although the plan does not know how.
+    mutating func addUnknownChanges(of planned: PlannedStep) {
+        guard let reach = planned.unknown.reach, !planned.unknown.mayFindOtherFile else {
+            return addUnknown(by: planned.step.title)
+        }
+        changes.touched.add(reach, by: planned.step.title)
+        changes.uncertain.add(reach, by: planned.step.title)
     }
 
     /// Records why a step has no predicted effects.
@@ -256,7 +272,7 @@ package struct Planner: PlaybookWalk {
             changes.touched.addUnknownMembers(by: step.title)
             changes.uncertain.addUnknownMembers(by: step.title)
         } else if planned.unknown.mayChange || planned.unknown.mayFindOtherFile {
-            addUnknown(by: step.title)
+            addUnknownChanges(of: planned)
             changes.areOpen = changes.areOpen || planned.unknown.mayChange
         } else if planned.uncertainties?.isEmpty == false, !planned.isConditional, changesCluster(step) {
             changes.areOpen = changes.areOpen || !changesOnlyMembers(step)
@@ -272,6 +288,8 @@ package struct Planner: PlaybookWalk {
             uncertainSteps[id, default: []].formUnion(planned.successUncertainties)
         }
         if planned.record.status == .skipped { scope.record(step, status: .skipped, outputs: [:]) }
+        var planned = planned
+        if planned.record.status != .skipped { planned.password = scope.password(of: step) }
         self.planned.append(planned)
         if model.hasNewIDs { self.planned[self.planned.count - 1].record.hideStandIns() }
     }

@@ -37,7 +37,17 @@ package struct TouchedSubjects: Sendable {
     /// Remembers that `step` makes `change`.
     package mutating func add(_ change: Change, by step: String) {
         if case .file = change {} else { first = first ?? step }
-        for subject in change.facts.touches where steps[subject] == nil {
+        note(change.facts.touches, by: step)
+    }
+
+    /// Remembers that `step` may change these parts of the cluster.
+    mutating func add(_ subjects: [Subject], by step: String) {
+        if !subjects.isEmpty { first = first ?? step }
+        note(subjects, by: step)
+    }
+
+    private mutating func note(_ subjects: [Subject], by step: String) {
+        for subject in subjects where steps[subject] == nil {
             steps[subject] = step
             if case .memberStorage = subject { oneStorage = oneStorage ?? step }
             if case .file = subject { writer = writer ?? step }

@@ -271,7 +271,7 @@ extension Plan {
         return Array(
             [
                 configuration.reporting.warnings, ofRun, links, faultWarnings, lockWarnings,
-                versionWarnings(configuration), omissions,
+                versionWarnings(configuration), stepWarnings, omissions,
             ].joined())
     }
 

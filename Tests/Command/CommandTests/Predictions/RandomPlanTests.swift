@@ -43,6 +43,15 @@ extension Command {
             }
         }
 
+        @Test("Empty values, doubts, missing passwords, leases and sizes in plans, and the connection of a resumed run")
+        func limitsAndDoubts() async throws {
+            let suites = "\(DocumentedPage.root)/Tests/Suites"
+            let variables = "PYTHONPATH='\(suites)' ETCD_SANDBOX_ETCD='\(try EtcdBinary.system.resolve())'"
+            let script = "python3 -B '\(suites)/Plans/limits_and_doubts.py' \"$ETCD_PLAYBOOK\""
+            let ended = try await PlaybookFolder().shell("\(variables) \(script)", within: .seconds(540))
+            ended.expect(0, "scenes, 0 failed")
+        }
+
         @Test("The calls of an action grow no faster than its work")
         func calls() async throws {
             var options = ClusterOptions.one
