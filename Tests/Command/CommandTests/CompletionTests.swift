@@ -64,11 +64,25 @@ extension Command {
             #expect(try await offers(for: "etcd-playbook run nightly.yaml --only f") == ["first"])
         }
 
+        @Test(
+            "bash completes after connection flags, also if it has split their values",
+            arguments: [
+                ("--context staging ru", "run"), ("--context run run --paral", "--parallel"),
+                ("--context = staging member pro", "promote"), ("--cont", "--context"), ("--cacert ca", "ca.pem"),
+                ("--endpoints https : //a : 2379 --insecure-skip-tls-verify snapshot ver", "verify"),
+            ])
+        func leadingFlags(line: String, offer: String) async throws {
+            try folder.write("", to: "ca.pem")
+            #expect(try await offers(for: "etcd-playbook " + line) == [offer])
+        }
+
         @Test("There is a script for each shell", arguments: ["bash", "zsh", "fish"])
         func scripts(shell: String) async throws {
             let script = try await BuiltCommand.run(["--generate-completion-script", shell])
             #expect(script.outputText.contains("snapshot") && script.status?.code == 0)
             #expect(!script.outputText.contains(/runnable|plannable/))
+            let leading = ["bash": "Skip the connection flags", "zsh": "'--context=[", "fish": "playbook\" context'"]
+            #expect(script.outputText.contains(try #require(leading[shell])))
             try folder.write(script.outputText, to: "script")
             // zsh and fish are not on every machine.
             (try await folder.shell("command -v \(shell) >/dev/null || exit 0; \(shell) -n script")).expect(0)

@@ -81,6 +81,10 @@ struct SplitLine {
         var token = Token(name: name, words: [word], isLeading: !hasCommand)
         if end < bytes.count {
             token.value = String(decoding: bytes[(bytes[end] == UInt8(ascii: "=") ? end + 1 : end)...], as: UTF8.self)
+            // The parser takes the value of a short flag only as a word of its own, and kubectl's users write -ojson.
+            if dialect == .playbook, name == "format", word.wholeMatch(of: /-[wo](text|json|markdown|html)/) != nil {
+                token.words = ["-" + typed, token.value ?? ""]
+            }
         } else if let next = rest.first, takes(next, after: name) {
             token.value = rest.removeFirst()
             token.words.append(next)

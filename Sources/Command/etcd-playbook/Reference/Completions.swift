@@ -102,7 +102,7 @@ enum CompletionScript {
     }
 
     static func corrected(_ script: String) -> String {
-        (corrections + builtInPlaybooks).reduce(script) { script, correction in
+        (corrections + builtInPlaybooks + LeadingFlags(in: script).corrections).reduce(script) { script, correction in
             script.replacing(correction.text, with: correction.other)
         }
     }

@@ -80,6 +80,9 @@ enum UnknownCommand {
         {
             return "did you mean \(ours) \(CommandWords.quoted(file))?"
         }
+        if name == "completion" {
+            return "for a shell's completion script, use --generate-completion-script bash, zsh or fish"
+        }
         if name == "check", arguments.contains("perf") || arguments.contains("datascale") {
             return "this tool runs no load tests; to find out why a cluster is slow, use diagnose"
         }
