@@ -1,4 +1,5 @@
 import EtcdClient
+import PlaybookEngine
 import PlaybookHost
 package import PlaybookJobs
 import PlaybookLanguage
@@ -10,7 +11,7 @@ package struct EtcdctlCommand: Sendable {
     /// Runs one of the tool's own commands.
     package typealias OwnCommand = @Sendable (TypedLine) async throws -> Void
 
-    let line: EtcdctlLine
+    var line: EtcdctlLine
     /// For ``EtcdctlLine/Work/step``.
     package var flags = RunFlags()
     /// For ``EtcdctlLine/Work/health(_:)`` and ``EtcdctlLine/Work/restore(_:)``.
@@ -67,6 +68,7 @@ package struct EtcdctlCommand: Sendable {
     private func change(_ step: SingleStep, _ typed: TypedLine) async throws {
         var step = step
         var flags = flags
+        flags.lockWait = LockWait(parent: typed.environment[LockWait.parentVariable])
         if ["put", "del", "lease"].contains(spelling.command) {
             // Applications write at the same time, and as users who may access only their own keys.
             step.needsLock = false

@@ -161,16 +161,6 @@ extension EtcdctlLine {
         return step
     }
 
-    private func askPassword(of user: String) throws -> String? {
-        guard environment.inputIsTerminal, self["interactive"] != "false" else { return readLine() }
-        let console = Console(Redactor())
-        let password = TerminalQuestion.askSecretly("New password of \(user):", console)
-        guard password == TerminalQuestion.askSecretly("Type it again:", console) else {
-            throw UsageError("the two passwords differ")
-        }
-        return password
-    }
-
     /// Without `--cluster`, etcdctl defragments only the members at its endpoints, and so does this.
     func defragment() throws -> SingleStep {
         var step = try step("defragment")

@@ -94,8 +94,11 @@ package struct EtcdctlLine: Sendable {
     package func work(onlyPlans: Bool) throws -> Work {
         if isScript {
             guard !has("count-only") || format == "fields" else { throw UsageError("--count-only needs -w fields") }
-            if spelling.reply != nil || spelling.request != nil, !onlyPlans { _ = try printerFormat() }
-            if spelling.request != nil, !onlyPlans { return try withoutSettings(.request) }
+            // A guarded line is judged in any format.
+            if spelling.request != nil, !onlyPlans {
+                _ = try printerFormat()
+                return try withoutSettings(.request)
+            }
         }
         switch try spelling.meaning(self) {
         case .change: return .step
@@ -143,6 +146,19 @@ package struct EtcdctlLine: Sendable {
             throw UsageError("use only one of --prefix, --from-key and the end of a range")
         }
         return has("prefix") ? .prefix(key) : has("from-key") ? .fromKey(key) : .range(key, end ?? "")
+    }
+
+    /// Whether the form for scripts has the output of this command in its format.
+    var printsFormat: Bool {
+        guard spelling.name != "snapshot status" else { return ["simple", "table", "json"].contains(format) }
+        return spelling.name == "snapshot restore" || (try? printerFormat()) != nil
+    }
+
+    /// The same line in the format that every command has.
+    var inSimpleFormat: EtcdctlLine {
+        var line = self
+        line.flags["format"] = "simple"
+        return line
     }
 
     /// - Throws: if the command does not have the format.

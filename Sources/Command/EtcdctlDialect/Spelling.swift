@@ -64,6 +64,9 @@ struct Spelling: Sendable {
         return spelling
     }
 
+    /// Whether the form for scripts applies guards to the command.
+    var isGuarded: Bool { reply != nil && request == nil && command != "snapshot" }
+
     var command: String { String(name.prefix { $0 != " " }) }
     var parts: [String] { [name] + (operands.isEmpty ? [] : [operands]) + flags.map { "[--\($0)]" } }
     var usage: String { parts.joined(separator: " ") }

@@ -30,6 +30,8 @@ package struct PlaybookJob: Sendable {
     let journal = OpenJournal()
     private let end: RunDeadline?
     private let lockTimeout: PlaybookDuration?
+    /// Nil unless the job is a command of etcdctl.
+    var lockWait: LockWait?
     /// The temporary copy for the playbook; nil if this is not a rehearsal.
     let copied: CopySource?
     /// Says why a run whose steps have succeeded has not done what was asked for.
@@ -153,6 +155,7 @@ package struct PlaybookJob: Sendable {
     ) async throws(SessionFailure) -> Outcome {
         var limited = prepared.setting
         limited.host.end = end
+        limited.locking.wait = lockWait
         var plan = await progress.during { [limited] in await Planner.plan(limited, waitingForLock: lockTimeout) }
         await plan.refuseDeletions(through: prepared.emptiedLists, limited)
         if let clash = clash(plan, prepared) { return clash }
@@ -267,6 +270,7 @@ package struct PlaybookJob: Sendable {
         setting.journal = journal
         setting.host.end = end
         setting.host.signal = { [journal = self.journal] in journal.signal }
+        setting.locking.wait = lockWait
         if setting.locking.isLocked {
             setting.locking.lock = RunLockOptions(
                 timeout: lockTimeout, folder: (try? state.folder(output))?.runs, current: self.journal.lock)

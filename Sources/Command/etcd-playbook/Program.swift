@@ -36,13 +36,29 @@ struct Program {
             }
             return try ParsedCommand(split, name, program.environment)
         }
+        let command = try? parsed.get()
+        let handover = split.handover(name, parsedAs: command, program.environment)
         // This comes first, so that the real etcdctl gets the process as it was started.
-        split.handOver(Array(arguments.dropFirst()), name, parsedAs: try? parsed.get(), program.environment)
-        program.prepare()
-        do { try program.run(parsed.get()) } catch { exit(program.show(error)) }
+        if let handover, handover.isCertain { handover.perform(split.argumentsOfEtcdctl(arguments)) }
+        program.prepare(for: command)
+        do {
+            if let handover { try program.settle(handover, command, split.argumentsOfEtcdctl(arguments)) }
+            try program.run(parsed.get())
+        } catch { exit(program.show(error)) }
     }
 
-    private func prepare() {
+    /// Replaces this process by the real etcdctl, if that program or the cluster shows that it should get the line.
+    private func settle(
+        _ handover: Handover, _ command: ParsedCommand?, _ arguments: [UnsafeMutablePointer<CChar>?]
+    ) throws {
+        guard handover.isOpen else { return try handover.expectSupportedAPI() }
+        let signals = SignalActions()
+        guard try Self.wait(for: { try await handover.isDue(command?.typed) }) else { return }
+        signals.restore()
+        handover.perform(arguments, password: command?.typed.connection.enteredPassword)
+    }
+
+    private func prepare(for command: ParsedCommand?) {
         program_image_return_large_buffers()
         StandardStreams.fill()
         if let (problem, help) = OpenFileLimit.raise() {
@@ -52,25 +68,39 @@ struct Program {
         ChildLaunch.withhold { [environment] in
             ContextFile.secretVariables(environment).union([EtcdctlLine.passwordVariable])
         }
-    }
-
-    private func run(_ command: ParsedCommand) throws {
         // The network libraries are loaded before there is a second thread. Otherwise the system interrupts every thread
         // of the process for each mapped library and each page that is first written.
-        if command.contactsCluster {
+        if command?.contactsCluster == true {
             program_image_populate()
             EtcdClient.prepare()
         }
-        let failure = Mutex<(any Error)?>(nil)
+    }
+
+    private func run(_ command: ParsedCommand) throws {
+        try Self.wait {
+            try await command.run()
+        } meanwhile: {
+            // The first digest loads libcrypto. This thread is idle, so it does that while the playbook is being checked.
+            if command.writesPlaybook { _ = PlaybookFiles.digest([]) }
+        }
+    }
+
+    /// Blocks the main thread until the work has ended.
+    private static func wait<Value: Sendable>(
+        for work: @escaping @Sendable () async throws -> Value, meanwhile: () -> Void = {}
+    ) throws -> Value {
+        let result = Mutex<Result<Value, any Error>>(.failure(CancellationError()))
         let ended = DispatchSemaphore(value: 0)
         Task { @concurrent in
-            do { try await command.run() } catch { failure.withLock { $0 = error } }
+            do {
+                let value = try await work()
+                result.withLock { $0 = .success(value) }
+            } catch { result.withLock { $0 = .failure(error) } }
             ended.signal()
         }
-        // The first digest loads libcrypto. This thread is idle, so it does that while the playbook is being checked.
-        if command.writesPlaybook { _ = PlaybookFiles.digest([]) }
+        meanwhile()
         ended.wait()
-        if let failure = failure.withLock({ $0 }) { throw failure }
+        return try result.withLock { $0 }.get()
     }
 
     // MARK: What ends a command

@@ -19,6 +19,11 @@ struct EtcdctlTests {
         try await EtcdctlTrial.run("scripts \(EtcdctlTrial.seed) \(Repetitions.first(1, of: 0..<6).count) 80")
     }
 
+    @Test("Behind any wrapper and in any format, a script does what it does with etcdctl", .needs(.v35))
+    func randomWrappers() async throws {
+        try await EtcdctlTrial.run("wrappers \(EtcdctlTrial.seed) \(Repetitions.first(1, of: 0..<10).count)")
+    }
+
     @Test("Users get the declared access to overlapping ranges, and keep it meanwhile", .needs(.v35))
     func randomAccess() async throws {
         try await EtcdctlTrial.run("access \(EtcdctlTrial.seed) \(Repetitions.first(2, of: 0..<20).count)")
@@ -56,7 +61,10 @@ struct EtcdctlTests {
 
     @Test(
         "The command line means what was typed, and the link is a gate", .needs(.v35),
-        arguments: ["one_cluster", "inputs", "contexts", "silence", "handover", "risks"])
+        arguments: [
+            "one_cluster", "inputs", "contexts", "silence", "handover", "risks", "wrapper_connections", "any_format",
+            "passwords", "lock_waits",
+        ])
     func commandLine(name: String) async throws { try await EtcdctlTrial.run(name) }
 
     @Test(
@@ -89,7 +97,8 @@ struct EtcdctlTests {
             ("get a --auth-jwt-token=Hunter2", "ETCDCTL_AUTH_JWT_TOKEN"), ("get a --password Hunter2", "needs --user"),
             ("lease keep-alive 1 --dry-run", "--dry-run"), ("member add m4", "--peer-urls"),
             ("do role-add name=a", "it takes role"), ("snapshot save a.db --keep 7", "needs a directory"),
-            ("check perf", "diagnose"), ("space-recovery", "run space-recovery"),
+            ("completion bash", "--generate-completion-script"), ("check perf", "diagnose"),
+            ("space-recovery", "run space-recovery"),
         ])
     func unsupported(typed: String, advice: String) async throws {
         let ended = try await folder.run(typed.split(separator: " ").map(String.init))
@@ -100,6 +109,11 @@ struct EtcdctlTests {
     func version() async throws {
         try await folder.run("version").expect(0, "etcd-playbook 0")
         try await folder.run("--endpoints", "http://127.0.0.1:1", "version").expect(0, "etcd-playbook 0")
+    }
+
+    @Test("A format may follow its short flag in the same word")
+    func joinedFormat() async throws {
+        try await folder.run("history", "-ojson").expect(0, "[]")
     }
 
     @Test("A change takes every flag of do, except the one that allows commands")

@@ -10,9 +10,11 @@ import subprocess
 import time
 
 from launcher import ETCDCTL, eventually, free_port, kill, launch, member_flags
-from world import TOOL, Cluster
+from world import ETCDCTL_35, TOOL, Cluster
 
 RECORDER = """#!/bin/sh
+# The link's own questions have no standard input.
+case $1 in endpoint | version) [ ! /dev/stdin -ef /dev/null ] || exec "$HOME/binary" "$@" ;; esac
 for word; do printf '%s\\0' "$word"; done >>"$HOME/got"
 case $1 in
     lock) shift 2; exec "$@" ;;
@@ -45,6 +47,7 @@ def handover():
         # Nothing in its text shows where it leads.
         program(folder / "hidden/etcdctl", '#!/bin/sh\nexec "$HOME"/li""nk/etcdctl "$@"\n')
         program(folder / "unmarked/etcdctl", RECORDER.partition("\n")[2])
+        (folder / "binary").symlink_to(ETCDCTL_35)
         del cluster.env["ETCD_PLAYBOOK_ETCDCTL"]
         for name in "cat", "sleep":
             (folder / "link" / name).symlink_to(shutil.which(name))
@@ -83,6 +86,9 @@ def handover():
             "member remove 1 --future",
             "defrag --data-dir d",
             "snapshot save",
+            "snapshot status a.db -w fields",
+            "snapshot restore a.db --initial-memory-map-size 1",
+            "role add judged -w table",
             "member add --help",
             "--user a --user b get a",
         ):
@@ -99,7 +105,6 @@ def handover():
             "put a",
             "snapshot save a.db",
             "snapshot status a.db",
-            "snapshot status a.db -w fields",
             "snapshot restore a.db",
             "get a --format json",
             "put a 1 --dry-run",

@@ -1,7 +1,7 @@
 """Trials on real servers that etcdctl judges: of the commands that take its arguments, and of verdicts.
 
 scripts/test/suite.sh etcdctl [TRIAL]
-scripts/test/suite.sh etcdctl twins|scripts|access|certificates|careless|pasting|transfers FIRST-SEED SEEDS
+scripts/test/suite.sh etcdctl twins|scripts|wrappers|access|certificates|careless|pasting|transfers FIRST-SEED SEEDS
 scripts/test/suite.sh etcdctl positions SEED [LINES]
 scripts/test/suite.sh etcdctl year FIRST-SEED SEEDS [NIGHTS]
 """
@@ -35,6 +35,7 @@ from endings import living_leases, outlived_corruption, remaining_alarm
 from launcher import ETCDCTL, eventually, free_port, kill
 from leader_leases import application_leases, hidden_leases, only_leader, raft_snapshot
 from link import careless, handover, risks
+from link_waits import lock_waits, passwords
 from pasting import pasting
 from retention import overlaps, retention
 from room import room
@@ -43,6 +44,7 @@ from twins import twins
 from verdicts import advice, backups, pods, runs
 from waiting import dead_cluster, late_cluster, writing_webhook
 from world import TOOL, Cluster
+from wrappers import any_format, wrapper_connections, wrappers
 from year import year
 
 
@@ -259,6 +261,7 @@ TRIALS = {
         keys, empty, watch, members, shortcuts, single, unlocked, lease_errors, twins, scripts, access, certificates,
         room, year,
         runs, backups, advice, pods, other_causes, positions, one_cluster, inputs, contexts, silence, handover, risks,
+        wrappers, wrapper_connections, any_format, passwords, lock_waits,
         careless, remaining_alarm, outlived_corruption, living_leases, pasting, retention, forgotten_peers,
         late_cluster, writing_webhook, overlaps, transfers, unread_leases, open_snapshot, running_compaction, one_pass,
         small_gain, urgent_snapshot, endless_snapshot, short_lease, unread_metrics,

@@ -62,6 +62,35 @@ final class Gate: Sendable {
     /// - Returns: the record of a run that has made its changes, or of one that has sent nothing and leaves the plain
     ///   request to the caller.
     func run(_ step: SingleStep, _ flags: RunFlags) async throws -> RunRecord? {
+        do { return try await run(step, flags) { await self.overrules($0) } } catch {
+            throw refusal.withLock { $0 }?.refusal(in: environment) ?? error
+        }
+    }
+
+    /// Only plans the step, without the lock or a journal. Throws if it has a ``Risk``, or if a signal has stopped it.
+    func judge(_ step: SingleStep) async throws {
+        var step = step
+        step.isJournalled = false
+        var flags = RunFlags()
+        flags.onlyPlans = true
+        do {
+            _ = try await run(step, flags) { record in
+                guard record.exitCode <= Self.signalled else { return false }
+                _ = await self.overrules(record)
+                return true
+            }
+        } catch let exit as CommandExit where exit.code <= Self.signalled {
+            // What cannot be planned proves no risk.
+        }
+        if let risk = refusal.withLock({ $0 }) { throw risk.refusal(in: environment) }
+    }
+
+    /// The exit codes above this one are those of signals.
+    private static let signalled: Int32 = 128
+
+    private func run(
+        _ step: SingleStep, _ flags: RunFlags, isTakenOver: @escaping @Sendable (RunRecord) async -> Bool
+    ) async throws -> RunRecord? {
         var step = step
         step.warnings = []
         step.needsLock = false
@@ -72,11 +101,7 @@ final class Gate: Sendable {
         var output = script.typed.reportingToErrors.output
         output.messages = .none
         output.ofRun.ci = .none
-        do {
-            return try await step.run(script.typed.with(output: output), flags) { await self.overrules($0) }
-        } catch {
-            throw refusal.withLock { $0 }?.refusal(in: environment) ?? error
-        }
+        return try await step.run(script.typed.with(output: output), flags, isTakenOver: isTakenOver)
     }
 
     func warn(_ message: String) { CommandOutput(silentFor: script.typed).warnEvenIfQuiet(message) }

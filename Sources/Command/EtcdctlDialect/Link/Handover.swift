@@ -1,80 +1,212 @@
+import Glibc
 package import PlaybookHost
+package import PlaybookJobs
 import PlaybookRecord
 
 /// Decides who runs a script's line. The real etcdctl gets every line that the tool would not do better.
-package struct Handover {
-    /// The name of the command, and its operands.
-    private let words: [String]
-    /// The names of the flags, as etcdctl spells them.
-    private let flags: [String]
-    /// Nil if the tool cannot parse the line.
-    private let line: EtcdctlLine?
-    private let environment: HostEnvironment
-    /// Whether the line has a flag or a spelling that only this tool knows.
-    package var hasOwnFlags = false
+///
+/// Most lines are decided by their words. For the others, ``isDue(_:)`` asks the real program and the cluster.
+package struct Handover: Sendable {
+    /// What a script has typed.
+    package struct Typed: Sendable {
+        /// The name of the command, and its operands.
+        let words: [String]
+        /// The names of the flags, as etcdctl spells them.
+        let flags: [String]
+        /// The flags that say where the cluster is and how to log in, with their values.
+        let connection: [String]
+        /// Whether the line has a flag or a spelling that only this tool knows.
+        let hasOwnFlags: Bool
 
-    package init(_ words: [String], flags: [String], parsedAs command: EtcdctlCommand?, _ environment: HostEnvironment)
-    {
-        self.words = words
-        self.flags = flags
-        line = command?.line
-        self.environment = environment
+        package init(words: [String], flags: [String], connection: [String], hasOwnFlags: Bool) {
+            self.words = words
+            self.flags = flags
+            self.connection = connection
+            self.hasOwnFlags = hasOwnFlags
+        }
     }
 
-    /// Replaces this process by the real etcdctl, if there is one, and it should get the line.
+    /// Who runs the line, as far as its words tell.
+    private enum Route {
+        case tool
+        case real
+        /// It depends on the version of the real program, or on the cluster.
+        case open
+    }
+
+    private let typed: Typed
+    /// Nil if the tool cannot parse the line.
+    private let command: EtcdctlCommand?
+    private let environment: HostEnvironment
+    /// Nil if there is none, or if the line is not for it in any case.
+    private var real: RealEtcdctl?
+    private var route = Route.tool
+
+    /// - Parameter program: the name with which this process was started.
+    package init(_ typed: Typed, parsedAs command: EtcdctlCommand?, program: String, _ environment: HostEnvironment) {
+        self.typed = typed
+        self.command = command
+        self.environment = environment
+        guard !speaksV3 || !staysUnasked else { return }
+        real = RealEtcdctl(for: typed.words, program: program, environment)
+        route = real.map(route(to:)) ?? .tool
+    }
+
+    /// Whether the words alone show that the real etcdctl gets the line.
+    package var isCertain: Bool { route == .real }
+
+    /// Whether ``isDue(_:)`` has something to find out.
+    package var isOpen: Bool { route == .open }
+
+    /// Rejects a line for an API that only the real etcdctl has, if there is no such program.
+    package func expectSupportedAPI() throws {
+        guard !speaksV3, route != .open, !typed.words.isEmpty, typed.words[0] != "help" else { return }
+        throw ScriptForm.Failure(message: "etcd-playbook supports only ETCDCTL_API=3; \(RealEtcdctl.advice)")
+    }
+
+    /// Whether the real etcdctl gets a line whose route is open. Nothing is changed in the cluster.
+    ///
+    /// - Parameter parsed: nil if the tool cannot parse the line.
+    /// - Throws: if nobody may run the line.
+    package func isDue(_ parsed: TypedLine?) async throws -> Bool {
+        guard let real else { return false }
+        // etcdctl 3.6 ignores ETCDCTL_API.
+        if !speaksV3, await real.minorVersion() == nil { return true }
+        if deletesEmptyKey { return false }
+        // Since 3.6, etcdctl prints its help for these commands, and succeeds.
+        if readsSnapshot { return await real.minorVersion().map { $0 < 6 } ?? false }
+        guard let command, let parsed, !real.choosesCluster || isOwn else {
+            warnOfMissingGuards(real)
+            return true
+        }
+        let script = ScriptRun(command, parsed)
+        if real.isScript {
+            let reach = await ScriptReach(real, script, flags: typed.connection, without: shadowedVariables).compare()
+            guard !isOwn else {
+                try checkOwnLine(reach, behind: real)
+                return false
+            }
+            guard reach == .same else {
+                if isGuarded { warnOfWrapper(real) }
+                return true
+            }
+        }
+        guard !speaksV3 || !command.line.printsFormat else { return false }
+        try await script.judge()
+        return true
+    }
+
+    /// Replaces this process by the real etcdctl. Returns only if that cannot be executed.
     ///
     /// - Parameters:
     ///   - arguments: byte for byte.
-    ///   - program: the name with which this process was started.
-    package func perform(_ arguments: [UnsafeMutablePointer<CChar>?], program: String) {
-        guard !staysInAnyCase, let real = RealEtcdctl(for: words, program: program, environment),
-            real.choosesCluster || !isDoneBetter
-        else { return }
-        if isGuarded, real.choosesCluster {
-            warn(
-                "\(real.path) chooses the cluster itself, so no guard applies; set \(RealEtcdctl.variable) to the binary"
-            )
-        } else if isGuarded, environment.errorIsTerminal {
-            warn("etcd-playbook does not understand this line, so no guard applies")
-        }
-        // etcdctl rejects a flag beside its variable. In the tool, the flag has always won.
-        real.execute(arguments, without: line == nil ? [] : flags.map(HostEnvironment.variable))
+    ///   - password: that of the user, if the tool has already taken it from standard input.
+    package func perform(_ arguments: [UnsafeMutablePointer<CChar>?], password: String? = nil) {
+        guard let real else { return }
+        if isCertain, speaksV3 { warnOfMissingGuards(real) }
+        real.execute(arguments, without: command == nil || !speaksV3 ? [] : shadowedVariables, password: password)
     }
 
-    private func warn(_ text: String) { Console(Redactor()).say("warning: " + text) }
+    // MARK: The words
+
+    private func route(to real: RealEtcdctl) -> Route {
+        guard speaksV3 else {
+            let canBeJudged = isGuarded && command != nil && !isOwn && !readsPipe
+            return deletesEmptyKey || readsSnapshot || canBeJudged ? .open : .real
+        }
+        if readsSnapshot { return .open }
+        if isOwn { return real.isScript && !readsPipe ? .open : .tool }
+        guard let line = command?.line, !real.choosesCluster, isDoneBetter(line) else { return .real }
+        guard real.isScript || !line.printsFormat else { return .tool }
+        return readsPipe ? .real : .open
+    }
+
+    private var speaksV3: Bool { ["", "3"].contains(environment["ETCDCTL_API"] ?? "") }
 
     /// The command that the words name, also on a line that the tool cannot parse.
     private var spelling: Spelling? {
-        guard ScriptForm.speaksV3(environment), !flags.contains("help"), !words.isEmpty else { return nil }
-        return try? Spelling.named(by: words, isScript: true)
+        guard !typed.flags.contains("help"), !typed.words.isEmpty else { return nil }
+        return try? Spelling.named(by: typed.words, isScript: true)
     }
 
-    private var isGuarded: Bool {
-        spelling.map { $0.reply != nil && $0.request == nil && $0.command != "snapshot" } ?? false
+    private var isGuarded: Bool { spelling?.isGuarded ?? false }
+
+    /// Whether etcdctl would not understand the line.
+    private var isOwn: Bool { spelling != nil && (typed.hasOwnFlags || command?.line.settings.isEmpty == false) }
+
+    private var deletesEmptyKey: Bool {
+        spelling?.name == "del" && typed.words.dropFirst().first == "" && !Risk.emptyPrefix.isAccepted(in: environment)
     }
 
-    private var staysInAnyCase: Bool {
-        guard let spelling else { return false }
-        if hasOwnFlags || line?.settings.isEmpty == false { return true }
-        if spelling.name == "del", words.dropFirst().first == "" {
-            return !Risk.emptyPrefix.isAccepted(in: environment)
+    private var readsSnapshot: Bool { ["snapshot restore", "snapshot status"].contains(spelling?.name) }
+
+    /// Whether a certificate comes from a pipe, as with `--cacert <(…)`. Only one program can read it.
+    private var readsPipe: Bool {
+        let values = typed.connection.map { $0.hasPrefix("--") ? String($0.drop { $0 != "=" }.dropFirst()) : $0 }
+        let variables = ["ETCDCTL_CACERT", "ETCDCTL_CERT", "ETCDCTL_KEY"].compactMap { environment[$0] }
+        return (values + variables).contains { path in
+            var facts = stat()
+            return stat(path, &facts) == 0 && facts.st_mode & S_IFMT == S_IFIFO
         }
-        // Since 3.6, etcdctl prints its help for these two, and succeeds.
-        return ["snapshot restore", "snapshot status"].contains(spelling.name)
     }
 
-    private var isDoneBetter: Bool {
-        guard let line else { return false }
-        let readsValue = line.spelling.name == "put" && line.operands.count == 1
-        // These work in the tool, and not in etcdctl 3.5.
-        let isNewer = environment["ETCDCTL_AUTH_JWT_TOKEN"] != nil || flags.contains(where: Self.newerFlags.contains)
-        return isGuarded || line.command == "snapshot" || readsValue || isNewer
+    /// Whether the tool runs or rejects the line, whatever the real program is.
+    private var staysUnasked: Bool {
+        if deletesEmptyKey { return true }
+        if readsSnapshot { return isOwn || command?.line.printsFormat == true }
+        let namesCluster = typed.flags.contains(where: Self.places.contains)
+        return isOwn && (command == nil || namesCluster || spelling?.name == "version")
     }
+
+    private func isDoneBetter(_ line: EtcdctlLine) -> Bool {
+        if line.command == "snapshot" { return !Self.isReplaceableLink(line.operands[0]) }
+        // These work in the tool, and not in etcdctl 3.5.
+        let isNewer =
+            environment["ETCDCTL_AUTH_JWT_TOKEN"] != nil || typed.flags.contains(where: Self.newerFlags.contains)
+        return isGuarded || line.readsValue || isNewer
+    }
+
+    /// etcdctl replaces a symlink by the snapshot, and the tool never does. `/dev/stdout` must not be replaced.
+    private static func isReplaceableLink(_ path: String) -> Bool {
+        var facts = stat()
+        return !path.hasPrefix("/dev/") && lstat(path, &facts) == 0 && facts.st_mode & S_IFMT == S_IFLNK
+    }
+
+    /// etcdctl rejects a flag beside its variable. In the tool, the flag has always won.
+    private var shadowedVariables: [String] { typed.flags.map(HostEnvironment.variable) }
+
+    private static let places: Set = ["endpoints", "discovery-srv", "context", "statefulset", "cluster", "forward"]
 
     private static let newerFlags: Set = [
         "min-mod-rev", "max-mod-rev", "min-create-rev", "max-create-rev", "range", "max-request-bytes",
         "max-recv-bytes",
     ]
+
+    // MARK: Messages
+
+    private func warnOfMissingGuards(_ real: RealEtcdctl) {
+        if isGuarded, real.choosesCluster {
+            warnOfWrapper(real)
+        } else if isGuarded, environment.errorIsTerminal {
+            warn("etcd-playbook does not understand this line, so no guard applies")
+        }
+    }
+
+    /// A line with the tool's own flags cannot be handed over, so it must not reach another cluster than the others.
+    private func checkOwnLine(_ reach: ScriptReach.Result, behind real: RealEtcdctl) throws {
+        let advice = "pass --endpoints or --context to choose the cluster"
+        guard reach != .otherCluster else {
+            let cause = "only etcd-playbook understands this line, but \(real.path) reaches another cluster"
+            throw ScriptForm.Failure(message: "\(cause); \(advice)")
+        }
+        if reach != .same { warn("this line does not use the connection of \(real.path); \(advice)") }
+    }
+
+    private func warnOfWrapper(_ real: RealEtcdctl) {
+        warn("\(real.path) chooses the cluster itself, so no guard applies; set \(RealEtcdctl.variable) to the binary")
+    }
+
+    private func warn(_ text: String) { Console(Redactor()).say("warning: " + text) }
 }
 
 extension HostEnvironment {

@@ -4,15 +4,19 @@ import PlaybookRecord
 import SystemTools
 
 /// The real etcdctl behind the link.
-struct RealEtcdctl {
+struct RealEtcdctl: Sendable {
     /// Has its path, or `none`.
     static let variable = "ETCD_PLAYBOOK_ETCDCTL"
+    /// What to do about a line that only the real program can run.
+    static let advice = "put the real etcdctl later in PATH, or name it in \(variable)"
     /// Lists the programs that a command has been handed to. One that leads back to this tool is not tried again.
     private static let trailVariable = "ETCD_PLAYBOOK_HANDED_OVER"
     private static let longestTrail = 16
 
     let path: String
-    /// Whether it is a script that adds its own connection, or runs etcdctl elsewhere. The tool cannot know that cluster.
+    /// Whether it is a script, which may choose a cluster in any way. See ``ScriptReach``.
+    let isScript: Bool
+    /// Whether its text shows that it adds its own connection, or runs etcdctl elsewhere.
     let choosesCluster: Bool
     private let trail: [String]
 
@@ -36,6 +40,7 @@ struct RealEtcdctl {
             }
             guard !earlier.contains(mark), !wrapsTool else { continue }
             self.path = path
+            isScript = !Self.isBinary(path)
             choosesCluster = script.contains(where: Self.signsOfConnection.contains)
             trail = earlier + [mark]
             return
@@ -60,6 +65,15 @@ struct RealEtcdctl {
         return Array(paths.dropFirst(paths.firstIndex { own != nil && FileID($0) == own } ?? 0))
     }
 
+    /// A shell also runs a script without a #! line. A script must be readable.
+    private static func isBinary(_ path: String) -> Bool {
+        let file = open(path, O_RDONLY | O_CLOEXEC)
+        guard file >= 0 else { return true }
+        defer { close(file) }
+        var start = [UInt8](repeating: 0, count: 4)
+        return read(file, &start, 4) == 4 && start == [0x7f] + Array("ELF".utf8)
+    }
+
     /// The words of a script outside of its comment lines; empty for a binary.
     private static func words(ofScript path: String) -> [String] {
         guard let script = readFile(path, limit: 16 << 10), script.hasPrefix("#!") else { return [] }
@@ -67,13 +81,39 @@ struct RealEtcdctl {
         return code.flatMap { $0.split { $0.isWhitespace || "\"'=;".contains($0) } }.map(String.init)
     }
 
+    /// The minor version, such as 5 for 3.5; nil if the program does not speak the v3 API in this environment.
+    func minorVersion() async -> Int? {
+        let text = String(decoding: await ask(["version"])?.output ?? [], as: UTF8.self)
+        return text.firstMatch(of: /API version: 3\.(\d+)/).flatMap { Int($0.1) }
+    }
+
+    /// Runs a command that only reads. It gets neither standard input nor the terminal, and its errors are dropped.
+    ///
+    /// - Parameters:
+    ///   - omitted: the variables that it does not get.
+    ///   - password: that of the user, if the tool has asked for it.
+    /// - Returns: nil if it cannot be started.
+    func ask(_ words: [String], without omitted: [String] = [], password: String? = nil) async -> CollectedOutput? {
+        var variables = ProcessEnvironment.current.filter { !omitted.contains($0.key) }
+        if let password { variables["ETCDCTL_PASSWORD"] = password }
+        // As a shell does, this runs a script that has no #! line.
+        var launch = ChildLaunch(
+            collecting: "/bin/sh", ["-c", #"exec "$0" "$@""#, path] + words, environment: variables)
+        launch.getsPasswords = true
+        launch.hasTerminal = false
+        guard let child = try? await ChildProcess.start(launch) else { return nil }
+        return await child.collect(limit: 1 << 20, within: .seconds(60))
+    }
+
     /// Replaces this process by that program. Returns only if it cannot be executed.
     ///
     /// - Parameters:
     ///   - arguments: byte for byte.
     ///   - omitted: the variables that it does not get.
-    func execute(_ arguments: [UnsafeMutablePointer<CChar>?], without omitted: [String]) {
-        var variables: [UnsafeMutablePointer<CChar>?] = []
+    ///   - password: that of the user, if the tool has asked for it.
+    func execute(_ arguments: [UnsafeMutablePointer<CChar>?], without omitted: [String], password: String?) {
+        let omitted = omitted + (password == nil ? [] : ["ETCDCTL_PASSWORD"])
+        var variables: [UnsafeMutablePointer<CChar>?] = password.map { [strdup("ETCDCTL_PASSWORD=\($0)")] } ?? []
         var entry = environ
         while let text = entry.pointee {
             let name = String(String(cString: text).prefix { $0 != "=" })

@@ -1,6 +1,7 @@
 import EtcdClient
 import Glibc
-package import PlaybookHost
+import PlaybookEngine
+import PlaybookHost
 import PlaybookJobs
 import PlaybookLanguage
 import PlaybookRecord
@@ -21,19 +22,11 @@ package enum ScriptForm {
     /// Rejects what only the real etcdctl can do.
     ///
     /// - Parameter word: the first word of the command.
-    package static func expectSupported(_ word: String?, _ environment: HostEnvironment) throws {
-        let advice = "put the real etcdctl later in PATH, or name it in \(RealEtcdctl.variable)"
-        guard speaksV3(environment) else {
-            throw Failure(message: "etcd-playbook supports only ETCDCTL_API=3; \(advice)")
-        }
+    package static func expectSupported(_ word: String?) throws {
         guard word.map(Spelling.commandsOfScripts.contains) != true else { return }
         // A word after an unknown flag may be its value, such as a token.
         let name = word.flatMap { $0.wholeMatch(of: /[a-z-]{1,16}/) }.map { "the command \($0.output)" }
-        throw Failure(message: "etcd-playbook does not support \(name ?? "this command line"); \(advice)")
-    }
-
-    static func speaksV3(_ environment: HostEnvironment) -> Bool {
-        ["", "3"].contains(environment["ETCDCTL_API"] ?? "")
+        throw Failure(message: "etcd-playbook does not support \(name ?? "this command line"); \(RealEtcdctl.advice)")
     }
 
     package static var help: String {
@@ -83,6 +76,12 @@ struct ScriptRun: Sendable {
     }
 
     func run() async throws {
+        if line.readsValue, !command.flags.onlyPlans {
+            // As in etcdctl, the value comes before the user's password.
+            let request = try line.putRequest()
+            return try await ask { try await DirectWrite($0).put(request) }
+        }
+        if line.spelling.isGuarded, !command.flags.onlyPlans { _ = try line.printerFormat() }
         if let request = line.spelling.request, !command.flags.onlyPlans {
             return try await ask { try await request(line, $0) }
         }
@@ -91,6 +90,21 @@ struct ScriptRun: Sendable {
         case .local(let work): try await work(typed)
         case .restore, .health, .request: try await command.ownCommand?(typed)
         }
+    }
+
+    /// Plans a guarded change that the real etcdctl is about to make, and throws if it has a ``Risk``.
+    func judge() async throws {
+        // A new password has no risk, and must remain on standard input.
+        guard !line.readsInput else { return }
+        var command = command
+        command.line = line.inSimpleFormat
+        let plain = ScriptRun(command, typed)
+        // What is wrong with the request itself is left to etcdctl, which has its own words for it.
+        guard let reply = line.spelling.reply, case .change(let make)? = try? line.spelling.meaning(plain.line),
+            var step = try? make(), let before = try? await plain.ask({ try await reply.check(plain.line, $0) })
+        else { return }
+        if before.needsDowntime { step.add("allow-downtime", .truth(true)) }
+        try await Gate(plain).judge(step)
     }
 
     private func change(_ step: SingleStep) async throws {
@@ -131,6 +145,9 @@ struct ScriptRun: Sendable {
         flags.confirmations.name = step.action
         // The same cron job may run on every host.
         flags.lockTimeout = flags.lockTimeout ?? .minutes(10)
+        flags.lockWait = LockWait(parent: typed.environment[LockWait.parentVariable]) { holder in
+            CommandOutput(silentFor: typed).console.say("Waiting for the run lock, which is held by \(holder).")
+        }
         flags.stateDirectory = flags.stateDirectory ?? spareStateDirectory
         return flags
     }

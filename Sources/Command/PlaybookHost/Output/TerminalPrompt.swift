@@ -87,17 +87,45 @@ package enum TerminalQuestion {
 
     /// The same, but without showing the input. Ctrl-C restores the terminal and ends the process.
     package static func askSecretly(_ question: String, _ console: Console) -> String? {
+        readSecretly(applying: TCSAFLUSH) {
+            console.show(console.fitted(question) + " ")
+        } after: {
+            console.say("")
+        }
+    }
+
+    /// Asks for a password as etcdctl does: on standard output, also without a terminal. Input that was typed ahead
+    /// counts, and spaces around the password do not.
+    ///
+    /// - Returns: nil at the end of the input.
+    package static func askAsEtcdctl(_ prompt: String, _ console: Console) -> String? {
+        func show(_ text: String) { _ = try? console.write(data: Array(text.utf8)) }
+        let line: String?
+        if isatty(STDIN_FILENO) == 1 {
+            line = readSecretly(applying: TCSADRAIN, before: { show(prompt) }, after: { show("\n") })
+        } else {
+            show(prompt)
+            line = StandardInput.line()
+            show("\n")
+        }
+        guard var password = line?.drop(while: \.isWhitespace) else { return nil }
+        while password.last?.isWhitespace == true { password.removeLast() }
+        return String(password)
+    }
+
+    /// - Parameter moment: how `tcsetattr` treats the input that is waiting.
+    private static func readSecretly(applying moment: Int32, before: () -> Void, after: () -> Void) -> String? {
         var settings = termios()
         guard tcgetattr(STDIN_FILENO, &settings) == 0 else { return nil }
         var silent = settings
         silent.c_lflag &= ~tcflag_t(ECHO | ISIG)
         // Ctrl-C ends the line instead of the process, so that the terminal can be restored first.
         withUnsafeMutableBytes(of: &silent.c_cc) { $0[Int(VEOL)] = interruptCharacter }
-        guard tcsetattr(STDIN_FILENO, TCSAFLUSH, &silent) == 0 else { return nil }
-        console.show(console.fitted(question) + " ")
+        guard tcsetattr(STDIN_FILENO, moment, &silent) == 0 else { return nil }
+        before()
         let answer = readAnswer()
-        tcsetattr(STDIN_FILENO, TCSAFLUSH, &settings)
-        console.say("")
+        tcsetattr(STDIN_FILENO, moment, &settings)
+        after()
         guard answer?.last != interruptCharacter else { exit(128 + SIGINT) }
         return answer.map { String(decoding: $0, as: UTF8.self) }
     }

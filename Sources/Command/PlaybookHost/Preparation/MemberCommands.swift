@@ -8,6 +8,8 @@ import SystemTools
 struct MemberCommands: MemberControl {
     let isAllowed: Bool
     var mayInspect = false
+    /// The ID of the run, so that a command which calls this tool does not wait for the lock of that run.
+    var run: String?
     let secrets: SecretStore
     let redactor: Redactor
     let isRehearsal = false
@@ -32,7 +34,8 @@ struct MemberCommands: MemberControl {
     private func launch(
         _ words: [String], _ variables: [String: String], hasPipes: Bool
     ) async throws(StepFailure) -> Running {
-        let environment = secrets.commandEnvironment.variables.filter { !SecretStore.isOfStore($0.key) }
+        var environment = secrets.commandEnvironment.variables.filter { !SecretStore.isOfStore($0.key) }
+        environment[LockWait.parentVariable] = run
         do throws(FileProblem) {
             // Not a pipe: a program would die at its next line of output once this process has ended.
             let output = try UnnamedFile()

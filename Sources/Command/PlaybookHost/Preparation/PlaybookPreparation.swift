@@ -184,7 +184,7 @@ final class PlaybookPreparation {
         setting.cluster.syncInterval = connection?.configuration.autoSyncInterval.flatMap { $0 > .zero ? $0 : nil }
 
         setting.host.clusters = otherClusters
-        setting.host.control = control
+        setting.host.control = control(of: setting.runID)
         setting.host.redact = { [redactor] in redactor.redact($0) }
 
         // No other run uses the copy of a rehearsal, and its keys must be those of the snapshot.
@@ -226,7 +226,7 @@ final class PlaybookPreparation {
         return OtherClusters(secrets, redactor, isFixed: request.connection.fixedCluster != nil)
     }
 
-    private var control: any MemberControl {
+    private func control(of run: String) -> any MemberControl {
         if let rehearsal = request.rehearsal {
             let local = MemberCommands(isAllowed: true, secrets: secrets, redactor: redactor)
             return CopyControl(restart: rehearsal.restart, members: rehearsal.members, local: local)
@@ -236,7 +236,8 @@ final class PlaybookPreparation {
             request.permissions.allowsCommands || request.permissions.hasTypedCommand || request.isOnlyPlanned
         // The commands of a saved plan are accepted only after they have been compared with it.
         let mayInspect = isAllowed && !request.isOnlyPlanned && request.saved == nil
-        return MemberCommands(isAllowed: isAllowed, mayInspect: mayInspect, secrets: secrets, redactor: redactor)
+        return MemberCommands(
+            isAllowed: isAllowed, mayInspect: mayInspect, run: run, secrets: secrets, redactor: redactor)
     }
 
     // MARK: What the job gets

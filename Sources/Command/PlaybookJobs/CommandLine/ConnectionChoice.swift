@@ -17,7 +17,7 @@ package struct ConnectionChoice: Sendable {
     package var typedEndpoints: [String]?
     /// Whether this process works on one of several contexts, for a parent process.
     package var isOneOfSeveral = false
-    /// Whether a missing password is the first line of standard input, as it is for etcdctl.
+    /// Whether a missing password is asked for as etcdctl does, which also reads it from a pipe.
     package var readsPasswordFromInput = false
     /// A command that connects twice asks only once.
     private let typedPassword = Answer()
@@ -27,6 +27,17 @@ package struct ConnectionChoice: Sendable {
     }
 
     package init() {}
+
+    /// The password that was entered at the prompt; nil if none has been asked for.
+    package var enteredPassword: String? { typedPassword.text.withLock { $0 } }
+
+    /// Whether `--user` lacks its password, so that a connection asks for it.
+    package func asksForPassword(_ environment: HostEnvironment) -> Bool {
+        guard let user, case .user(_, nil) = ConnectionSettings.login(user: user, environment, Redactor()) else {
+            return false
+        }
+        return true
+    }
 
     /// The settings from the flags; may ask for a password. The commands that `output` prints get these flags, too.
     package func settings(_ output: CommandOutput) -> ConnectionSettings {
@@ -147,8 +158,9 @@ package struct ConnectionChoice: Sendable {
         case .user(_, .value?): output.warn(passwordOnCommandLine)
         case .user(let name, .reference?) where name.contains(":"): output.warn(colonInName)
         case .user(let name, nil):
-            guard let typed = typedPassword.text.withLock({ $0 }) ?? askPassword(of: name, output) else { break }
+            guard let typed = enteredPassword ?? askPassword(of: name, output) else { break }
             typedPassword.text.withLock { $0 = typed }
+            if typed.isEmpty, readsPasswordFromInput { break }
             let secret = Secret(Array(typed.utf8))
             output.redactor.register(secret)
             return .user(name, password: .value(secret))
@@ -158,7 +170,9 @@ package struct ConnectionChoice: Sendable {
     }
 
     private func askPassword(of name: String, _ output: CommandOutput) -> String? {
-        guard output.environment.inputIsTerminal else { return readsPasswordFromInput ? readLine() : nil }
+        // At the end of the input, the empty password keeps a second connection from asking again.
+        if readsPasswordFromInput { return TerminalQuestion.askAsEtcdctl("Password: ", Console(Redactor())) ?? "" }
+        guard output.environment.inputIsTerminal else { return nil }
         return TerminalQuestion.askSecretly("Password of \(name):", output.console)
     }
 }

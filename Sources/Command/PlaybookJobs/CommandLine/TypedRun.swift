@@ -1,4 +1,4 @@
-import PlaybookEngine
+package import PlaybookEngine
 package import PlaybookHost
 package import PlaybookLanguage
 package import PlaybookRecord
@@ -11,6 +11,8 @@ package struct RunFlags: Sendable {
     package var confirmations = Confirmations(yes: false, name: nil)
     package var maxDuration: PlaybookDuration?
     package var lockTimeout: PlaybookDuration?
+    /// Nil unless the command is one of etcdctl.
+    package var lockWait: LockWait?
     package var several = SeveralClusters.Flags()
     package var stateDirectory: String?
 
@@ -65,6 +67,7 @@ package struct TypedRun {
             end: flags.maxDuration.map(RunDeadline.init), lockTimeout: flags.lockTimeout)
         job.collect = { record in result.withLock { $0 = record } }
         job.isTakenOver = isTakenOver
+        job.lockWait = flags.lockWait
         let code = flags.onlyPlans ? await job.plan(detailed: false) : await job.run(flags.confirmations)
         finish(code)
         if code != 0 { throw CommandExit(code) }

@@ -58,7 +58,7 @@ struct NamedCommand {
     }
 
     /// Throws unless a line of etcdctl has a command that the tool can run.
-    static func expectEtcdctlCommand(_ split: SplitLine, _ environment: HostEnvironment) throws {
+    static func expectEtcdctlCommand(_ split: SplitLine) throws {
         let word = split.tokens.operands.first
         let help = split.tokens.first { ["help", "help-hidden"].contains($0.name) }
         guard split.dialect == .script else {
@@ -66,7 +66,7 @@ struct NamedCommand {
             try askParser([word == "compact" ? "compaction" : word, "--\(help.name ?? "")"])
         }
         if word == "help" || split.tokens.isEmpty || word == nil && help != nil { throw ScriptHelp() }
-        try ScriptForm.expectSupported(word, environment)
+        try ScriptForm.expectSupported(word)
         if help != nil { throw ScriptHelp() }
     }
 

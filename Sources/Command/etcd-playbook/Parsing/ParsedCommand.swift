@@ -24,7 +24,7 @@ struct ParsedCommand: Sendable {
     /// - Throws: a mistake, or a request for a text such as the help.
     init(_ split: SplitLine, _ program: ProgramName, _ environment: HostEnvironment) throws {
         let own = split.dialect == .playbook ? try NamedCommand(split) : nil
-        if own == nil { try NamedCommand.expectEtcdctlCommand(split, environment) }
+        if own == nil { try NamedCommand.expectEtcdctlCommand(split) }
         // In `snapshot export`, --key is a key of etcd. As in etcdctl, endpoints add up in its commands.
         let lists: Set = own.map { $0.type is any ClusterCommand.Type ? [] : ["key"] } ?? ["endpoints"]
         let repeated = RepeatedFlags(split, lists: lists)

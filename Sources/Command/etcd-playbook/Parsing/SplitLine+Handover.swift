@@ -3,24 +3,35 @@ import PlaybookHost
 import PlaybookJobs
 
 extension SplitLine {
-    /// Replaces this process by the real etcdctl, if the line is a script's and that program should get it.
+    /// Decides between the tool and the real etcdctl; nil if the line is not a script's.
     ///
-    /// - Parameters:
-    ///   - arguments: those of the process, byte for byte.
-    ///   - parsed: nil if the tool cannot run the line.
-    func handOver(
-        _ arguments: [UnsafeMutablePointer<CChar>?], _ program: ProgramName, parsedAs parsed: ParsedCommand?,
-        _ environment: HostEnvironment
-    ) {
-        guard dialect == .script else { return }
+    /// - Parameter parsed: nil if the tool cannot run the line.
+    func handover(_ program: ProgramName, parsedAs parsed: ParsedCommand?, _ environment: HostEnvironment) -> Handover?
+    {
+        guard dialect == .script else { return nil }
         var command: EtcdctlCommand?
         if case .etcdctl(let known)? = parsed?.command { command = known }
-        let flags = tokens.compactMap(\.name).map { $0 == "format" ? "write-out" : $0 }
-        var handover = Handover(tokens.operands, flags: flags, parsedAs: command, environment)
-        handover.hasOwnFlags = tokens.contains(where: isOwnFlag)
-        var arguments = arguments
+        let names = tokens.filter { !$0.isClusterSwitch(in: dialect) }.compactMap(\.name)
+        let typed = Handover.Typed(
+            words: tokens.operands, flags: names.map { $0 == "format" ? "write-out" : $0 },
+            connection: tokens.filter(isOfConnection).words, hasOwnFlags: tokens.contains(where: isOwnFlag))
+        return Handover(typed, parsedAs: command, program: program.path, environment)
+    }
+
+    /// The arguments of the process as the real etcdctl gets them.
+    func argumentsOfEtcdctl<Argument>(_ arguments: [Argument]) -> [Argument] {
+        var arguments = Array(arguments.dropFirst())
         if let placeOfScriptWord { arguments.remove(at: placeOfScriptWord) }
-        handover.perform(arguments, program: program.path)
+        return arguments
+    }
+
+    /// Whether a flag says where the cluster is or how to log in, in every version of etcdctl.
+    private func isOfConnection(_ token: Token) -> Bool {
+        guard let name = token.name, FlagTable.connection[name] ?? FlagTable.variables[name] != nil else {
+            return false
+        }
+        return !isOwnFlag(token)
+            && !["cluster", "command-timeout", "max-request-bytes", "max-recv-bytes"].contains(name)
     }
 
     /// Whether etcdctl would not understand a flag that the tool does.

@@ -16,7 +16,7 @@ extension Planner {
             plan.waitedForLock = waited
             guard plan.refusal != nil else { return plan }
             let start = ContinuousClock.now
-            let wasHeld = await wait(for: key, until: start + timeout.duration - waited, setting.log)
+            let wasHeld = await wait(for: key, until: start + timeout.duration - waited, setting)
             waited += start.duration(to: .now)
             // The other run may have ended just after the plan.
             guard !Task.isCancelled, waited < timeout.duration, wasHeld || !hasRetried else { return plan }
@@ -27,11 +27,16 @@ extension Planner {
     }
 
     /// Waits while the lock is held; returns whether it was.
-    private static func wait(for key: LockKey, until end: ContinuousClock.Instant, _ log: RunLog) async -> Bool {
+    private static func wait(for key: LockKey, until end: ContinuousClock.Instant, _ setting: RunSetting) async -> Bool
+    {
+        let log = setting.log
         var isHeld = false
         while ContinuousClock.now < end {
             do {
-                guard let held = try await key.look() else { break }
+                guard let held = try await key.look(), setting.locking.wait?.isParent(held.holder) != true else {
+                    break
+                }
+                setting.locking.wait?.note(held.holder)
                 if !isHeld { log.report(.planning("waiting for the run lock: \(held.holder?.words ?? "held")")) }
                 isHeld = true
             } catch {

@@ -54,15 +54,18 @@ package final class RunLock: Sendable {
     private let localPath: String?
     private let resumes: Bool
     private let timeout: PlaybookDuration?
+    private let wait: LockWait?
 
     /// - Parameters:
     ///   - localPath: the lock file to use while the cluster cannot store the key; nil for none.
     ///   - resumes: whether this process resumes a run. It may then take over the lock of the process that died.
     ///   - timeout: how long ``takeLate()`` waits if another run holds the lock; nil to fail immediately.
+    ///   - wait: what a command of etcdctl does about a holder; nil for any other run.
     package init(
         _ client: EtcdClient, _ settings: LockSettings, _ holder: LockHolder, _ log: RunLog, localPath: String? = nil,
-        resumes: Bool = false, timeout: PlaybookDuration? = nil
+        resumes: Bool = false, timeout: PlaybookDuration? = nil, wait: LockWait? = nil
     ) {
+        self.wait = wait
         self.resumes = resumes
         self.timeout = timeout
         self.client = client
@@ -96,6 +99,10 @@ package final class RunLock: Sendable {
             if case .key(_, let held) = other, isLeftBehind(held) {
                 do throws(EtcdError) { try await key.free(held) } catch { throw key.failure(error) }
                 continue
+            }
+            if wait?.isParent(other.holder) == true {
+                state.withLock { $0.onlyCompares = false }
+                break
             }
             guard let end, let limit else { throw .locked(other, waited: nil) }
             let words = other.holder?.words ?? "held by an unknown client"
@@ -137,6 +144,7 @@ package final class RunLock: Sendable {
         var other = other
         while true {
             guard ContinuousClock.now < end else { throw tooLate(other) }
+            wait?.note(other.holder)
             do { try await Task.sleep(for: Self.pause, clock: .continuous) } catch {
                 throw StepFailure(.cancelled, "stopped while waiting for the run lock")
             }

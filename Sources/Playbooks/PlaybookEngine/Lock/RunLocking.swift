@@ -113,7 +113,7 @@ struct RunLocking {
         let lock = RunLock(
             client, configuration.playbook.lock, holder, configuration.log,
             localPath: options.folder.map { "\($0)/\(cluster).lock" },
-            resumes: configuration.history != nil, timeout: options.timeout)
+            resumes: configuration.history != nil, timeout: options.timeout, wait: configuration.locking.wait)
         if configuration.survey.replacesCluster { lock.state.withLock { $0.isOnlyLocal = true } }
         // Under an alarm, another run may hold a lock file instead of the key.
         if configuration.locking.onlyKey != nil, plan.view?.alarms.isEmpty == true {

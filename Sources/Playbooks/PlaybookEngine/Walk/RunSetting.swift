@@ -109,6 +109,8 @@ package struct RunSetting: Sendable {
         package var onlyKey: [UInt8]?
         /// The options of the run lock; nil to take no lock.
         package var lock: RunLockOptions?
+        /// Nil unless the run is a command of etcdctl.
+        package var wait: LockWait?
     }
 
     package init(
