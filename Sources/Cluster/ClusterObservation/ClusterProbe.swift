@@ -23,9 +23,11 @@ package struct ClusterProbe: Sendable {
     }
 
     package func period(of view: ClusterView) async throws(ObservationFailure) -> ObservedPeriod {
+        let difference = await observer.revisionDifference(in: view, isThorough: true)
         let start = ContinuousClock.now
         let end = start + ObservedPeriod.length
         var period = ObservedPeriod(view)
+        period.difference = difference
         let ((ownPauses, writes), results) = await both(
             { await both({ await Self.ownPauses(start, end) }, { await addEntries(view, start, end) }) },
             { await concurrently(view.members) { await observe($0, start, end) } })

@@ -44,6 +44,8 @@ package struct ObservedPeriod: Sendable {
     package var ownPauses: [Probe] = []
     /// The prefix with the most writes, and its share; nil unless there were many writes and the user may watch them.
     package var busiest: (prefix: String, share: Double)?
+    /// The members whose revisions differed at the start; nil if that was not proven.
+    package var difference: RevisionDifference?
 
     package init(_ view: ClusterView) { (self.view, members) = (view, view.members.map(Member.init)) }
 }

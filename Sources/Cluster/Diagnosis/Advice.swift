@@ -1,4 +1,5 @@
-import PlaybookRecord
+package import ClusterObservation
+package import PlaybookRecord
 
 /// What to do about each cause. A rule adds only what depends on its facts, such as a command with the member's URL.
 enum Advice {
@@ -84,6 +85,7 @@ enum Advice {
         .noLink: "allow the peer port between all members, and monitor etcd_network_active_peers",
         .quota: "find the largest prefixes with etcd-playbook usage; compact regularly, or raise --quota-backend-bytes",
         .corrupt: "check its disk, and upgrade etcd if it is older than 3.5.6",
+        .diverged: "check its disk, run etcd 3.5.6 or later, and turn on etcd's periodic corruption check",
         .timingFlags: "keep the flags of all members in one place",
         .notFound: "pass the members' logs for this period to --log, and check the load of their hosts",
         .unknownFlag: "before an upgrade, run etcd-playbook check-upgrade",
@@ -173,5 +175,14 @@ extension Finding {
             .map { $0.replacing("{name}", with: HumanValue.list(members)) }
         self.init(cause, members, problem, figures: figures, now: texts[0], later: texts[1])
         remedy = next ?? Remedy(help: texts[0], command: now == nil ? Advice.commands[cause] : nil)
+    }
+}
+
+extension Finding {
+    /// The finding for members whose revisions differ.
+    package init(_ difference: RevisionDifference) {
+        self.init(
+            .diverged, difference.suspects.map(\.shortName), difference.problem, figures: difference.figures,
+            next: difference.remedy)
     }
 }

@@ -23,6 +23,7 @@ extension HealthRecord {
             return (.neverStarted(new.id), [])
         }
         if !healthy, !down.isEmpty { return (.repair(down.map(\.shownName)), []) }
+        if let divergence { return (divergence.remedy, []) }
         if alarmNames.contains("NOSPACE") {
             return (.noSpace, ["the cluster rejects writes", "the database of "])
         }

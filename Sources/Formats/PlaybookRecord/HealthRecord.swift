@@ -23,6 +23,8 @@ package struct HealthRecord: Sendable, Codable {
     /// The state of the StatefulSet as a whole, and what is wrong with it; nil for other clusters.
     package var statefulSet: String?
     package var statefulSetProblem: Finding?
+    /// The members whose revisions provably differ; nil if that was not found.
+    package var divergence: Finding?
     /// Why the cluster could not be observed.
     package var error: FailureRecord?
     /// When the client certificate expires; nil if there is none.
@@ -43,6 +45,13 @@ package struct HealthRecord: Sendable, Codable {
         self.alarms = alarms
         self.warnings = warnings
         self.error = error
+    }
+
+    /// Makes the verdict a failure, for a problem that the members' own states do not show.
+    package mutating func fail() {
+        healthy = false
+        verdict = .failed
+        exitCode = verdict.exitCode
     }
 }
 

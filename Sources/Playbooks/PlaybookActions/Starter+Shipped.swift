@@ -1075,6 +1075,12 @@ extension Starter {
                     description: >-
                       Set this after you have checked on its host that the member is down. It is needed only if no other member can tell
                       that, because their /metrics cannot be read.
+                  diverged:
+                    type: boolean
+                    default: false
+                    description: >-
+                      Set this if the member still runs, but its data differs. It is removed although it is healthy, after a snapshot of
+                      it. Pass its ID as failed, so that a second run does not remove its replacement.
                   backups:
                     type: path
                     default: backups
@@ -1087,15 +1093,23 @@ extension Starter {
                     with: {to: "${{ inputs.backups }}/replace-member-${{ run.stamp }}.db"}
                     timeout: 10m
 
+                  - name: Keep the data of a diverged member
+                    action: snapshot
+                    when: inputs.diverged and default(member(inputs.failed).healthy, false)
+                    # This file is no backup, so it stays out of their directory.
+                    with: {to: "diverged-member-${{ run.stamp }}.db", from: "${{ inputs.failed }}"}
+                    timeout: 10m
+
                   - id: remove
                     name: Remove the failed member
                     action: member-remove
                     # If a healthy member has the name and the URL, an earlier run has added it in place of the failed one.
                     when: >-
                       default(member(inputs.failed).id, "removed") != default(member(inputs.peer_url).id, "new")
-                      or not member(inputs.failed).healthy
+                      or not member(inputs.failed).healthy or inputs.diverged
                     with:
                       member: ${{ inputs.failed }}
+                      even-if-healthy: ${{ inputs.diverged }}
                       even-if-unproven: ${{ inputs.confirmed_down }}
                       disarm-corrupt: true
                       # Allows running the same command again. If a dead voter still has the peer URL, the name is probably misspelled.

@@ -118,4 +118,7 @@ extension PeriodRules {
             .corrupt, period.view.corruptMembers.map(\.reference.shortName),
             "the members have different data, so the cluster rejects requests", figures: "The alarm CORRUPT is raised.")
     }
+
+    /// Under a CORRUPT alarm, the hashes decide.
+    var divergence: Finding? { period.view.hasAlarm(.corrupt) ? nil : period.difference.map { Finding($0) } }
 }

@@ -32,7 +32,7 @@ package struct PeriodRules {
         add(missingLinks)
         // An overloaded host looks like a slow link.
         if load.isEmpty { add(slowLinks) }
-        findings += [quota(from: 0.5), corruption, timingFlags].compactMap(\.self)
+        findings += [divergence, quota(from: 0.5), corruption, timingFlags].compactMap(\.self)
         if quota(from: 0.5) == nil { trend = quota(from: 0) }
         addSymptoms()
         if findings.contains(where: { $0.cause == .noQuorum }) {
@@ -106,7 +106,7 @@ package struct PeriodRules {
             guard finding.severity == .problem else {
                 return finding.cause == .slowLink && isDistance && slowWrites == nil
             }
-            return ![.quota, .timingFlags, .stuckWatchers].contains(finding.cause)
+            return ![.quota, .timingFlags, .stuckWatchers, .diverged].contains(finding.cause)
         }
         if let index = causes.first(where: { findings[$0].members.contains(leader?.name ?? "") }) ?? causes.first {
             findings[index].symptoms += symptoms
@@ -155,6 +155,7 @@ package struct PeriodRules {
         add([.timingFlags], { "the timing flags of \($0), which are not on a command line that etcd exposes" }) {
             $0.responds && members.count > 1 && timing(of: $0) == nil
         }
+        if let hidden = period.view.uncomparedRevisions { gaps.append(([], hidden)) }
         if ownPausedShare > 0.2 {
             let words =
                 """

@@ -60,6 +60,7 @@ extension Cause {
         case .quota:
             "NOSPACE is raised, a database has 95% of its quota, or its file grows so fast that it is full within four hours. Below half of the quota, that growth must last for 30 s."
         case .corrupt: "The alarm CORRUPT is raised. In logs: hashes differ, or writes are rejected as corrupt."
+        case .diverged: "Two readings prove that members have different revisions at the same raft index."
         case .timingFlags: "`--heartbeat-interval` or `--election-timeout` differs between the members' command lines."
         case .notFound:
             "Reads take over 100 ms or fail, writes take over 300 ms, the leader changes, or a member restarts, and no rule explains it. In logs: three requests fail or are slow, one takes 3 s, a member has no leader for 5 s, or there are three elections in a row."

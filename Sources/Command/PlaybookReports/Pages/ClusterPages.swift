@@ -12,13 +12,20 @@ extension Page {
             gap()
             add(.picture(Self.gauges(record)))
             let showsVersions = Self.commonVersion(record.members) == nil
-            add(.table(.members(record.members, showsVersions, showsLoad: true, state: Self.state), indent: 2))
+            let table = TextTable.members(record.members, showsVersions, showsLoad: true) { member in
+                let differs = member.isHealthy && record.divergence?.members.contains(member.name) == true
+                return differs ? .init("DIVERGED", .badHead) : Self.state(member)
+            }
+            add(.table(table, indent: 2))
             let facts = Self.facts(record)
             if !facts.isEmpty { add(.list(facts)) }
             gap()
         }
         for problem in record.members.problems { prose(problem.text, label: problem.label, tone: .bad, indent: 2) }
         for alarm in HumanValue.merged(record.alarms) { prose(alarm, label: "alarm: ", tone: .badHead, indent: 2) }
+        if let finding = record.divergence {
+            prose("\(finding.problem). \(finding.figures)", label: "problem: ", tone: .badHead, indent: 2)
+        }
         let warnings = HumanValue.merged(record.warnings)
         for warning in warnings { prose(warning, label: "warning: ", tone: .doubtfulHead, indent: 2) }
         failure(record.error)
@@ -125,12 +132,13 @@ extension Page {
         }
         let healthy = record.members.count(where: \.isHealthy)
         // The table shows a member's alarm in the place of "healthy".
-        let state = record.alarms.isEmpty ? "healthy" : "working"
+        let state = record.alarms.isEmpty && record.divergence == nil ? "healthy" : "working"
         let count = "\(healthy) of \(HumanValue.count(record.members.count, "member")) \(state)"
         let alarms = record.alarms.isEmpty ? "no alarm" : HumanValue.count(record.alarms.count, "alarm")
         let hidden = record.members.count(where: \.worksOutOfReach)
+        let data: [String] = record.divergence == nil ? [] : ["their data differs"]
         let details =
-            [count] + (hidden > 0 ? ["\(hidden) unreachable from here, but connected to peers"] : []) + [alarms]
+            [count] + data + (hidden > 0 ? ["\(hidden) unreachable from here, but connected to peers"] : []) + [alarms]
             + [tolerance(record)].compactMap(\.self)
         return Result(subject: "Health", word: record.healthy ? "OK" : "NOT OK", details: details, tone: tone)
     }

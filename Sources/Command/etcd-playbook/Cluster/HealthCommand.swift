@@ -22,8 +22,8 @@ struct HealthCommand: ClusterCommand {
               etcd-playbook health --endpoints https://10.0.0.1:2379 --cacert ca.pem
               etcd-playbook health --context 'prod-*'
 
-            Exit codes: 0 every member is healthy and no alarm is raised, 1 otherwise, 3 a member is older than \
-            reject-old-cluster allows, 69 no member responds, 77 access denied, 78 invalid configuration.
+            Exit codes: 0 every member is healthy, none has lost writes and no alarm is raised, 1 otherwise, 3 a member \
+            is older than reject-old-cluster allows, 69 no member responds, 77 access denied, 78 invalid configuration.
             """
     )
 
@@ -82,11 +82,11 @@ struct HealthCommand: ClusterCommand {
                 let verdict = await StatefulSetVerdict(set, view)
                 record.statefulSet = verdict.summary
                 record.statefulSetProblem = verdict.problem
-                if verdict.problem != nil {
-                    record.healthy = false
-                    record.verdict = .failed
-                    record.exitCode = Verdict.failed.exitCode
-                }
+                if verdict.problem != nil { record.fail() }
+            }
+            if let difference = await ClusterObserver(client).revisionDifference(in: view, isThorough: true) {
+                record.divergence = Finding(difference)
+                record.fail()
             }
             record.warnings += await ClusterObserver(client).kubernetesWarnings(about: view)
             return record

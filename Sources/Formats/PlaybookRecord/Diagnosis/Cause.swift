@@ -17,6 +17,7 @@ package enum Cause: String, Sendable, Hashable, Codable, CaseIterable {
     case noLink = "no-link"
     case quota
     case corrupt
+    case diverged
     case timingFlags = "timing-flags"
     case notReady = "not-ready"
     case notFound = "cause-not-found"

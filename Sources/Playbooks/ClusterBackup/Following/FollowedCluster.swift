@@ -97,12 +97,14 @@ package struct LiveCluster: FollowedCluster {
             // The follower connects again by itself, so the advice for an outage does not apply.
             throw error.kind == .unreachable ? StepFailure(.unreachable, error.message) : error
         }
-        let sources = try SnapshotSources.ranked(view).filter { $0.status?.revision ?? 0 >= start }
+        let difference = await ClusterObserver(client).revisionDifference(in: view, isThorough: false)
+        let sources = try SnapshotSources.ranked(view, given: difference).filter { $0.status?.revision ?? 0 >= start }
         guard let revision = sources.compactMap({ $0.status?.revision }).min() else {
             throw StepFailure(.failed, "the members are still behind revision \(start)")
         }
         var offer = SnapshotOffer(revision: revision) { [client] download, note async throws(StepFailure) in
-            try await SnapshotSources.askingEach(sources, note) { source, endpoint in
+            if let difference { note(difference.warning) }
+            return try await SnapshotSources.askingEach(sources, note) { source, endpoint in
                 try await download.run(DirectReader(client), endpoint, source: "\(source.reference)") { _ in }
             }.bytes
         }

@@ -111,7 +111,10 @@ extension OpenedBackup {
         _ client: EtcdClient, _ display: any WorkDisplay, _ progress: @Sendable (RunEvent.Progress) -> Void = { _ in }
     ) async throws(StepFailure) -> (backup: OpenedBackup, voters: Int) {
         let view = try await ClusterObserver(client).observe()
-        let backup = try await SnapshotSources.askingEach(try SnapshotSources.ranked(view), display.warn) { member, _ in
+        let difference = await ClusterObserver(client).revisionDifference(in: view, isThorough: false)
+        if let difference { display.warn(difference.warning) }
+        let sources = try SnapshotSources.ranked(view, given: difference)
+        let backup = try await SnapshotSources.askingEach(sources, display.warn) { member, _ in
             try await download(from: member, DirectReader(client), display, progress)
         }
         return (backup, view.voters.count)

@@ -21,6 +21,15 @@ package enum SnapshotSources {
         return ranked.filter { rank($0, view).0 == best.0 && rank($0, view).1 == best.1 }
     }
 
+    /// The same without the members that are behind, unless no other voter responds.
+    package static func ranked(_ view: ClusterView, given difference: RevisionDifference?) throws(StepFailure)
+        -> [MemberView]
+    {
+        let behind = Set(difference?.behind.map(\.id) ?? [])
+        let hasOther = view.voters.contains { $0.isReachable && !behind.contains($0.id) }
+        return try ranked(view, avoiding: hasOther ? behind : [])
+    }
+
     /// Calls `read` with the first member, and with the next one if a member fails while it sends its database.
     ///
     /// - Parameter note: reports which member failed.

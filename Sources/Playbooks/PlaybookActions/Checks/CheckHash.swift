@@ -35,10 +35,18 @@ struct CheckHash: Action, HasMomentaryOutputs {
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> [MemberHash] {
         var hashes = try await self.hashes(cluster)
         for _ in 1..<Self.looks where !Self.agree(hashes) {
+            try await expectNoLostWrites(in: cluster.view(), cluster)
             try await cluster.sleep(.milliseconds(500))
             hashes = try await self.hashes(cluster)
         }
         return hashes
+    }
+
+    /// Explains a comparison that has failed, if the revisions show the cause. Under the alarm, the hashes decide.
+    private func expectNoLostWrites(in view: ClusterView, _ cluster: ClusterReader) async throws(StepFailure) {
+        guard !view.hasAlarm(.corrupt), let difference = await cluster.revisionDifference(in: view) else { return }
+        // A learner is not hashed, so it explains nothing.
+        if difference.suspects.contains(where: { !$0.isLearner }) { throw StepFailure(difference) }
     }
 
     func predict(_ seen: [MemberHash]) throws(StepFailure) -> Prediction<Outputs> {
@@ -105,6 +113,7 @@ struct CheckHash: Action, HasMomentaryOutputs {
         // Other clients are writing, so compare the members at a revision that one of them has already reached.
         do { return try await hashes(of: view, last, cluster) } catch {
             if error.code == .futureRevision {
+                try await expectNoLostWrites(in: view, cluster)
                 let failure = StepFailure(
                     .failed, "not all members reach revision \(last): \(newest.map(\.inWords).joined(separator: "; "))",
                     help:

@@ -16,6 +16,9 @@ struct CheckHealth: Action {
         blocked. A database that fills 80% of its quota and a certificate that expires within 30 days are \
         reported, but do not fail the step.
 
+        A member that has provably lost writes fails a playbook that only checks. In a playbook that changes the \
+        cluster or writes a file, it is a warning.
+
         If this host can reach only some members, as through a forwarded port or on k0s, the step checks those \
         members, and verifies that they receive raft messages from the others.
         """
@@ -43,11 +46,29 @@ struct CheckHealth: Action {
 
     var reads: [Subject] { [.members, .leader, .alarms] }
 
-    func observe(_ cluster: ClusterReader) async throws(StepFailure) -> ClusterView {
-        try await cluster.detailedView()
+    /// What was read.
+    struct Observation: Sendable {
+        let view: ClusterView
+        let difference: RevisionDifference?
+        /// Whether a failure stops no other work.
+        let onlyChecks: Bool
     }
 
-    func predict(_ seen: ClusterView) throws(StepFailure) -> Prediction<Outputs> {
+    func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
+        let view = try await cluster.detailedView()
+        let difference = await cluster.revisionDifference(in: view)
+        return Observation(view: view, difference: difference, onlyChecks: cluster.onlyChecks)
+    }
+
+    func predict(_ seen: Observation) throws(StepFailure) -> Prediction<Outputs> {
+        var prediction = try health(of: seen.view)
+        guard let difference = seen.difference else { return prediction }
+        guard !seen.onlyChecks else { throw StepFailure(difference) }
+        prediction.notes.append("\(StepNote.warning)\(difference.warning)")
+        return prediction
+    }
+
+    private func health(of seen: ClusterView) throws(StepFailure) -> Prediction<Outputs> {
         if maxLag != nil || maxLatency != nil { for member in seen.members { try member.expectShown() } }
         if maxLag != nil || maxLatency != nil { try seen.expectInReach(seen.members, or: .failed) }
         let complaints = self.complaints(seen)

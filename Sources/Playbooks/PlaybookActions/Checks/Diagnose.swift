@@ -59,9 +59,11 @@ struct Diagnose: Action {
             performer.note((words + ["Now: \(finding.now). Later: \(finding.later)."]).joined(separator: " "))
         }
         for gap in record.unchecked { performer.note("not checked: \(gap)") }
-        if let first = record.problems.first {
+        // Lost writes must not stop a backup or a repair.
+        let problems = record.problems.filter { $0.cause != .diverged || performer.reader.onlyChecks }
+        if let first = problems.first {
             throw StepFailure(
-                .failed, record.problems.map { "\($0.cause.rawValue): \($0.problem)" }.joined(separator: "; "),
+                .failed, problems.map { "\($0.cause.rawValue): \($0.problem)" }.joined(separator: "; "),
                 help: first.now)
         }
         var outputs = Outputs()

@@ -90,6 +90,14 @@ extension Remedy {
     }
 }
 
+extension StepFailure {
+    /// The failure of a check that has found different revisions.
+    init(_ difference: RevisionDifference) {
+        let message = "\(difference.problem). \(difference.figures.dropLast())"
+        self = StepFailure(.failed, message).advising(difference.remedy)
+    }
+}
+
 extension ClusterView {
     /// Whether the CORRUPT alarm names a member that is not among these.
     func accusesOthers(than suspects: [MemberView]) -> Bool {

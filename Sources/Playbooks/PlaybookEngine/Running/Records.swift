@@ -129,7 +129,9 @@ extension HealthRecord {
                 took over 16ms; to check whether the disk is still slow, run etcd-playbook diagnose
                 """)
         }
-        if view.hasPeerCertificates { unchecked = ["the peer certificates; the action check-certificates reads them"] }
+        var gaps = [view.uncomparedRevisions].compactMap(\.self)
+        if view.hasPeerCertificates { gaps.append("the peer certificates; the action check-certificates reads them") }
+        unchecked = gaps.isEmpty ? nil : gaps
         clientCertificateExpires = view.clientCertificateExpires
         authorities = view.authorities.isEmpty ? nil : view.authorityRecords
     }
