@@ -54,17 +54,47 @@ extension LocalMember {
 
     func withQuorum(_ view: ClusterView?, _ cure: Remedy) -> Remedy {
         guard view?.hasQuorum != true else { return cure }
-        guard view != nil || !isAlone else {
-            return Remedy(
-                help: """
-                    keep a copy of \(settings.dataFolder), because the member's configuration lists no other member that \
-                    has the data. Then restore the newest backup: etcd-playbook snapshot restore --help
-                    """)
-        }
+        guard view != nil || !isAlone else { return restoreOfOnlyMember }
         if view == nil, let askOthers { return askOthers.after("keep \(settings.dataFolder) as it is: ") }
+        let help =
+            "keep \(settings.dataFolder) as it is, because this host sees no quorum among the other members. "
+            + "Start those members; \(Finding.ifQuorumIsLost)"
+        guard damage != nil, let restore = restoreOfOwnData else { return Remedy(help: help) }
         return Remedy(
-            help: "keep \(settings.dataFolder) as it is, because this host sees no quorum among the other members. "
-                + "Start those members; \(Finding.ifQuorumIsLost)")
+            help: help + ". If no other member has the data, restore this member's data before you turn to a backup. "
+                + "\(possibleLoss):\n\(Remedy.line(restore))")
+    }
+
+    /// The member's own data is newer than any backup, so it comes first.
+    private var restoreOfOnlyMember: Remedy {
+        let keep = "keep \(settings.dataFolder), because the member's configuration lists no other member that has the data"
+        guard let restore = restoreOfOwnData else {
+            return Remedy(
+                help: keep + ". It has no database, so restore the newest backup: etcd-playbook snapshot restore --help")
+        }
+        return Remedy(
+            help: """
+                \(keep). Restore its own data into a new directory. \(possibleLoss). Then stop etcd, swap the contents of \
+                the two directories, and start etcd. Use a backup only if the restore fails, or if keys are missing
+                """, command: restore)
+    }
+
+    /// The command that writes the member's data into a new directory, as a cluster of one; nil without a database.
+    private var restoreOfOwnData: [String]? {
+        guard written != nil else { return nil }
+        let folder = settings.dataFolder.replacing(/\/+$/, with: "")
+        let members = settings.peerURLs.map { "\(name)=\($0)" }.joined(separator: ",")
+        return [
+            "snapshot", "restore", folder, "--data-dir", folder + ".restored", "--name", name,
+            "--initial-cluster", members, "--bump-revision", "auto",
+        ] + (stored == nil ? ["--salvage"] : [])
+    }
+
+    /// What that restore cannot promise.
+    private var possibleLoss: String {
+        stored == nil
+            ? "Keys on corrupt pages may be missing or have older values, and deleted keys may reappear"
+            : "The last writes before the failure may be missing"
     }
 
     /// The command with the flags that this one lacks; nil if all members were asked.

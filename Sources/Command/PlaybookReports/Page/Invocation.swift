@@ -37,6 +37,8 @@ package struct Invocation: Sendable, Hashable {
         if command.first == "explain" {
             return [CommandWords.line(["etcd-playbook"] + command)]
         }
+        // A restore contacts no cluster.
+        let connection = command.starts(with: ["snapshot", "restore"]) ? [] : connection
         // Text shows a newline or a tab as an escape, so the pasted command would mean another key.
         guard let connection, command.allSatisfy({ VisibleText.line($0) == $0 }) else { return nil }
         let sources = ["--statefulset", "--context", "--cluster", "--discovery-srv"]

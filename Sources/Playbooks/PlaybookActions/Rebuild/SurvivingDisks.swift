@@ -172,5 +172,10 @@ extension FetchedDisk {
 }
 
 extension StepFailure {
-    static let noDisk = noRebuild("no host has usable data", help: "specify a backup with the argument from")
+    static let noDisk = noRebuild(
+        "no host has usable data",
+        help: """
+            specify a backup with the argument from. If a host has a corrupt database, run diagnose there first, because \
+            a salvage may keep newer keys
+            """)
 }
