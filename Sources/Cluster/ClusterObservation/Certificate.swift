@@ -47,7 +47,7 @@ package struct Certificate: Sendable, Equatable {
 
     /// The CAs that lead from the first certificate of a chain to one of these authorities. A chain can have further
     /// ones that nobody needs.
-    static func issuers(in chain: [Certificate], upTo authorities: [Certificate]) -> [Certificate] {
+    package static func issuers(in chain: [Certificate], upTo authorities: [Certificate]) -> [Certificate] {
         var path = Array(chain.prefix(1))
         while let last = path.last, !authorities.contains(where: last.isIssued),
             let next = chain.first(where: { !path.contains($0) && last.isIssued(by: $0) })

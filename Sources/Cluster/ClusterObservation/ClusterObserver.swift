@@ -70,7 +70,7 @@ package struct ClusterObserver: Sendable {
                 view.members[index].problem = "its pod \(trouble)"
             }
             return .success(view)
-        case .failure(.noStatus(let answers))
+        case .failure(.noStatus(let answers, _))
         where !answers.contains(where: { $0.error?.outcome == .refused && $0.error?.code != .noLeader }):
             let troubles = ((try? await set.states()) ?? []).compactMap { pod in
                 pod.trouble.map { "the pod \(pod.name) \($0)" }
@@ -99,7 +99,7 @@ package struct ClusterObserver: Sendable {
         client.avoid(answers.filter { $0.header == nil || $0.status?.leader == 0 }.map(\.endpoint))
         try Self.expectOneCluster(answers)
         guard let first = answers.lazy.compactMap(\.header).first else {
-            throw .noStatus(answers.map { ($0.endpoint, $0.error) })
+            throw .noStatus(answers.map { ($0.endpoint, $0.error) }, answers.compactMap(\.rejectedCertificate))
         }
         let hasLeader = answers.contains { $0.status?.leader ?? 0 != 0 || $0.withheld != nil }
         // The client might choose a member that hangs, so all endpoints are asked. Learners cannot serve this read.
@@ -177,6 +177,8 @@ package struct ClusterObserver: Sendable {
         var status: Status?
         var latency: Duration
         var error: EtcdError?
+        /// The certificate that has caused the error; nil if none is known to.
+        var rejectedCertificate: RejectedCertificate?
         /// What is known of a member that does not show its status to this user.
         var withheld: (header: ResponseHeader, status: WithheldStatus)?
         /// Whether a linearizable read through this member succeeded; nil if none was tried.
@@ -201,6 +203,10 @@ package struct ClusterObserver: Sendable {
         } catch {
             var answer = Answer(endpoint: endpoint, latency: start.duration(to: .now), error: error)
             if error.code == .permissionDenied { answer.withheld = await withheld(at: endpoint) }
+            if let rejected = await rejectedCertificate(behind: error, at: endpoint) {
+                answer.error?.message = rejected.message
+                answer.rejectedCertificate = rejected
+            }
             return answer
         }
     }

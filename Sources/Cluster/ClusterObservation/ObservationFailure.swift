@@ -2,8 +2,8 @@ package import EtcdClient
 
 /// Why a cluster could not be observed.
 package enum ObservationFailure: Error, Sendable {
-    /// No endpoint has returned a member's status; with the error of each.
-    case noStatus([(endpoint: EtcdEndpoint, error: EtcdError?)])
+    /// No endpoint has returned a member's status; with the error of each, and the certificates that have caused errors.
+    case noStatus([(endpoint: EtcdEndpoint, error: EtcdError?)], [RejectedCertificate])
     /// The same, and Kubernetes says why: a sentence for each pod in which etcd does not run.
     case podsDown([String])
     /// The endpoints belong to several clusters; with one endpoint for each cluster id.

@@ -111,5 +111,5 @@ extension EtcdError {
 
 extension EtcdEndpoint {
     /// Host and port as they appear at the end of a URL.
-    fileprivate var address: String { host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)" }
+    var address: String { host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)" }
 }

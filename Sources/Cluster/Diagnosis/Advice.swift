@@ -40,9 +40,7 @@ enum Advice {
         .permissionDenied:
             "give the path in the quoted line to the user that runs etcd (chown -R for the data directory), and start"
             + " the member. If the owner is right, check SELinux or AppArmor",
-        .peerCertificate:
-            "renew that certificate, and restart the member if it does not reconnect. Check the other members' "
-            + "certificates too",
+        .peerCertificate: renewCertificate,
         .clientCertificate:
             "check the dates and the CA of the client's certificate and of --cert-file",
         .unknownHost: "check the name in the quoted line with getent hosts on its host, and repair DNS or /etc/hosts",
@@ -119,6 +117,12 @@ enum Advice {
 
     // MARK: For special situations
 
+    static let renewCertificate =
+        "renew that certificate, and restart the member if it does not reconnect. Check the other members' "
+        + "certificates too"
+    static let renewAuthority =
+        "renew the CA certificate on every member and client, and restart the members. If the CA keeps its name and its "
+        + "key, the certificates that it has issued remain valid"
     static let removeV2Data =
         "start it with its previous version, and remove the v2 keys; etcd-playbook check-upgrade shows how"
     static let checkMajority = "check that a majority of the members runs, and that they reach each other's peer URLs"

@@ -42,8 +42,8 @@ package struct LocalMember: Sendable {
     /// The problems in its log that are not over.
     package var logged: [Finding] = []
     package var hasLog = false
-    /// Its peer certificate, if that has expired.
-    package var expired: (path: String, at: Timestamp)?
+    /// Its certificates and their CAs, as far as they have expired.
+    package var expired: [ExpiredCertificate] = []
     /// When its database was last written.
     package var written: Timestamp?
     /// Where the other members may serve clients.
@@ -161,11 +161,7 @@ package struct LocalMember: Sendable {
         isStopped = process?.isStopped == true
         foreignListener = settings.listeners.first { (try? EtcdEndpoint($0).host).map(isForeignAddress) == true }
         takenPorts = listeners.filter { $0.by != process }
-        if let path = settings.files.first(where: { $0.flag == "peer-cert-file" })?.path,
-            let end = readFile(path, limit: 1 << 20).flatMap(Certificate.init(pem:))?.expires, end < .now()
-        {
-            expired = (path, end)
-        }
+        expired = settings.expiredCertificates()
         missingFiles = settings.files.filter { access($0.path, F_OK) != 0 && errno == ENOENT }
     }
 

@@ -173,8 +173,9 @@ package struct DiagnoseJob: Sendable {
                     throw StepFailure(error.kind, error.message, help: "add a voter to --endpoints")
                 }
                 guard [.unreachable, .timedOut].contains(error.kind) else { throw error }
-                let help =
-                    error.code == .tls || settingsFile != nil || client.statefulSet != nil ? error.help : Self.help
+                let hasOwnHelp =
+                    error.code == .tls || error.isOfCertificates || settingsFile != nil || client.statefulSet != nil
+                let help = hasOwnHelp ? error.help : Self.help
                 failure = failure ?? StepFailure(.unreachable, error.message, help: help)
             }
         }

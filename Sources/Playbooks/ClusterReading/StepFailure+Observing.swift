@@ -27,7 +27,7 @@ extension StepFailure {
     package init(_ failure: ObservationFailure) {
         self =
             switch failure {
-            case .noStatus(let answers): Self.noStatus(answers)
+            case .noStatus(let answers, let rejected): Self.noStatus(answers, rejected)
             case .severalClusters(let endpoints): Self.severalClusters(endpoints)
             case .proxy(let listed): Self.proxyAnswers(listed)
             case .podsDown(let troubles):
@@ -99,7 +99,9 @@ extension StepFailure {
     }
 
     /// The most informative failure if no endpoint responds: a rejected login before a broken connection.
-    private static func noStatus(_ answers: [(endpoint: EtcdEndpoint, error: EtcdError?)]) -> StepFailure {
+    private static func noStatus(
+        _ answers: [(endpoint: EtcdEndpoint, error: EtcdError?)], _ rejected: [RejectedCertificate]
+    ) -> StepFailure {
         let errors = answers.compactMap(\.error)
         let failures = errors.map { StepFailure(reading: $0) }
         if let denied = failures.first(where: { $0.kind == .denied || $0.kind == .configuration }) { return denied }
@@ -140,7 +142,10 @@ extension StepFailure {
             failure.isOfCertificates = errors.allSatisfy {
                 $0.isAboutServerCertificate || $0.suspectedSetting == .clientCertificate
             }
-            return failure.explained(by: unreached(errors))
+            guard let help = rejected.lazy.compactMap(\.help).first else {
+                return failure.explained(by: unreached(errors))
+            }
+            return failure.advising(Remedy(cause: reasons(errors), help: help))
         }
         var failure = StepFailure(
             .unreachable, "members respond, but no password login completes: \(details)",

@@ -187,8 +187,8 @@ extension String {
     ) -> String {
         let certificate = "the certificate of \(origin.name)"
         switch result {
-        case 10: return "\(certificate) has expired"
-        case 9: return "\(certificate) is not valid yet"
+        case 10: return "\(certificate), or of its CA, has expired"
+        case 9: return "\(certificate), or of its CA, is not valid yet"
         case .otherName, 64:
             // The common name does not count, although tools show it first.
             return "\(certificate), by its subject alternative names, is not for "

@@ -13,13 +13,28 @@ extension LocalMember {
         let isGuess = [.notRunning, .memberDown, .notFound].contains(own.cause)
         var read = logged.filter { $0.members.contains(name) || isGuess && process != nil }
         // Only the members that reject a certificate log the reason.
-        if isGuess, process != nil, let expired {
-            own = Finding(
-                .peerCertificate, [name], "the peer certificate of \(name) has expired",
-                figures: "\(expired.path) was valid until \(expired.at).")
+        if isGuess, process != nil, let expiry {
+            own = expiry
             read.removeAll { $0.cause == .clientCertificate }
         }
         return Witness.host.merge([own], withLogged: isGuess ? read.map { cured($0, in: view) } : read)
+    }
+
+    /// The finding for the first certificate that has expired. Its figures list all of them.
+    private var expiry: Finding? {
+        guard let first = expired.first else { return nil }
+        let cause: Cause = first.isOfPeerPort ? .peerCertificate : .clientCertificate
+        let figures = expired.map { file in
+            let subject = file.authority.map { "The CA \($0) in \(file.path)" } ?? file.path
+            return "\(subject) (--\(file.flag)) was valid until \(file.expired)."
+        }.joined(separator: " ")
+        guard let authority = first.authority else {
+            return Finding(
+                cause, [name], "the \(first.isOfPeerPort ? "peer" : "server") certificate of \(name) has expired",
+                figures: figures, now: Advice.renewCertificate)
+        }
+        return Finding(
+            cause, [name], "the CA \(authority) of \(name) has expired", figures: figures, now: Advice.renewAuthority)
     }
 
     /// With etcd's own word that the data is unusable, and the member list, the cure can be the replacement.

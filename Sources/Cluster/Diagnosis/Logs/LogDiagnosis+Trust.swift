@@ -90,7 +90,10 @@ extension LogDiagnosis {
         let (problem, now) =
             switch fault {
             case .expired:
-                ("\(subject) \(several ? "have" : "has") expired", "renew the certificate in --peer-cert-file")
+                (
+                    "\(subject) \(several ? "have" : "has") expired, or the CA has",
+                    "check the dates in --peer-cert-file and --peer-trusted-ca-file, and renew what has expired"
+                )
             case .notYetValid:
                 (
                     "\(subject) \(several ? "are" : "is") not valid yet",
