@@ -47,7 +47,7 @@ extension LogDiagnosis {
                     + (isUnseen ? " Without its own log, a host that was down or frozen looks the same." : ""),
                 now: isRefused
                     ? "check that it listens on its peer URL in the member list, and that no firewall rejects that port"
-                    : "check the firewall, the routes and the MTU between the peer URLs, in both directions",
+                    : adviceOnSilence(of: names, links),
                 isOver: areRestored(links))
         }
         for name in Set(frozen.map(\.peer)).sorted() {
@@ -58,6 +58,17 @@ extension LogDiagnosis {
                 isOver: areRestored(links))
         }
         addAbsent(down)
+    }
+
+    /// Without its own log, a host that is gone looks like a host behind a firewall.
+    private func adviceOnSilence(of names: [String], _ links: [Link]) -> String {
+        let network = "check the firewall, the routes and the MTU between the peer URLs, in both directions"
+        let unseen = Set(links.map(\.peer)).subtracting(members.map(\.name)).sorted()
+        guard !unseen.isEmpty, areRestored(links) != true else { return network }
+        let advice = "check that \(HumanValue.list(unseen)) \(unseen.count == 1 ? "is" : "are") up. If so, \(network)"
+        let isAlone = links.allSatisfy { names == [$0.observer] }
+        guard isAlone || links.contains(where: { isLeaderless($0.episode, without: $0.peer) }) else { return advice }
+        return "\(advice). If a majority is down, start those members; \(Finding.ifQuorumIsLost)"
     }
 
     /// A moment without a response happens at each start of a cluster.

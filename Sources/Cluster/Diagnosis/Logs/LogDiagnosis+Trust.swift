@@ -31,6 +31,7 @@ extension LogDiagnosis {
                 isOwn
                     ? "\(names[0]) could not resolve the host names of the other members"
                     : "the host name of \(HumanValue.list(names)) did not resolve", figures: Self.complaints(links),
+                later: isOwn && isOver != true ? "check that the other hosts exist; \(Finding.ifQuorumIsLost)" : nil,
                 isNote: isOver == true && links.allSatisfy { $0.episode.seconds < 30 }, isOver: isOver)
         }
         let drifts = links.filter { $0.fault == .clockDrift }
