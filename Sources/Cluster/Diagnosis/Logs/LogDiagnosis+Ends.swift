@@ -25,10 +25,11 @@ extension LogDiagnosis {
     }
 
     /// Whether a later process got further: it has served, or it waits for the other members.
-    private func hasRecovered(after index: Int, of runs: [Run]) -> Bool {
+    private func hasRecovered(from cause: Cause, after index: Int, of runs: [Run], _ member: MemberLog) -> Bool {
         runs.dropFirst(index + 1).contains { run in
-            (run.end == nil || run.end == .stopped)
-                && (run.served != nil || run == runs.last && run.last - run.first > 10_000)
+            guard run.end != .fatal else { return false }
+            if run.served != nil || Self.endedByRaft.contains(cause) && hasStartedRaft(run, of: member) { return true }
+            return (run.end == nil || run.end == .stopped) && run == runs.last && run.last - run.first > 10_000
         }
     }
 
@@ -45,7 +46,7 @@ extension LogDiagnosis {
             guard let last = failure.runs.last else { continue }
             let row = failure.row.map { FatalLine.all[$0] } ?? .unknown
             let wasServing = failure.runs.contains { runs[$0].served != nil || !runs[$0].hasStart }
-            let gotFurther = hasRecovered(after: last, of: runs)
+            let gotFurther = hasRecovered(from: row.cause, after: last, of: runs, member)
             let isOver = gotFurther || position > 0
             let verb = isOver ? (wasServing ? "ended" : "did not start") : wasServing ? "has ended" : "does not start"
             var episodes = failure.runs.map { outage(after: $0, of: runs) }
@@ -71,7 +72,7 @@ extension LogDiagnosis {
                 figures: "Its process ended in this way \(Self.times(episodes.count)).\(versions)"
                     + (gotFurther
                         ? " A later start got further." : isOver ? " It later ended for another reason." : ""),
-                now: isOver ? "nothing, if \(member.name) is healthy now: etcd-playbook health" : row.now,
+                now: isOver ? Self.nothingIfHealthy([member.name]) : row.now,
                 later: row.later, isNote: isPlanned || isOver && (!wasServing || row.cause == .removed), isOver: isOver)
         }
     }
@@ -146,20 +147,22 @@ extension LogDiagnosis {
 
     /// What keeps a process that runs from working.
     private mutating func addObstacles(of member: MemberLog, _ runs: [Run]) {
-        func hasServed(after episodes: [Episode]) -> Bool {
-            runs.contains { $0.served ?? 0 > episodes.map(\.last).max() ?? 0 }
+        func hasPassed(_ episodes: [Episode]) -> Bool {
+            let last = episodes.map(\.last).max() ?? 0
+            return runs.contains { $0.served ?? 0 > last || $0.first > last && hasStartedRaft($0, of: member) }
         }
         let (name, locked) = (member.name, member.episodes[.lockedDatabase])
+        let isUnlocked = !locked.isEmpty && hasPassed(locked)
         add(
             .locked, [name], locked, "\(name) waited for its database",
             figures: "Another process had locked the file, or opening it took over ten seconds.",
-            isNote: hasServed(after: locked),
-            isOver: hasServed(after: locked))
+            isNote: isUnlocked, isOver: isUnlocked)
         let names = member.episodes[.unresolvedName].filter { !isExplained($0, on: name) }
+        let isResolved = !names.isEmpty && hasPassed(names)
         add(
             .unknownHost, [name], names, "\(name) could not resolve a host name in its settings",
             figures: "It waits for the names of its peer URLs before it starts.",
-            isNote: hasServed(after: names), isOver: hasServed(after: names))
+            isNote: isResolved, isOver: isResolved)
         add(
             .diskFull, [name], member.episodes[.fullDisk].filter { !isExplained($0, on: name) },
             "the disk of \(name) was full", figures: "It could not write a file.")

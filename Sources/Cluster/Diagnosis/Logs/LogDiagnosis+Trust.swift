@@ -19,7 +19,7 @@ extension LogDiagnosis {
         let known = rejections.filter {
             $0.episode.count >= 10 || ![$0.peer, $0.observer].contains(Self.anotherMember)
         }
-        for (names, links) in blaming(known, { owners(of: $0) }) { addCertificate(of: names, links) }
+        for (names, links) in blaming(known, { owners(of: $0) }) { addCertificateFaults(of: names, links) }
         addClientCertificates()
         for (names, links) in blaming(
             links.filter { $0.fault == .unknownHost && !isExplained($0.episode, on: $0.observer) })
@@ -77,6 +77,20 @@ extension LogDiagnosis {
         links.compactMap { if case .itsCertificate(let fault) = $0.fault { fault } else { nil } }.min() ?? .other
     }
 
+    /// After a restart with new files, a handshake can fail at a later point. The reason before that restart is over.
+    private mutating func addCertificateFaults(of names: [String], _ links: [Link]) {
+        let telling = links.filter { $0.fault == .itsCertificate(Self.fault(of: links)) }
+        let last = telling.map(\.episode.last).max() ?? 0
+        let restart = names.flatMap { starts(of: $0, after: last) }.map(\.first).min() ?? .max
+        let later = links.filter { $0.episode.last > restart }
+        guard !later.isEmpty, names.count == 1 else { return addCertificate(of: names, links) }
+        addCertificate(of: names, links.filter { $0.episode.last <= restart })
+        troubles[troubles.count - 1].isOver = true
+        troubles[troubles.count - 1].finding.severity = .note
+        troubles[troubles.count - 1].finding.remedy = Remedy(help: "nothing, because a later start got further")
+        addCertificateFaults(of: names, later)
+    }
+
     private mutating func addCertificate(of names: [String], _ links: [Link]) {
         let fault = Self.fault(of: links)
         let telling = links.filter { $0.fault == .itsCertificate(fault) }
@@ -106,7 +120,10 @@ extension LogDiagnosis {
                     "issue the certificate in --peer-cert-file again, with the host name and the IP address of the member"
                 )
             case .issuer where isRejecter:
-                ("\(who) does not trust the CA of the other members", "put their CA into its --peer-trusted-ca-file")
+                (
+                    "\(who) does not trust the CA of the other members",
+                    "put their CA into its --peer-trusted-ca-file, and check that its --peer-cert-file is from that CA too"
+                )
             case .issuer:
                 (
                     "\(subject) \(several ? "are" : "is") from a CA that the other members do not trust",
@@ -125,7 +142,8 @@ extension LogDiagnosis {
             case .missing, .other:
                 (
                     "\(subject) \(several ? "were" : "was") rejected",
-                    "the log of the member that rejects it has the reason; check --peer-cert-file"
+                    "put a valid certificate from the CA that the other members trust into --peer-cert-file. The log of "
+                        + "a member that rejects it has the exact reason"
                 )
             }
         var episodes = links.map(\.episode)

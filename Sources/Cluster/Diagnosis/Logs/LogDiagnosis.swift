@@ -52,6 +52,7 @@ package struct LogDiagnosis {
         addDelays()
         addSymptoms()
         addRest()
+        endRepairedTroubles()
     }
 
     /// The findings, the timeline and what was read.
