@@ -155,6 +155,9 @@ package struct PeriodRules {
         add([.timingFlags], { "the timing flags of \($0), which are not on a command line that etcd exposes" }) {
             $0.responds && members.count > 1 && timing(of: $0) == nil
         }
+        if period.view.hasPeerCertificates {
+            gaps.append(([], "the peer certificates; etcd-playbook do check-certificates reads them"))
+        }
         if let hidden = period.view.uncomparedRevisions { gaps.append(([], hidden)) }
         if ownPausedShare > 0.2 {
             let words =

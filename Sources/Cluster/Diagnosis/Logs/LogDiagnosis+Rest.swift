@@ -87,6 +87,8 @@ extension LogDiagnosis {
         case .leaderTransfer, .disarmed, .defragmentation, .compaction, .peer(_, .reached), .slowApply, .largeWrite:
             return true
         case .noSpace, .corrupt, .keptLeader: return true
+        // This tool reads certificates with such handshakes. Before 3.5.15, the line does not name the port.
+        case .peer(_, .itsCertificate(.missing)), .rejectedClient(.missing): return true
         case .campaign where !isWon(episode):
             // The last members of a cluster that is shut down call elections.
             if members.flatMap(\.runs).contains(where: { $0.end != nil && abs($0.endTime - episode.last) < 10_000 }) {

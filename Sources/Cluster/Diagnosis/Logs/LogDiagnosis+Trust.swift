@@ -6,6 +6,7 @@ extension LogDiagnosis {
     mutating func addCertificates() {
         // Each link is turned so that its observer rejects the certificate of its peer.
         let rejections = links.compactMap { link -> Link? in
+            if link.fault == .itsCertificate(.missing), !isFromMember(link) { return nil }
             if case .itsCertificate = link.fault { return link }
             guard link.fault == .ownCertificate else { return nil }
             var episode = link.episode
@@ -55,6 +56,15 @@ extension LogDiagnosis {
                 "\(HumanValue.list(names)) had a different cluster ID than the members that were contacted",
                 figures: Self.complaints(links), now: Advice.onItsHost)
         }
+    }
+
+    /// Whether handshakes without a certificate come from a member. This tool reads peer certificates with such a
+    /// handshake, possibly on a member's host. A member tries again many times a second, and its connections fail.
+    private func isFromMember(_ handshakes: Link) -> Bool {
+        let episode = handshakes.episode
+        if episode.count >= 100, Double(episode.count) >= 5 * episode.seconds { return true }
+        return episode.count >= 10
+            && links.contains { $0.isSpecific && $0.fault != handshakes.fault && $0.episode.isNear(episode) }
     }
 
     /// The owners of the rejected certificates. If one member alone rejects those that the others accept, it is that one.
