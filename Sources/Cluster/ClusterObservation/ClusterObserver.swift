@@ -183,6 +183,8 @@ package struct ClusterObserver: Sendable {
         var withheld: (header: ResponseHeader, status: WithheldStatus)?
         /// Whether a linearizable read through this member succeeded; nil if none was tried.
         var answersReads: Bool?
+        /// Whether this user lacks the permission for that read.
+        var deniesReads = false
         /// Why the read failed.
         var readError: EtcdError?
         /// The reason on the health page of an unhealthy member; nil if there is none.
@@ -248,7 +250,10 @@ package struct ClusterObserver: Sendable {
         var answer = answer
         let status = answer.status
         if tryingReads, status?.isLearner != true, status?.leader != 0 {
-            answer.readError = await errorOfRead(through: answer.endpoint)
+            let error = await errorOfRead(through: answer.endpoint)
+            // "Permission denied" also proves a read: the member asks the leader before it checks the permission.
+            answer.deniesReads = error?.code == .permissionDenied
+            answer.readError = answer.deniesReads ? nil : error
             answer.answersReads = answer.readError == nil
         }
         if answer.readError != nil || status?.leader == 0 { answer.ownReason = await ownReason(of: answer.endpoint) }
@@ -299,14 +304,13 @@ package struct ClusterObserver: Sendable {
         }
     }
 
-    // "Permission denied" also proves a read: the member asks the leader before it checks the permission.
     func errorOfRead(through endpoint: EtcdEndpoint) async -> EtcdError? {
         var request = GetRequest(key: "health")
         request.countOnly = true
         do {
             _ = try await client.pinned(to: endpoint).get(request, options: .timeout(patience))
             return nil
-        } catch { return error.code == .permissionDenied ? nil : error }
+        } catch { return error }
     }
 
     // The health page decides nothing, because a blocked member still serves it. Its text helps to find the cause.

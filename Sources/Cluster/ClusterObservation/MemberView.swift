@@ -37,6 +37,8 @@ package struct MemberView: Sendable, Equatable {
     package var status: MemberStatus?
     /// Whether a linearizable read through this member succeeded; nil if none was tried.
     package var answersReads: Bool?
+    /// Whether this user lacks the permission for that read.
+    var deniesReads = false
     /// Set if the member responds but does not show its status to this user.
     package var withheld: WithheldStatus?
     /// Why the member does not respond.

@@ -11,6 +11,7 @@ extension MemberView {
             status: answer.status.map { MemberStatus($0, latency: answer.latency) }, answersReads: answer.answersReads,
             withheld: answer.withheld?.status, problem: Self.problem(answer))
         cluster = answer.header?.clusterID
+        deniesReads = answer.deniesReads
         respondsWithError = answer.readError?.code == .serverError
         metricsGap = answer.metrics?.gap
         guard let metrics = answer.metrics?.found else { return }

@@ -107,7 +107,7 @@ extension StepFailure {
         if let denied = failures.first(where: { $0.kind == .denied || $0.kind == .configuration }) { return denied }
         if let unknown = errors.first(where: { $0.code == .userNotFound }) {
             return StepFailure(
-                .denied, "the members respond, but do not know this user: \(unknown.message)",
+                .denied, "the members respond, but do not know \(unknown.user ?? "this user"): \(unknown.message)",
                 help: "log in with --user NAME, or use a client certificate whose common name is a user of etcd")
         }
         if failures.contains(where: { $0.kind == .cancelled }) {

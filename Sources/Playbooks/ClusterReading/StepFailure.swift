@@ -144,7 +144,7 @@ extension StepFailure {
         code = error.code
         serverMessage = error.message
         if kind == .denied { restsOn = [.auth] }
-        if code == .userEmpty { help = logIn }
+        if let own = error.help { help = own }
         if kind != .unknown { self = explained(by: error.remedy) }
     }
 
@@ -189,7 +189,7 @@ extension StepFailure {
         }
         code = error.code
         serverMessage = error.message
-        if code == .userEmpty { help = logIn }
+        if let own = error.help { help = own }
         if kind != .unknown { self = explained(by: error.remedy) }
     }
 }
@@ -207,6 +207,12 @@ extension EtcdError {
 }
 
 extension EtcdError {
+    /// What JSON and journals add to the message.
+    fileprivate var help: String? {
+        if code == .userEmpty { return logIn }
+        return code == .permissionDenied ? user.map { "check the roles of \($0)" } : nil
+    }
+
     fileprivate var remedy: Remedy? {
         switch code {
         case .userEmpty:
@@ -217,18 +223,12 @@ extension EtcdError {
             Remedy(
                 cause: "authentication failed: the user name or the password is wrong",
                 help: "correct the password (in ETCDCTL_PASSWORD, if that is set), then test it", command: ["health"])
-        case .permissionDenied:
-            Remedy(
-                cause: "permission denied: this user may not "
-                    + (method == "get" ? "read these keys" : "call \(method ?? "this")"),
-                meaning: method == "get" ? "Steps that write keys need to read them, too." : nil,
-                help: advice.map { $0 + ". To list the permissions, log in as root" },
-                command: ["do", "auth-list", "--user", "root"])
+        case .permissionDenied: remedyForDenial
         case .deadlineExceeded:
             Remedy(help: "check whether a majority of the members is running and reachable", command: ["health"])
         case .noSpace: Remedy(cause: message, help: Remedy.noSpace.help, command: Remedy.noSpace.command)
         case .futureRevision: .currentRevision
-        case .userNotFound: Remedy(command: ["user", "list"])
+        case .userNotFound: remedyForMissingUser
         case .roleNotFound: Remedy(command: ["role", "list"])
         case .corrupt: .corrupt
         case _ where failureKind == nil || code == .noLeader || code == .unhealthyCluster: Remedy(command: ["health"])

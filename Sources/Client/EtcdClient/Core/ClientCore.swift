@@ -1,3 +1,4 @@
+import HTTPCommon
 import Synchronization
 
 /// The state that all views of a client share.
@@ -10,6 +11,8 @@ final class ClientCore: Sendable {
     let waits = Waits()
     let watches = SharedStreams<WatchStreamMachine>()
     let keepAlives = SharedStreams<KeepAliveStreamMachine>()
+    /// The user of the latest login.
+    let loginName = Mutex<String?>(nil)
     private let health: HealthWatches?
     private let state: Mutex<State>
     /// Whether an endpoint has failures or is a learner; can be read without the lock.
@@ -126,6 +129,16 @@ final class ClientCore: Sendable {
         var judged = error
         judged.isTLS = false
         return judged
+    }
+
+    /// Adds the caller to an error that may be about the caller.
+    func addingCaller(to error: EtcdError, hasToken: Bool) -> EtcdError {
+        guard error.caller == nil, error.code == .permissionDenied || error.code == .userNotFound else { return error }
+        var error = error
+        error.caller =
+            hasToken
+            ? loginName.withLock { $0 }.map { .login(name: $0) } : settings.tls.certFile.map { .certificate(file: $0) }
+        return error
     }
 
     /// Records whether the member at an endpoint is a learner.

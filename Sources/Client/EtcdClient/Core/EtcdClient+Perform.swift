@@ -1,3 +1,5 @@
+import Synchronization
+
 extension EtcdClient {
     /// Makes a unary call, with retries if they are allowed.
     // Not generic, because a specialised copy for each call took a fifth of the module and was slower.
@@ -52,7 +54,8 @@ extension EtcdClient {
             do throws(RPCError) {
                 return try await attempt(endpoint, rpcCall(traits, endpoint, token, options, progress.deadline))
             } catch {
-                let failure = EtcdError(core.judge(error), traits, at: endpoint)
+                let failure = core.addingCaller(
+                    to: EtcdError(core.judge(error), traits, at: endpoint), hasToken: token != nil)
                 if let token, failure.code == .deadlineExceeded {
                     core.tokens.doubt(token) { (login) async throws(EtcdError) in
                         try await self.login(login, at: nil, .now + TokenState.doubtTime)
@@ -136,6 +139,7 @@ extension EtcdClient {
     private func login(
         _ login: Login, at endpoint: EtcdEndpoint?, _ deadline: ContinuousClock.Instant?
     ) async throws(EtcdError) -> String? {
+        core.loginName.withLock { $0 = login.name }
         if let endpoint {
             let options = CallOptions(timeout: memberLoginPatience, deadline: deadline, maxRetries: 0)
             do {

@@ -20,6 +20,15 @@ public struct EtcdError: Error, Sendable {
     public var changesNothing = false
     /// Whether a member responded that the call needs a login, and no member completed one. Without a quorum, none can.
     package var lacksLogin = false
+    /// Who has made a call that the server denied; nil for other errors, and if that is unknown.
+    package var caller: Caller?
+
+    /// Where a server finds the user of a call.
+    package enum Caller: Sendable {
+        case login(name: String)
+        /// The user is the common name of the certificate in this file.
+        case certificate(file: String)
+    }
 
     /// An error with these values.
     public init(

@@ -37,7 +37,10 @@ extension EtcdClient {
             request, createBy: core.settings.requestTimeout.map { .now + $0 },
             endBy: options.end)
         return try await subscribe(core.watches, .watch, subscription, outlet, options) { stream, number in
-            try await buffer.waitForFirst()
+            do { try await buffer.waitForFirst() } catch {
+                guard let denial = error as any Error as? EtcdError else { throw error }
+                throw core.addingCaller(to: denial, hasToken: hasToken)
+            }
             if !tellsOfCreation { _ = try await buffer.next {} }
             let watch = WatchStream(
                 buffer: buffer, release: { stream.release(number) }, askProgress: { stream.requestProgress() })

@@ -88,6 +88,9 @@ struct HealthCommand: ClusterCommand {
                 record.divergence = Finding(difference)
                 record.fail()
             }
+            if let warning = await ClusterObserver(client).missingUserWarning(about: view) {
+                record.warnings.append(warning)
+            }
             record.warnings += await ClusterObserver(client).kubernetesWarnings(about: view)
             return record
         } catch { throw SessionFailure(error) }
