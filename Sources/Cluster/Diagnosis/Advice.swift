@@ -103,8 +103,8 @@ enum Advice {
         .notRunning: "let a service manager restart it",
         .permissionDenied: "change the owner after each restore or copy that root has made",
         .peerCertificate:
-            "run the playbook check-certificates on a timer, and test a new certificate on one member first",
-        .clientCertificate: "run the playbook check-certificates on a timer",
+            "run etcd-playbook do check-certificates on a timer, and test a new certificate on one member first",
+        .clientCertificate: "run etcd-playbook do check-certificates on a timer",
         .unknownHost: "publish the names of members before they are ready; in Kubernetes, set publishNotReadyAddresses",
         .clockDrift: "monitor the time synchronisation of the members' hosts",
         .outOfMemory: "set the memory limit higher than the database size, and let clients read large ranges in pages",

@@ -28,7 +28,9 @@ extension HealthRecord {
             return (.noSpace, ["the cluster rejects writes", "the database of "])
         }
         guard let learner = members.byName.first(where: \.isLearner) else {
-            return healthy ? nil : (Remedy(command: ["diagnose"]), [])
+            guard healthy else { return (Remedy(command: ["diagnose"]), []) }
+            let growth = Remedy(help: "to tolerate a failure, add two members with the playbook add-member")
+            return members.count == 1 && statefulSet == nil ? (growth, []) : nil
         }
         let name = learner.name.isEmpty ? "id:\(learner.id)" : learner.name
         guard learner.isHealthy || healthy else { return (.repair([name]), []) }

@@ -32,19 +32,17 @@ extension LocalMember {
             + others.flatMap { one in one.peerURLs.map { "\(one.shortName)=\($0)" } }
         let help = """
             keep \(settings.dataFolder) as it is\(process == nil ? ", and do not start etcd" : ""): it may have the only copy \
-            of your data. Check the endpoints, and compare the keys of both sides with etcd-playbook diff \
-            \(CommandWords.quoted(settings.dataFolder)). If the endpoints have the right data, stop \(name), rename its data \
-            directory, and diagnose again
+            of your data. Check the endpoints, \(process == nil ? "" : "stop \(name), ")and compare the keys of both sides \
+            with the command below. If the endpoints have the right data, rename its data directory, and diagnose again
             """
+        let comparison = ["diff", settings.dataFolder]
         // Endpoints that do not list this member may be those of an unrelated cluster, which must not be replaced.
-        guard listed(in: view) != nil else { return Remedy(help: help) }
+        guard listed(in: view) != nil else { return Remedy(help: help, command: comparison) }
+        let arguments = ["from-member=\(name)", "initial-cluster=\(members.joined(separator: ","))"]
         return Remedy(
             help: help
-                + ". If \(name) has the right data, stop etcd on all hosts, and rebuild the cluster from its disk",
-            command: [
-                "do", "rebuild", "from-member=\(name)", "initial-cluster=\(members.joined(separator: ","))", "--",
-                "ssh", "{host}", "sudo",
-            ])
+                + ". Only if \(name) has the right data, stop etcd on all hosts, and use the action rebuild with "
+                + CommandWords.line(arguments), command: comparison)
     }
 
     static func content(_ keys: Int?, _ revision: Int64?) -> String {
@@ -67,10 +65,12 @@ extension LocalMember {
 
     /// The member's own data is newer than any backup, so it comes first.
     private var restoreOfOnlyMember: Remedy {
-        let keep = "keep \(settings.dataFolder), because the member's configuration lists no other member that has the data"
+        let keep =
+            "keep \(settings.dataFolder), because the member's configuration lists no other member that has the data"
         guard let restore = restoreOfOwnData else {
             return Remedy(
-                help: keep + ". It has no database, so restore the newest backup: etcd-playbook snapshot restore --help")
+                help: keep + ". It has no database, so restore the newest backup: etcd-playbook snapshot restore --help"
+            )
         }
         return Remedy(
             help: """

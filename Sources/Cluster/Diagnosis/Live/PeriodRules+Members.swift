@@ -30,6 +30,12 @@ extension PeriodRules {
         if view.isLearner, period.view.voters.contains(where: { $0.isStarted && !$0.isWorking }) {
             unstarted.command = nil
         }
+        if !period.view.hasQuorum {
+            unstarted = Remedy(
+                help:
+                    "start the new member at \(view.peerURLs.joined(separator: ", ")). It cannot be removed until the "
+                    + "cluster has a quorum")
+        }
         return Finding(
             .memberDown, [member.name],
             "\(member.name) \(view.isStarted ? "does not respond" : "has never been started")",

@@ -171,9 +171,24 @@ final class RebuildInspection: Sendable {
                 refusal.message, help: refusal.help ?? "", command: ["diagnose"],
                 offer: Remedy.Override("go-back", to: "use the backup, and lose all later writes"))
         }
-        throw .repairable(
-            "a majority of the members has intact data, so a rebuild is not needed",
-            help: "start etcd on \(intact.joined(separator: ", ")), which recovers the cluster without data loss")
+        throw refusal(ofIntact: intact, found)
+    }
+
+    /// Disks can be intact and still lack the data, because members that have come back empty begin a new history.
+    private func refusal(ofIntact intact: [String], _ found: SurvivingDisks) -> StepFailure {
+        let message = "a majority of the members has intact data, so a rebuild is not needed"
+        let start = "start etcd on \(intact.joined(separator: ", ")), which recovers the cluster"
+        guard let backup = seen.backupContents else { return .repairable(message, help: start + " without data loss") }
+        let contents = "the backup has \(HumanValue.count(backup.keys, "key")) at revision \(backup.revision)"
+        guard found.disks.allSatisfy({ $0.summary.revision < backup.revision }) else {
+            return .repairable(message, help: "\(start) with the data of the disks. \(found.rows); \(contents)")
+        }
+        return .noRebuild(
+            "the disks are intact, but older than the backup, as after a start without data: \(found.rows); \(contents)",
+            help:
+                "starting these members would not bring back the data of the backup. Check that it is the right backup",
+            command: nil,
+            offer: Remedy.Override("even-if-repairable", to: "use the backup, and lose what only the disks have"))
     }
 
     func expectRoom(for size: Int64, _ checks: [RebuildHost.Reply], isStopped: Bool) throws(StepFailure) {

@@ -95,6 +95,9 @@ struct RebuildRun: Sendable {
                 """)
         }
         try await RebuildProof(run: self, proof: proof).establish()
+        if layout.kept.count == 1 {
+            performer.note("the new cluster has only one member; add more with the playbook add-member")
+        }
         performer.note("the rebuild took \(HumanValue.duration(start.duration(to: .now) / .seconds(1)))")
         return proof
     }

@@ -108,7 +108,8 @@ struct SurvivingDisks: Sendable {
                 """)
     }
 
-    private var rows: String {
+    /// What each disk has, in words.
+    var rows: String {
         all.map { disk in
             "\(disk.name) has \(HumanValue.count(disk.summary.keys, "key")) at revision \(disk.summary.revision)"
                 + (disk.owner.map { " in cluster \(String($0.cluster, radix: 16))" } ?? "")
