@@ -71,7 +71,7 @@ extension PlaybookSession {
         var setting = planned.setting
         setting.journal = journal
         guard !before.isEmpty else { return await Runner.run(planned.plan, setting) }
-        (setting.history, setting.consent.assumption) = (RunHistory(before), assumption)
+        (setting.history, setting.consent.assumption) = (ParsedJournal(before), assumption)
         return await Runner.resume(setting)
     }
 }

@@ -112,7 +112,7 @@ package struct PlaybookJob: Sendable {
         // Without a usable state directory, the run cannot start anyway.
         guard let folder = try? state.folder(output), let runs = try? folder.list() else { return nil }
         for run in runs where run >= saved.plan.run.started.stamp {
-            guard let journal = try? folder.read(run), let history = RunHistory(journal.records) else {
+            guard let journal = try? folder.read(run), let history = ParsedJournal(journal.records) else {
                 return "run \(run) may have applied it already: \(folder.path(of: run)) cannot be read"
             }
             guard history.header.origin.saved?.plan.run.id == saved.plan.run.id else { continue }

@@ -334,7 +334,7 @@ struct ResumableRunTests {
             let (ends, whole) = (try ReadJournal.read(path, onlyEnds: true), try ReadJournal.read(path))
             #expect(ends.records.count == 2 && whole.records.count == (verdict == nil ? 3 : 4))
             #expect(ends.length == whole.length && ends.isCut == whole.isCut)
-            #expect(RunHistory(ends.records)?.end?.verdict == verdict)
+            #expect(ParsedJournal(ends.records)?.end?.verdict == verdict)
         }
     }
 

@@ -25,7 +25,7 @@ package struct ConnectionRequest: Sendable {
     }
 
     /// Uses the connection of the run to be resumed, unless it is given again.
-    mutating func take(_ history: RunHistory) {
+    mutating func take(_ history: ParsedJournal) {
         var earlier = history.header.origin.connection
         if context == nil { clusterFile = clusterFile ?? earlier.clusterFile }
         if clusterFile == nil, context == nil, let name = earlier.context {

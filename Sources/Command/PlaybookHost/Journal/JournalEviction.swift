@@ -183,7 +183,8 @@ private struct JournalEviction {
 
     /// Whether it is unknown if a change of the run was applied.
     private func isUncertain(_ run: String) -> Bool {
-        guard let read = try? folder.read(run), read.corruptLine == nil, let history = RunHistory(read.records) else {
+        guard let read = try? folder.read(run), read.corruptLine == nil, let history = ParsedJournal(read.records)
+        else {
             return true
         }
         return history.isOpen || history.end?.verdict == .unknown

@@ -33,7 +33,7 @@ extension JournalFacts {
     static func read(_ run: String, in folder: StateFolder) -> (facts: JournalFacts, playbook: String?) {
         // The size comes first, so that a line that is added meanwhile makes the facts outdated.
         var facts = JournalFacts(ending: .unreadable, bytes: FileFacts(folder.path(of: run))?.bytes ?? 0)
-        guard let journal = try? folder.read(run, onlyEnds: true), let history = RunHistory(journal.records) else {
+        guard let journal = try? folder.read(run, onlyEnds: true), let history = ParsedJournal(journal.records) else {
             return (facts, nil)
         }
         let header = history.header

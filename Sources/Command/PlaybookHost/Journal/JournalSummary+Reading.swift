@@ -5,7 +5,7 @@ extension JournalSummary {
     /// The summary of a run from its journal.
     package init?(_ run: String, in folder: StateFolder) throws(SessionFailure) {
         let path = folder.path(of: run)
-        guard let history = RunHistory(try folder.read(run).records) else { return nil }
+        guard let history = ParsedJournal(try folder.read(run).records) else { return nil }
         let unfinished = JournalFile.isInUse(path) ? JournalSummary.running : JournalSummary.cutOff
         self.init(
             run: run, playbook: history.header.playbook.name, path: history.header.playbook.path,

@@ -256,8 +256,8 @@ extension StateFolder {
 
     /// The first and the last line of a journal, which show what the run works on and how it ended; nil if they cannot be
     /// read.
-    private func ends(of run: String) -> RunHistory? {
-        (try? read(run, onlyEnds: true)).flatMap { RunHistory($0.records) }
+    private func ends(of run: String) -> ParsedJournal? {
+        (try? read(run, onlyEnds: true)).flatMap { ParsedJournal($0.records) }
     }
 
     /// The file for a value that is too large for the playbook that a command has written.
@@ -290,7 +290,7 @@ extension StateFolder {
     }
 }
 
-extension RunHistory {
+extension ParsedJournal {
     var isDone: Bool { end?.verdict == .done }
     /// Whether the run started and did not end by itself, or still runs.
     var wasInterrupted: Bool {

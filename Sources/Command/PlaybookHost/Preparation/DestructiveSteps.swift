@@ -62,7 +62,7 @@ struct DestructiveSteps {
     /// The steps that a run has not finished, and that the new version does not have in the same form; in words.
     ///
     /// - Parameter new: nil if the new version is not valid, so that nothing shows what it means.
-    func edits(in new: DestructiveSteps?, after history: RunHistory) -> [String] {
+    func edits(in new: DestructiveSteps?, after history: ParsedJournal) -> [String] {
         // Steps are counted, so that a finished step does not stand in for an equal one that was edited.
         let kept = Dictionary(grouping: new?.steps ?? [], by: \.meaning).mapValues(\.count)
         let old = Dictionary(grouping: steps, by: \.meaning).mapValues(\.count)
@@ -79,7 +79,7 @@ struct DestructiveSteps {
     }
 
     /// The numbers of the steps that may still run.
-    private func remaining(after history: RunHistory) -> Set<Int> {
+    private func remaining(after history: ParsedJournal) -> Set<Int> {
         let reached = history.steps.filter { $0.status != .notReached }
         let last = reached.map(\.number).max() ?? 0
         let open = playbook.steps.filter { $0.withInner.contains { $0.number >= last } }.flatMap(\.withInner)

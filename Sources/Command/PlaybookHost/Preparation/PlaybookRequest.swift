@@ -12,7 +12,7 @@ package struct PlaybookRequest: Sendable {
     /// The saved plan to run; nil to make a new one.
     @Indirect package var saved: SavedPlan?
     /// The run to resume; nil for a new one.
-    @Indirect package var history: RunHistory?
+    @Indirect package var history: ParsedJournal?
     /// What the command has found out before the run, for its plan and its report.
     package var warnings: [String] = []
     /// Whether the plan is only shown or saved, and not run.
@@ -62,7 +62,7 @@ package struct PlaybookRequest: Sendable {
     package init(path: String) { source = PlaybookSource(path: path) }
 
     /// Uses the inputs and flags of the run to be resumed, unless they are given again.
-    package mutating func take(_ history: RunHistory) {
+    package mutating func take(_ history: ParsedJournal) {
         let origin = history.header.origin
         source.path = history.header.playbook.path
         steps = StepFilter(only: origin.inputs.only, skip: origin.inputs.skip)

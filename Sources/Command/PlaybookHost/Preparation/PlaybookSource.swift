@@ -61,7 +61,7 @@ package struct PlaybookSource: Sendable {
     /// How the operator has edited the destructive steps that the run still has to do.
     ///
     /// A file that is gone, or that a package has replaced, says nothing about what the operator wants.
-    func edits(of playbook: Playbook, _ bytes: [UInt8], _ catalog: Catalog, after history: RunHistory) -> [String] {
+    func edits(of playbook: Playbook, _ bytes: [UInt8], _ catalog: Catalog, after history: ParsedJournal) -> [String] {
         guard PlaybookCopy.shipped(history.header.playbook) == nil,
             !PlaybookCopy.isOfPackage(path, shipped),
             let changed = original?.changedFiles(path), changed.contains(where: isRegularFile),

@@ -2,7 +2,7 @@ import PlaybookEngine
 package import PlaybookRecord
 import SystemTools
 
-extension RunHistory {
+extension ParsedJournal {
     /// Refuses to resume a run with a changed playbook.
     func expectSame(_ playbook: PlaybookIdentity) throws(SessionFailure) {
         guard playbook.digest != header.playbook.digest else { return }

@@ -50,7 +50,7 @@ package struct KeptPlaybook {
     private var hasBegun: Bool {
         let runs = ((try? folder.list()) ?? []).prefix(100)
         let histories = runs.lazy.compactMap { try? folder.read($0, onlyEnds: true) }.compactMap {
-            RunHistory($0.records)
+            ParsedJournal($0.records)
         }
         return histories.first { $0.header.playbook.path == path }.map { $0.end?.hasBegun != false } ?? false
     }

@@ -194,7 +194,7 @@ struct ShownRun: ParsableArguments {
             let read = try await output.showing("Reading the journal") { () throws(SessionFailure) in
                 try folder.read(run)
             }
-            let history = RunHistory(read.records)
+            let history = ParsedJournal(read.records)
             guard var record = history?.record(isRunning: isRunning, resumption: state.value.resumption(of: run)) else {
                 return
             }

@@ -84,7 +84,7 @@ struct ResumeCommand: ClusterCommand {
         let run = if let chosen { chosen } else { try folder.find(id) }
         let journal = try await JournalFile.resumed(folder.path(of: run), output.redactor)
         let read = try folder.read(run, forReading: false)
-        guard let history = RunHistory(read.records) else { return Verdict.inputMissing.exitCode }
+        guard let history = ParsedJournal(read.records) else { return Verdict.inputMissing.exitCode }
         let hasNothing = history.end?.hasBegun == false || history.end?.verdict == .done
         let failed = hasNothing ? folder.lastFailed() : nil
         let hint = failed.map {
@@ -148,7 +148,7 @@ struct ResumeCommand: ClusterCommand {
             ? nil : try typed.connection.oneContext(typed.environment)
     }
 
-    private func check(_ history: RunHistory) throws(SessionFailure) {
+    private func check(_ history: ParsedJournal) throws(SessionFailure) {
         guard history.header.playbook.path != PlaybookFiles.inputName else { throw .fromInput }
         if case let record = history.record, record.isShort, let error = record.error {
             throw SessionFailure(.failed, "run \(record.run.id) has no step left; \(error.message)", help: error.help)

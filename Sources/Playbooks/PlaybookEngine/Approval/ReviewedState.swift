@@ -31,7 +31,7 @@ final class ReviewedState: Sendable {
     }
 
     /// Nil if the plan has no revision, as in version 1.
-    init?(_ saved: SavedPlan, _ steps: [Int: ApprovedStep], _ history: RunHistory?) {
+    init?(_ saved: SavedPlan, _ steps: [Int: ApprovedStep], _ history: ParsedJournal?) {
         let ofEffects = saved.plan.steps.flatMap(\.effects).compactMap(\.reviewedRevision).max()
         guard let revision = saved.review?.revision ?? ofEffects else { return nil }
         var (planned, known) = ([String: Int](), Known(access: saved.review.map { Set($0.access) }))

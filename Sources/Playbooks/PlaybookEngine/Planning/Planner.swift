@@ -16,7 +16,7 @@ package struct Planner: PlaybookWalk {
     var external = ExternalActivity()
     var loops = UncertainLoops()
     /// What an interrupted run has done; nil for a new run.
-    let earlierRun: Course?
+    let earlierRun: ResumeCursor?
     var statuses: [String: StepRecord.Status] = [:]
     /// Why steps may not succeed although the run continues, by step id. Steps that need one of them may not run.
     var uncertainSteps: [String: Set<String>] = [:]
@@ -38,7 +38,7 @@ package struct Planner: PlaybookWalk {
         model = ClusterModel(
             isComplete: configuration.history != nil || configuration.consent.approval?.saved?.savedPlan != 1)
         changes = PlannedChanges(ofLock: configuration.touchedByLock)
-        earlierRun = configuration.history.map { Course($0, configuration.playbook) }
+        earlierRun = configuration.history.map { ResumeCursor($0, configuration.playbook) }
         var names = configuration.scope
         if let read = names.readFile {
             names.readFile = { [log = configuration.log] path throws(UnreadableContent) in

@@ -86,21 +86,21 @@ extension Runner {
     /// Why a block stops here: as in the interrupted run, otherwise for this reason. It is written to the journal, because
     /// a rescue may follow.
     mutating func obstacle(at path: StepPath, _ reason: StepFailure?) -> StepFailure? {
-        if let before = course.take(\.obstacle, at: path) { return StepFailure(before.reason) }
-        guard let reason = course.afterInterruption(reason) else { return nil }
-        course.record(.obstacle(JournalObstacle(path, FailureRecord(reason))))
+        if let before = cursor.take(\.obstacle, at: path) { return StepFailure(before.reason) }
+        guard let reason = cursor.afterInterruption(reason) else { return nil }
+        cursor.record(.obstacle(JournalObstacle(path, FailureRecord(reason))))
         return reason
     }
 
     /// Whether the run was told to stop.
-    var isToldToStop: Bool { course.afterInterruption(Task.isCancelled) == true }
+    var isToldToStop: Bool { cursor.afterInterruption(Task.isCancelled) == true }
 
     /// The deadline that applies here; nil if there is none.
-    func end(at place: Placement) -> RunDeadline? { place.comesAlways ? nil : course.afterInterruption(end) }
+    func end(at place: Placement) -> RunDeadline? { place.comesAlways ? nil : cursor.afterInterruption(end) }
 
     /// Why no step may start without the lock.
     private func loss(at place: Placement) -> StepFailure? {
-        place.comesAlways ? nil : course.afterInterruption(locking.lock?.loss)
+        place.comesAlways ? nil : cursor.afterInterruption(locking.lock?.loss)
     }
 
     /// Why no step may start without its lease.

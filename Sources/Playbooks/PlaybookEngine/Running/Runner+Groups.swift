@@ -29,7 +29,7 @@ extension Runner {
             // The outcome of its step is known now.
             record.seconds = ended.seconds
             ended = record
-            course.correct(line(of: step, at: path, record, [:]))
+            cursor.correct(line(of: step, at: path, record, [:]))
         }
         records.put(ended, at: path)
         return judge(step, ended)
@@ -101,9 +101,9 @@ extension Runner {
         }
         // The operator stopped the run, so skip the rescue; `resume` continues the block.
         if failure?.kind.isLast == false, !group.rescue.isEmpty, isToldToStop { failure = .stopped }
-        let isTooLate = course.afterInterruption(place.isCleanedUp) == true
+        let isTooLate = cursor.afterInterruption(place.isCleanedUp) == true
         if let blockFailure = failure, !blockFailure.kind.isLast, !group.rescue.isEmpty, !isTooLate {
-            course.record(.recovery(JournalRecovery(place.path(of: step), .rescue)))
+            cursor.record(.recovery(JournalRecovery(place.path(of: step), .rescue)))
             outcome.wasRescued = true
             let second = await walkSteps(group.rescue, place.inside(step, .rescue))
             if let second {
@@ -201,8 +201,8 @@ extension Runner {
             let worst = outcome.worst
             let failure = await attemptBlock(of: step, group, place, attempt)
             guard let failure, attempt < most, let pause = step.retry?.pause(after: attempt),
-                course.isRecalling
-                    ? course.attempt(of: group, at: path) > attempt
+                cursor.isRecalling
+                    ? cursor.attempt(of: group, at: path) > attempt
                     : mayTryAgain(step, after: failure, records.all[start...])
             else { return failure }
             if isToldToStop { return .stopped }
@@ -210,9 +210,9 @@ extension Runner {
             record.notes.append(note)
             configuration.log.report(.waiting(step: step.number, note))
             // The interrupted run has already waited after its own attempts.
-            let wait = course.afterInterruption(min(pause.duration, place.time?.left ?? pause.duration))
+            let wait = cursor.afterInterruption(min(pause.duration, place.time?.left ?? pause.duration))
             do { if let wait { try await Task.sleep(for: wait, clock: .continuous) } } catch { return .stopped }
-            course.record(.recovery(JournalRecovery(path, .retry)))
+            cursor.record(.recovery(JournalRecovery(path, .retry)))
             outcome.worst = worst
             startAnew(group.steps)
             attempt += 1
@@ -252,7 +252,7 @@ extension Runner {
         _ step: PlaybookStep, after failure: StepFailure, _ attempted: ArraySlice<StepRecord>
     ) -> Bool {
         guard let retry = step.retry, let kind = failure.errorClass, retry.classes.contains(kind) else { return false }
-        guard !failure.isLeftBehind, !attempted.contains(where: \.isOpen) else { return false }
+        guard !failure.hasLeftWorkOut, !attempted.contains(where: \.isOpen) else { return false }
         return attempted.allSatisfy { record in
             record.status != .unknown || record.action == StepRecord.groupAction
                 || configuration.catalog.action(named: record.action)?.isIdempotent == true

@@ -106,7 +106,7 @@ extension Runner {
         let path = place.path(of: step)
         var record = start(step, place)
         fail(step, problem, in: &record)
-        let before = course.take(\.step, at: path)?.whole
+        let before = cursor.take(\.step, at: path)?.whole
         records.put(before ?? record, at: path)
         // The journal must have these records before the one that lets the run continue.
         for place in left { addUnreached(step, place) }

@@ -16,7 +16,7 @@ extension Runner {
     mutating func visitAction(_ step: PlaybookStep, _ place: Placement) async -> StepFailure? {
         let path = place.path(of: step)
         do throws(StepFailure) {
-            if let done = try course.expect(\.step, at: path) {
+            if let done = try cursor.expect(\.step, at: path) {
                 rememberCheck(step, done.record, place, isRecalled: true)
                 if done.record.status == .succeeded { savedPlan.recall(done.record) }
                 savedPlan.acceptAnswer(to: step, done.outputs.compactMapValues(\.value), place, scope)
@@ -35,7 +35,7 @@ extension Runner {
     private mutating func carryOut(_ step: PlaybookStep, _ place: Placement) async -> StepRecord {
         var record = start(step, place)
         let start = ContinuousClock.now
-        let before = course.earlierAttempt(at: place.path(of: step))
+        let before = cursor.earlierAttempt(at: place.path(of: step))
         configuration.log.recall(before, step: step.number)
         if !before.calls.isEmpty { savedPlan.recall(record) }
         do throws(StepFailure) {
@@ -185,13 +185,13 @@ extension Runner {
         context.review = review
 
         let path = place.path(of: step)
-        let before = course.earlierAttempt(at: path)
+        let before = cursor.earlierAttempt(at: path)
         context.recovery = StepRecovery(before: before, assumption: configuration.consent.assumption)
         let begun = before.calls.flatMap { $0.intent.effects.map { Effect($0) } }
         let pinned = predictions.pinnedMembers(of: step, place) ?? pinnedBefore(step, place)
         context.phase = .run(
             StepExecution(
-                path: path, title: step.title, action: step.action, earlierSteps: records.all, journal: course.journal,
+                path: path, title: step.title, action: step.action, earlierSteps: records.all, journal: cursor.journal,
                 lock: locking.lock, end: end(at: place), pinned: pinned.merging(begun.pinnedMembers) { $1 },
                 checks: try await checksToRepeat(before: step, place)))
         return context
@@ -249,7 +249,7 @@ extension Runner {
         for (step, place) in step.placed(place) {
             forgo(step)
             let path = place.path(of: step)
-            let before = course.takeUnreached(path)
+            let before = cursor.takeUnreached(path)
             for record in before { records.put(record, at: path) }
             guard before.isEmpty else { continue }
             let planned = predictions.all(of: step, place)

@@ -17,7 +17,7 @@ package struct Runner: PlaybookWalk {
     var locking: RunLocking
     /// The deadline of the run; nil if there is none.
     var end: RunDeadline?
-    var course: Course
+    var cursor: ResumeCursor
     var savedPlan: SavedPlanProgress
     var outcome = RunOutcome()
     var scope: RunScope
@@ -37,9 +37,9 @@ package struct Runner: PlaybookWalk {
         self.plan = plan
         predictions = PlanPredictions(plan, configuration)
         locking = RunLocking(plan, configuration)
-        course =
-            configuration.history.map { Course($0, configuration.playbook, configuration.journal) }
-            ?? Course(configuration.journal)
+        cursor =
+            configuration.history.map { ResumeCursor($0, configuration.playbook, configuration.journal) }
+            ?? ResumeCursor(configuration.journal)
         scope = RunScope(
             configuration.scope, run: configuration.runID, started: configuration.started,
             context: configuration.contextOfRun)
@@ -128,7 +128,7 @@ package struct Runner: PlaybookWalk {
         } else {
             // The run was rejected, so it has neither started nor resumed.
             if outcome.failure?.kind == .cancelled, configuration.history?.isOpen == true { outcome.worst = .unknown }
-            await course.withdraw()
+            await cursor.withdraw()
             addAllUnreached()
         }
         var record = record(seconds: start.duration(to: .now) / .seconds(1))
@@ -169,7 +169,7 @@ package struct Runner: PlaybookWalk {
     ///
     /// - Returns: why the run must not start; nil if it may.
     private mutating func begin() async -> StepFailure? {
-        let journal = course.journal
+        let journal = cursor.journal
         let first: JournalRecord? = configuration.history == nil ? .begun(header) : nil
         let hadLeftWork = locking.leavesWork
         let (problem, lockFailure) = await both({ await Self.write(first, to: journal) }, { await locking.take() })
@@ -198,12 +198,12 @@ package struct Runner: PlaybookWalk {
         let released = record.verdict == .done ? await locking.lock?.release() : nil
         // The journal itself reports a failed write when it is closed.
         let (_, warnings): (StepFailure?, [String]) = await both(
-            { [journal = course.journal] in await Self.write(.ended(JournalEnd(record)), to: journal) },
+            { [journal = cursor.journal] in await Self.write(.ended(JournalEnd(record)), to: journal) },
             { if let released { released } else { await locking.lock?.release() ?? [] } })
         if !warnings.isEmpty {
             var record = record
             record.add(closing: warnings)
-            course.journal?.append(.ended(JournalEnd(record)))
+            cursor.journal?.append(.ended(JournalEnd(record)))
         }
         return warnings
     }

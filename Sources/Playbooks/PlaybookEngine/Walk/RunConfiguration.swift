@@ -14,7 +14,7 @@ final class RunConfiguration: Sendable {
     let started: Timestamp
     let log: RunLog
     let journal: (any Journal)?
-    let history: RunHistory?
+    let history: ParsedJournal?
     let cluster: RunSetting.Cluster
     let host: RunSetting.Host
     let reporting: RunSetting.Reporting

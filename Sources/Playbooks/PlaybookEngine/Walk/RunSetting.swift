@@ -18,7 +18,7 @@ package struct RunSetting: Sendable {
     /// The journal of the run; nil to keep none.
     package var journal: (any Journal)?
     /// What an interrupted run has done; nil for a new run.
-    @Indirect package var history: RunHistory?
+    @Indirect package var history: ParsedJournal?
     @Indirect package var cluster = Cluster()
     package var host: Host
     @Indirect package var reporting = Reporting()
@@ -131,7 +131,7 @@ package struct RunSetting: Sendable {
     }
 
     /// `run.context`: empty without a context, and unknown in an offline plan.
-    package static func contextOfRun(_ chosen: String?, _ history: RunHistory?, seesCluster: Bool) -> String? {
+    package static func contextOfRun(_ chosen: String?, _ history: ParsedJournal?, seesCluster: Bool) -> String? {
         if let history { return history.header.cluster?.context ?? "" }
         return chosen ?? (seesCluster ? "" : nil)
     }

@@ -55,7 +55,7 @@ extension OnRealClusters {
                 let screen = Screen()
                 var planned = try await session.plan(Self.restart)
                 planned.setting.log = screen.log
-                planned.setting.history = RunHistory(try dying.records)
+                planned.setting.history = ParsedJournal(try dying.records)
                 let resumed = Task { [setting = planned.setting] in await Runner.resume(setting) }
                 try await eventually("the instruction is given") { screen.asked == ["restart m1"] }
                 resumed.cancel()

@@ -112,7 +112,7 @@ extension OnRealClusters {
                 let session = PlaybookSession(client: client)
                 var setting = try await session.plan(steps.replacing("1s", with: "2m")).setting
                 setting.journal = journal
-                setting.history = RunHistory(try journal.records)
+                setting.history = ParsedJournal(try journal.records)
                 setting.log = RunLog { event in
                     if case .waiting(_, let what) = event, what.contains("to respond") { try? member.resume() }
                 }

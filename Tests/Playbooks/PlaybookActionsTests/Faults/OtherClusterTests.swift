@@ -102,7 +102,7 @@ extension OnRealClusters {
                     while try await client.put(PutRequest(key: "copied/filler", value: "")).header.revision <= ahead {}
                 }
             }
-            func run(_ history: RunHistory?) async throws -> RunRecord {
+            func run(_ history: ParsedJournal?) async throws -> RunRecord {
                 try await withEtcdClient(configuration) { client in
                     var planned = try await PlaybookSession(client: client).plan(steps)
                     planned.setting.locking.lock = RunLockOptions()
@@ -122,7 +122,7 @@ extension OnRealClusters {
             #expect(try await first.versions("copied/key") == [])
 
             try proxy.redirect(to: first.endpoints[0])
-            let resumed = try await run(RunHistory(try journal.lines.records))
+            let resumed = try await run(ParsedJournal(try journal.lines.records))
             #expect(resumed.verdict == .done, "\(resumed.problems)")
             #expect(try await second.versions("copied/key") == [1])
             #expect(try await first.versions("copied/key") == [1])

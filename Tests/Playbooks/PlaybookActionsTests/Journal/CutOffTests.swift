@@ -146,7 +146,7 @@ extension OnRealClusters {
                 let whole = DyingJournal()
                 let record = try await session.run(Self.steps("whole", folder), with: whole)
                 #expect(record.verdict == .done, "\(record.problems)")
-                let kept = try #require(RunHistory(try whole.records)?.record.steps)
+                let kept = try #require(ParsedJournal(try whole.records)?.record.steps)
                 let groups = kept.filter { $0.action == StepRecord.groupAction }
                 #expect(groups.flatMap(\.outputs).isEmpty)
                 let undisturbed = try await left(session.client, "whole")
@@ -172,7 +172,7 @@ extension OnRealClusters {
                     #expect(try await session.client.leases().leases.count == leases + 1, "\(place)")
                     #expect(resumed.steps.map(Place.init) == record.steps.map(Place.init), "\(place)")
                     // The journal alone tells the same as the run that was resumed.
-                    let shown = RunHistory(try second.records)?.record
+                    let shown = ParsedJournal(try second.records)?.record
                     #expect(shown?.steps.map(Place.init) == record.steps.map(Place.init), "\(place)")
                     #expect(shown?.verdict == .done, "\(place)")
                 }

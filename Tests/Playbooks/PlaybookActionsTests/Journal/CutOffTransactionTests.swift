@@ -110,7 +110,7 @@ extension OnRealClusters {
                 #expect(left == known.left, place)
                 #expect(resumed.verdict == (known.succeeded == nil ? .unknown : .done), place)
                 #expect(resumed.output("succeeded") == known.succeeded.map { .bool($0) }, place)
-                for record in [resumed, try #require(RunHistory(try second.records)).record] {
+                for record in [resumed, try #require(ParsedJournal(try second.records)).record] {
                     let step = try #require(record.steps.first)
                     let outcomes = step.effects.map { ($0.id, $0.outcome) }
                     #expect(Dictionary(outcomes, uniquingKeysWith: { first, _ in first }) == known.outcomes, place)

@@ -31,7 +31,7 @@ struct JournalGrowthTests {
             default: true
             }
         }
-        let read = try #require(RunHistory(beforeItsEnd))
+        let read = try #require(ParsedJournal(beforeItsEnd))
         let intents = try #require(read.intents.values.first)
         #expect(intents.count == 50)
         #expect(intents.allSatisfy { $0.intent.outputs.keys == written[0].keys })

@@ -60,7 +60,7 @@ extension OnRealClusters {
                 let stopped = DyingJournal(dying.text)
                 var setting = try await session.plan(Self.steps("stopped")).setting
                 setting.journal = stopped
-                setting.history = RunHistory(try stopped.records)
+                setting.history = ParsedJournal(try stopped.records)
                 setting.log = RunLog { event in
                     guard case .stepEnded = event else { return }
                     withUnsafeCurrentTask { $0?.cancel() }
@@ -72,7 +72,7 @@ extension OnRealClusters {
                 let done = try await session.run(Self.steps("stopped"), with: last)
                 #expect(done.verdict == .done, "\(done.problems)")
                 #expect(done.steps.map(\.status) == record.steps.map(\.status))
-                #expect(RunHistory(try last.records)?.record.steps.map(\.status) == record.steps.map(\.status))
+                #expect(ParsedJournal(try last.records)?.record.steps.map(\.status) == record.steps.map(\.status))
                 let expected = try await versions(session.client, "whole")
                 #expect(try await versions(session.client, "stopped") == expected)
             }

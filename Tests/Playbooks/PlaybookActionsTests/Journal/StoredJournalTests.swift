@@ -44,7 +44,7 @@ extension OnRealClusters {
                     .replacing("d1cfaf999eb97a2a", with: String(members.header.clusterID, radix: 16))
                     .replacing("bdae9bbc11dd390d", with: MemberID.format(member.id))
                     .replacing("\"m1\"", with: "\"\(member.name)\"").split(separator: "\n").map(String.init)
-                let whole = try #require(RunHistory(DyingJournal(lines).records)).record
+                let whole = try #require(ParsedJournal(DyingJournal(lines).records)).record
                 #expect(whole.steps.count > 12)
                 for count in 2..<lines.count {
                     let journal = DyingJournal(Array(lines.prefix(count)))
@@ -53,7 +53,7 @@ extension OnRealClusters {
                     let place: Comment = "after line \(count): \(resumed.problems)"
                     #expect(resumed.steps.map(\.status) == whole.steps.map(\.status), place)
                     #expect(resumed.verdict == whole.verdict, place)
-                    #expect(RunHistory(try journal.records)?.record.steps.map(\.status) == whole.steps.map(\.status))
+                    #expect(ParsedJournal(try journal.records)?.record.steps.map(\.status) == whole.steps.map(\.status))
                 }
             }
         }

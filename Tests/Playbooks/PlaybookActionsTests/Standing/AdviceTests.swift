@@ -107,7 +107,7 @@ private struct AdviceTrial {
         let transport = StoppingTransport(server, stopping: stop) { [self] in if !isQuiet { try await application() } }
         let steps = playbook.steps.replacing("@", with: prefix).replacing("#", with: folder.file(""))
         let called = playbook.called.mapValues { $0.replacing("#", with: folder.file("")) }
-        let before = RunHistory(try journal.records)
+        let before = ParsedJournal(try journal.records)
         let record = try await withEtcdClient(configuration, over: transport) { [journal, playbook] client in
             var session = PlaybookSession(client: client)
             session.version = playbook.version
@@ -140,7 +140,7 @@ private struct AdviceTrial {
         }
         var next: NextStep?
         for commands in 1... {
-            let history = RunHistory(try journal.records)
+            let history = ParsedJournal(try journal.records)
             next = record.flatMap { NextStep(after: $0, "resume", nil) }
             guard record == nil || history?.end == nil || next?.lines[0].hasPrefix("To resume") == true else { break }
             guard commands < 4 else { return ["the advice goes in a circle"] }

@@ -108,7 +108,7 @@ struct ResumptionTests {
                 #expect(resumed.verdict == record.verdict, place)
                 #expect(resumed.steps.map(Ended.init) == ends, place)
                 #expect(try await Self.written(session.client) == expected, place)
-                #expect(RunHistory(try journal.records)?.record.steps.map(Ended.init) == ends, place)
+                #expect(ParsedJournal(try journal.records)?.record.steps.map(Ended.init) == ends, place)
             }
         }
     }

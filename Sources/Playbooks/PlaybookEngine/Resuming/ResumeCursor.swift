@@ -2,19 +2,22 @@ import ClusterReading
 package import PlaybookLanguage
 import PlaybookRecord
 
-/// The course of a run: the items of its loops, whether a group runs, why a block stops, and how each step ended.
+/// Leads a resumed run through what the interrupted run has decided: the items of its loops, whether a group ran, why a
+/// block stopped, and how each step ended.
 ///
-/// A resumed run first recalls what the interrupted run has decided, step by step. When nothing is left, it has reached
-/// the point of the interruption. From there on it decides itself, and writes each decision to the journal.
+/// `resume` does not jump to the point of the interruption. It walks the playbook from the top, so that scopes, loops and
+/// calls are built up as they were. At each decision, the walk takes the journal's entry from this cursor, and runs
+/// nothing. When no entry is left, the walk has reached the point of the interruption. From there on it decides itself,
+/// and the cursor writes each decision to the journal. A new run is the case without any entries.
 ///
-/// The planner only reads what is already done.
-package struct Course: Sendable {
+/// The planner only reads what is already done, and takes no entries.
+package struct ResumeCursor: Sendable {
     /// How many entries of the journal remain valid.
     package let count: Int
     /// The entries of each step, in order.
-    private var entries: [StepPath: [RunHistory.Entry]]
+    private var entries: [StepPath: [ParsedJournal.Entry]]
     /// All entries that remain valid, in the order in which the run reached them.
-    private let held: [RunHistory.Entry]
+    private let held: [ParsedJournal.Entry]
     /// The steps that were not reached, by step number.
     private let unreached: [Int: [StepPath]]
     /// How many entries the resumed run has not taken yet.
@@ -27,15 +30,15 @@ package struct Course: Sendable {
     /// Nil if the run keeps none.
     private(set) var journal: (any Journal)?
 
-    /// The course of a new run.
+    /// The cursor of a new run.
     init(_ journal: (any Journal)?) {
         (count, entries, held, unreached, left, intents, repeated) = (0, [:], [], [:], 0, [:], [:])
         totals = [:]
         self.journal = journal
     }
 
-    /// The course of an interrupted run.
-    package init(_ history: RunHistory, _ playbook: Playbook, _ journal: (any Journal)? = nil) {
+    /// The cursor of a resumed run.
+    package init(_ history: ParsedJournal, _ playbook: Playbook, _ journal: (any Journal)? = nil) {
         count = history.kept(playbook)
         held = history.entries.prefix(count).filter { $0.recovery == nil }
         entries = Dictionary(grouping: held, by: \.path)
@@ -51,7 +54,7 @@ package struct Course: Sendable {
     // MARK: Reading
 
     /// The entry of one kind for a step: how a step ended, how a group started, or the items of a loop.
-    func known<Kind>(_ kind: KeyPath<RunHistory.Entry, Kind?>, at path: StepPath) -> Kind? {
+    func known<Kind>(_ kind: KeyPath<ParsedJournal.Entry, Kind?>, at path: StepPath) -> Kind? {
         entries[path]?.lazy.compactMap { $0[keyPath: kind] }.last
     }
 
@@ -116,7 +119,7 @@ package struct Course: Sendable {
 
     /// Writes a decision to the journal. If the run ends before it reaches the point of the interruption, the journal
     /// stays unchanged.
-    func record(_ decision: RunHistory.Entry) { if !isRecalling { journal?.append(decision.line) } }
+    func record(_ decision: ParsedJournal.Entry) { if !isRecalling { journal?.append(decision.line) } }
 
     /// Writes again how a step ended, after its outcome has been determined.
     func correct(_ step: JournalStep) { journal?.append(.step(step)) }
@@ -128,7 +131,7 @@ package struct Course: Sendable {
     }
 
     /// Takes the next entry of a step; nil if there is none or if it is of another kind.
-    mutating func take<Kind>(_ kind: KeyPath<RunHistory.Entry, Kind?>, at path: StepPath) -> Kind? {
+    mutating func take<Kind>(_ kind: KeyPath<ParsedJournal.Entry, Kind?>, at path: StepPath) -> Kind? {
         guard let known = entries[path]?.first?[keyPath: kind] else { return nil }
         entries[path]?.removeFirst()
         left -= 1
@@ -153,7 +156,7 @@ package struct Course: Sendable {
     /// - Throws: the failure of the loop, if it failed before that; `unknown` if the interrupted run continued with
     ///   another step.
     mutating func expect<Kind>(
-        _ kind: KeyPath<RunHistory.Entry, Kind?>, at path: StepPath, of loop: StepPath? = nil
+        _ kind: KeyPath<ParsedJournal.Entry, Kind?>, at path: StepPath, of loop: StepPath? = nil
     ) throws(StepFailure) -> Kind? {
         if let known = take(kind, at: path) { return known }
         if let loop, let error = entries[loop]?.first?.step?.record.error { throw StepFailure(error) }

@@ -2,8 +2,8 @@ import PlaybookLanguage
 package import PlaybookRecord
 import YAMLSyntax
 
-/// The content of a run's journal.
-package struct RunHistory: Sendable {
+/// The content of a run's journal, with the entries that later resumptions have replaced already removed.
+package struct ParsedJournal: Sendable {
     package private(set) var header: JournalHeader
     /// The entries that are still valid after the last resumption.
     package private(set) var entries: [Entry] = []

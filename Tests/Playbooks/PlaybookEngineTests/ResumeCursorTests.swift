@@ -95,8 +95,8 @@ import YAMLSyntax
                 ], kept: 1),
         ])
     func kept(_ course: Case) throws {
-        let history = try #require(RunHistory([Self.begun] + course.lines))
-        #expect(Course(history, Self.playbook).count == course.kept)
+        let history = try #require(ParsedJournal([Self.begun] + course.lines))
+        #expect(ResumeCursor(history, Self.playbook).count == course.kept)
     }
 
     @Test(
@@ -132,8 +132,8 @@ import YAMLSyntax
         var playbook = Self.playbook
         playbook.steps[1].onFailure = .continue
         playbook.steps[1].group?.steps[1].onFailure = .continue
-        let history = try #require(RunHistory([Self.begun] + course.lines))
-        #expect(Course(history, playbook).count == course.kept)
+        let history = try #require(ParsedJournal([Self.begun] + course.lines))
+        #expect(ResumeCursor(history, playbook).count == course.kept)
     }
 
     @Test(
@@ -157,8 +157,8 @@ import YAMLSyntax
         inner.group = StepGroup(steps: [steps[4]], rescue: [steps[5]], always: [steps[6]])
         outer.group = StepGroup(steps: [steps[2]], always: [inner])
         playbook.steps = [outer]
-        let history = try #require(RunHistory([Self.begun] + course.lines))
-        #expect(Course(history, playbook).count == course.kept)
+        let history = try #require(ParsedJournal([Self.begun] + course.lines))
+        #expect(ResumeCursor(history, playbook).count == course.kept)
     }
 
     private static func group(_ number: Int) -> JournalRecord {
@@ -214,8 +214,8 @@ import YAMLSyntax
                 ], kept: 6),
         ])
     func told(_ course: Case) throws {
-        let history = try #require(RunHistory([Self.begun()] + course.lines))
-        #expect(Course(history, Self.playbook).count == course.kept)
+        let history = try #require(ParsedJournal([Self.begun()] + course.lines))
+        #expect(ResumeCursor(history, Self.playbook).count == course.kept)
     }
 
     @Test("What is done again after a resumption counts no more")
@@ -225,7 +225,7 @@ import YAMLSyntax
             Self.begun, Self.step(1), Self.entered, Self.step(3, .failed, .cancelled), Self.step(6),
             .resumed(resumption), Self.entered, Self.step(3),
         ]
-        let history = try #require(RunHistory(lines))
+        let history = try #require(ParsedJournal(lines))
         #expect(history.entries.map(\.path.step) == [1, 2, 3])
         #expect(history.end == nil && history.steps.map(\.number) == [1, 2, 3])
     }
@@ -240,11 +240,11 @@ import YAMLSyntax
                     seen: nil, outputs: [:]))
         }
         let done = JournalRecord.outcome(JournalOutcome(StepPath(1), ["a": .done], seconds: 0))
-        let history = try #require(RunHistory([Self.begun, intent("a"), done, intent("b")]))
+        let history = try #require(ParsedJournal([Self.begun, intent("a"), done, intent("b")]))
         #expect(history.intents[StepPath(1)]?.map(\.isOpen) == [false, true])
         #expect(history.intents[StepPath(1)]?.map(\.isMade) == [true, false])
         #expect(history.steps.first?.status == .unknown && history.steps.first?.effects.count == 2)
-        let ended = try #require(RunHistory([Self.begun, intent("a"), done, Self.step(1)]))
+        let ended = try #require(ParsedJournal([Self.begun, intent("a"), done, Self.step(1)]))
         #expect(ended.intents.isEmpty)
     }
 
@@ -258,7 +258,7 @@ import YAMLSyntax
                         kind: .run, verdict: .done, playbook: PlaybookIdentity(name: "p", path: "p.yaml", digest: ""),
                         cluster: nil, run: run, quorum: nil, steps: [], warnings: warnings)))
         }
-        let history = try #require(RunHistory([Self.begun, Self.step(1), end([]), end(["the lock was lost"])]))
+        let history = try #require(ParsedJournal([Self.begun, Self.step(1), end([]), end(["the lock was lost"])]))
         #expect(history.end?.verdict == .done && history.record.warnings == ["the lock was lost"])
     }
 }

@@ -22,7 +22,7 @@ struct RecordedFailures {
     private static func numbers(_ steps: [PlaybookStep]) -> Set<Int> { Set(steps.flatMap(\.withInner).map(\.number)) }
 
     /// How many entries remain valid.
-    func end(of entries: [RunHistory.Entry]) -> Int {
+    func end(of entries: [ParsedJournal.Entry]) -> Int {
         var entered: Set<StepPath> = []
         for (index, entry) in entries.enumerated() {
             let rest = entries[(index + 1)...]
@@ -51,7 +51,7 @@ struct RecordedFailures {
     /// Whether the run continued after a failure: because of `on-failure`, of the step or of a group around it, or
     /// because of a rescue. Steps in an `always` do not count.
     private func continued(
-        after number: Int, _ status: StepRecord.Status, _ rest: ArraySlice<RunHistory.Entry>
+        after number: Int, _ status: StepRecord.Status, _ rest: ArraySlice<ParsedJournal.Entry>
     ) -> Bool {
         if status == .failed, passedOver[number] != nil { return true }
         let always = groups.filter { $0.inner.contains(number) }.map(\.always)

@@ -3,7 +3,12 @@ import PlaybookLanguage
 import PlaybookRecord
 
 /// The places to which a resumed run cannot go back: a step after which the run has continued, and a block whose `always`
-/// section has cleaned up. It finds out what became of lost calls there, makes no new ones, and advises a new run.
+/// section has cleaned up. It finds out what became of lost requests there, makes no new ones, and advises a new run.
+///
+/// After a lost response, a step with `on-failure: continue` has the status `unknown`, and the run goes on. If `resume`
+/// then finds that the change was applied, the status becomes `succeeded`. Steps that have not run yet simply see the new
+/// status. But a step that has already used the old one was skipped wrongly, or has written a wrong value, so the run must
+/// not be called done. The checker's ``ValueUse`` says which steps these are, whatever calls and loops lie between.
 extension Runner {
     // MARK: After a lost response
 
@@ -11,7 +16,7 @@ extension Runner {
     func isToSettle(_ done: JournalStep, _ place: Placement) -> Bool {
         // Up to version 3 of the journal, a group was retried before the outcome was known.
         let wasRetried = place.retry.ofUnknown != nil && (configuration.history?.header.version ?? .max) < 4
-        return done.record.isOpen && !wasRetried && !course.earlierAttempt(at: done.path).calls.isEmpty
+        return done.record.isOpen && !wasRetried && !cursor.earlierAttempt(at: done.path).calls.isEmpty
     }
 
     /// Determines the outcome of such a step; changes nothing.
@@ -36,8 +41,8 @@ extension Runner {
             return judge(step, done.whole)
         }
         records.put(record, at: done.path)
-        course.correct(line(of: step, at: done.path, record, outputs))
-        noteIfLeftBehind(record)
+        cursor.correct(line(of: step, at: done.path, record, outputs))
+        noteIfWorkIsLeftOut(record)
         return judge(step, record)
     }
 
@@ -49,7 +54,7 @@ extension Runner {
             guard !uses.isEmpty else { return false }
             // In a loop around both steps, each iteration uses its own outcome.
             let shared = path.iterations.prefix(configuration.playbook.steps.repetitions(around: step, and: later))
-            switch course.progress(of: later.number, within: Array(shared)) {
+            switch cursor.progress(of: later.number, within: Array(shared)) {
             case .notReached: return false
             case .listed: return uses.contains { $0.keys == ["for-each"] }
             case .skipped: return uses.contains { $0.keys == ["for-each"] || $0.decidesSkipping }
@@ -62,8 +67,8 @@ extension Runner {
     }
 
     /// Makes the run fail at its end if it has left out work because a response was lost.
-    mutating func noteIfLeftBehind(_ record: StepRecord) {
-        guard let error = record.error, StepFailure(error).isLeftBehind, outcome.leftBehind == nil else { return }
+    mutating func noteIfWorkIsLeftOut(_ record: StepRecord) {
+        guard let error = record.error, StepFailure(error).hasLeftWorkOut, outcome.leftBehind == nil else { return }
         outcome.leftBehind = StepFailure(
             .failed, "step \(record.number), \"\(record.title)\": \(error.message)", advisedAs: StepFailure(error))
     }
@@ -74,7 +79,7 @@ extension Runner {
     func earlierCleanUp(of group: StepGroup, _ place: Placement) -> [EffectRecord] {
         guard configuration.history != nil, !group.always.isEmpty else { return [] }
         let numbers = Set(group.always.flatMap(\.withInner).map(\.number))
-        return course.lastChanges
+        return cursor.lastChanges
             .filter { numbers.contains($0.path.step) && $0.path.iterations.starts(with: place.iterations) }
             .flatMap(\.effects).filter { $0.kind != .file }
     }
@@ -95,13 +100,13 @@ extension Runner {
 
     /// Why a step does not start in a block whose `always` section has cleaned up; nil if it may, or if it had started.
     func cleanedUp(before path: StepPath, _ place: Placement) -> StepFailure? {
-        guard place.isCleanedUp, course.earlierAttempt(at: path).calls.isEmpty else { return nil }
-        return course.afterInterruption(.cleanedUp)
+        guard place.isCleanedUp, cursor.earlierAttempt(at: path).calls.isEmpty else { return nil }
+        return cursor.afterInterruption(.cleanedUp)
     }
 
     /// The record of a step of such an `always` section if it has succeeded already; nil if it must run.
     mutating func finished(_ step: PlaybookStep, _ place: Placement) -> StepRecord? {
-        guard place.keepsFinished, let done = course.repeated[place.path(of: step)] else { return nil }
+        guard place.keepsFinished, let done = cursor.repeated[place.path(of: step)] else { return nil }
         configuration.log.recall(done.record)
         outputs = done.outputs.compactMapValues(\.value)
         scope.record(step, status: .succeeded, outputs: outputs)
@@ -143,7 +148,7 @@ extension StepFailure {
     }
 
     /// Whether the run has continued as after a failure, because a response was lost.
-    var isLeftBehind: Bool { cause == .leftBehind }
+    var hasLeftWorkOut: Bool { cause == .leftBehind }
 
     /// The same failure, with the advice not to resume the run. An unknown outcome is to be determined first.
     package func needingNewRun(because reason: String) -> StepFailure {

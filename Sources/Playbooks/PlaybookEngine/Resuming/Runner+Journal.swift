@@ -23,7 +23,7 @@ extension Runner {
     }
 
     var resumption: JournalResumption {
-        JournalResumption(started: .now(), person: configuration.reporting.origin.person, kept: course.count)
+        JournalResumption(started: .now(), person: configuration.reporting.origin.person, kept: cursor.count)
     }
 
     /// The members that the original plan was made for, if this run is resumed.
@@ -42,12 +42,12 @@ extension Runner {
     /// - Throws: the failure of `now`, or of the loop in the interrupted run; `unknown` if the playbook no longer matches
     ///   the journal.
     mutating func decide<Kind>(
-        _ kind: KeyPath<RunHistory.Entry, Kind?>, at path: StepPath, of loop: StepPath? = nil,
-        _ now: (inout Runner) async throws(StepFailure) -> RunHistory.Entry?
+        _ kind: KeyPath<ParsedJournal.Entry, Kind?>, at path: StepPath, of loop: StepPath? = nil,
+        _ now: (inout Runner) async throws(StepFailure) -> ParsedJournal.Entry?
     ) async throws(StepFailure) -> Kind? {
-        if let earlier = try course.expect(kind, at: path, of: loop) { return earlier }
+        if let earlier = try cursor.expect(kind, at: path, of: loop) { return earlier }
         guard let decision = try await now(&self) else { return nil }
-        course.record(decision)
+        cursor.record(decision)
         return decision[keyPath: kind]
     }
 
@@ -58,8 +58,8 @@ extension Runner {
     mutating func keep(
         _ record: StepRecord, of step: PlaybookStep, at path: StepPath, _ outputs: [String: Value] = [:]
     ) -> StepRecord {
-        if let before = course.take(\.step, at: path)?.whole { return before }
-        course.record(.step(line(of: step, at: path, record, outputs)))
+        if let before = cursor.take(\.step, at: path)?.whole { return before }
+        cursor.record(.step(line(of: step, at: path, record, outputs)))
         return record
     }
 
@@ -87,7 +87,7 @@ extension Runner {
     /// Uses the result that a step had before the run was interrupted.
     mutating func recall(_ done: JournalStep, of step: PlaybookStep, _ place: Placement) async -> StepFailure? {
         if isToSettle(done, place) { return await settle(done, of: step, place) }
-        noteIfLeftBehind(done.record)
+        noteIfWorkIsLeftOut(done.record)
         var record = done.whole
         configuration.log.recall(record)
         var outputs = done.outputs.compactMapValues(\.value)
