@@ -47,10 +47,15 @@ struct LoopLimits {
             }
             return
         }
-        let scopes = iterations(of: entry.items, in: scope)
-        entries += scopes.count
-        if entries - earlier > RepeatedEntry.limit { findings.insert(.tooManyEntries(at: entry.items.range)) }
-        for scope in entry.body.hasRepeatedEntry ? scopes : [] { countEntries(in: entry.body, scope, after: earlier) }
+        var scopes = [scope]
+        if let items = entry.items {
+            scopes = iterations(of: items, in: scope)
+            entries += scopes.count
+            if entries - earlier > RepeatedEntry.limit { findings.insert(.tooManyEntries(at: items.range)) }
+        }
+        for scope in entry.body.hasRepeatedEntry ? scopes : [] where !entry.isLeftOut(in: scope) {
+            countEntries(in: entry.body, scope, after: earlier)
+        }
     }
 
     /// The scope of each item; none if only the run knows the items.

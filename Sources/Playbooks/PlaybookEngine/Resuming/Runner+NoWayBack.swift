@@ -50,19 +50,20 @@ extension Runner {
     private func hasActedOnFailure(of step: PlaybookStep, at path: StepPath) -> Bool {
         guard step.onFailure == .continue else { return true }
         return configuration.playbook.allSteps.contains { later in
-            let uses = later.uses.filter { $0.origin.root == .result(step: step.number) }
-            guard !uses.isEmpty else { return false }
+            guard later.uses.contains(where: { $0.origin.root == .result(step: step.number) }) else { return false }
             // In a loop around both steps, each iteration uses its own outcome.
             let shared = path.iterations.prefix(configuration.playbook.steps.repetitions(around: step, and: later))
-            switch cursor.progress(of: later.number, within: Array(shared)) {
-            case .notReached: return false
-            case .listed: return uses.contains { $0.keys == ["for-each"] }
-            case .skipped: return uses.contains { $0.keys == ["for-each"] || $0.decidesSkipping }
-            case .ran:
-                // A message that has reported the unknown outcome was true, and has changed nothing.
-                let isMessage = configuration.catalog.action(named: later.action)?.sendsMessage == true
-                return uses.contains { !(isMessage && $0.isInArguments) }
-            }
+            let progress = cursor.progress(of: later.number, within: Array(shared))
+            let uses = later.uses(ofStep: step.number)
+            // The journal has the items of a loop, so even the iterations that have not run would get the old outcome.
+            let isInItems =
+                later.loop != nil
+                && later.withInner.contains { $0.uses(ofStep: step.number).contains(where: \.isFromItem) }
+            if progress >= .listed, isInItems || uses.contains(where: { $0.keys == ["for-each"] }) { return true }
+            guard progress == .ran else { return progress == .skipped && uses.contains(where: \.decidesSkipping) }
+            // A message that has reported the unknown outcome was true, and has changed nothing.
+            let isMessage = configuration.catalog.action(named: later.action)?.sendsMessage == true
+            return uses.contains { !(isMessage && $0.isInArguments) }
         }
     }
 
@@ -111,6 +112,18 @@ extension Runner {
         outputs = done.outputs.compactMapValues(\.value)
         scope.record(step, status: .succeeded, outputs: outputs)
         return done.whole
+    }
+}
+
+extension PlaybookStep {
+    /// Its uses of the result of a step. A `for-each` counts only if the result can decide which items there are: as the
+    /// list itself, or in the choice of members. What it puts into an item counts where that item is used.
+    fileprivate func uses(ofStep number: Int) -> [ValueUse] {
+        uses.filter { use in
+            guard use.origin.root == .result(step: number) else { return false }
+            let mayBeList = use.form == .whole && use.origin.fields != ["status"]
+            return !use.isInForEach || mayBeList || loop != nil && loop?.item == nil
+        }
     }
 }
 
