@@ -8,13 +8,14 @@ import Testing
 struct ApplicationTests {
     private static let seed = ProcessEnvironment.current["ETCD_PLAYBOOK_SOAK_SEED"].flatMap { Int($0) } ?? 0
     private static let troubles = [
-        "calm", "learner", "late-learner", "open-snapshot", "slow-leader", "slow-follower", "lagging-follower",
+        "calm", "learner", "late-learner", "open-snapshot", "slow-leader", "late-slow-leader", "slow-follower",
+        "lagging-follower",
     ]
 
     @Test(
         "No write, event or renewed lease is lost in a sample of the jobs",
         arguments: [
-            ("rolling-defragmentation", "slow-leader"), ("rolling-defragmentation", "late-learner"),
+            ("rolling-defragmentation", "late-slow-leader"), ("rolling-defragmentation", "late-learner"),
             ("kubeadm-weekly", "calm"), ("replace-ca", "calm"),
         ])
     func sample(playbook: String, trouble: String) async throws { try await trial(playbook, trouble) }

@@ -1,4 +1,4 @@
-"""What is wrong with the cluster when the job begins. The dice choose the member and the degree."""
+"""What is wrong with the cluster during the job. The dice choose the member and the degree."""
 
 import contextlib
 import random
@@ -170,6 +170,8 @@ class SlowLeader(Calm):
     def __init__(self, cluster: Cluster, dice: random.Random) -> None:
         super().__init__(cluster, dice)
         self.milliseconds = dice.choice([500, 600])
+        self.member: Member | None = None
+        self.tracer: subprocess.Popen[bytes] | None = None
         self.set_flag("max-txn-ops", 5_000)
         # With the default of 1,000 keys for each commit, a compaction on this disk would take minutes.
         usage = subprocess.run([ETCD, "--help"], capture_output=True, text=True, check=False)
@@ -191,6 +193,23 @@ class SlowLeader(Calm):
 
     def end(self) -> None:
         kill(self.tracer)
+
+
+class LateSlowLeader(SlowLeader):
+    """The disk turns slow after the job's first member, so nothing that the job has measured before shows it."""
+
+    def begin(self) -> str:
+        self.leader = self.cluster.leader
+        return f"during the run, each sync of the leader {self.leader.name} begins to take {self.milliseconds} ms"
+
+    def proceed(self, seconds: float, has_begun: Callable[[], bool]) -> None:
+        with contextlib.suppress(*NETWORK_ERRORS):
+            if not self.member and has_begun():
+                self.member = self.leader
+                # A rebuild may have stopped it.
+                if self.member.process.poll() is None:
+                    self.member_started(self.member)
+                print(f"  the disk turned slow after {seconds:.0f} s", flush=True)
 
 
 class SlowFollower(SlowLeader):
@@ -220,6 +239,7 @@ TROUBLES = {
     "late-learner": LateLearner,
     "open-snapshot": OpenSnapshot,
     "slow-leader": SlowLeader,
+    "late-slow-leader": LateSlowLeader,
     "slow-follower": SlowFollower,
     "lagging-follower": LaggingFollower,
 }
