@@ -63,6 +63,16 @@ def in_order(series, is_predicted):
     assert series.path(3).name in " ".join(series.save(11)["notes"]) and series.days() == [3, 10, 11]
 
 
+def left_over(cluster, volume):
+    """The file after a loss is surplus once the file before it has gone, and must not stop a compressed backup."""
+    series = Series(cluster, volume, "left", "keep=2", "compress=true")
+    volume.hold(32 << 20)
+    for day in range(1, 6):
+        series.save(day, queue=day not in (2, 4))
+        volume.hold(3.5 * space(series.path(day)))
+    assert series.days() == [3, 4, 5], series.days()
+
+
 def only_if_enough(cluster, volume):
     """Another series, another program's file and a hard link make no room."""
     series = Series(cluster, volume, "linked", "keep=2")
@@ -139,7 +149,7 @@ def room():
         in_order(Series(cluster, volume, "plain", "keep=2"), is_predicted=True)
         in_order(Series(cluster, volume, "secret", "keep=2", f"encrypt-for={RECIPIENT}"), is_predicted=True)
         in_order(Series(cluster, volume, "small", "keep=2", "compress=true"), is_predicted=False)
-        for scene in only_if_enough, after_kill, periods, turned_off, grown:
+        for scene in left_over, only_if_enough, after_kill, periods, turned_off, grown:
             for path in volume.path.iterdir():
                 path.unlink()
             scene(cluster, volume)

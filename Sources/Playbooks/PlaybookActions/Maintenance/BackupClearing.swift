@@ -13,6 +13,8 @@ struct BackupClearing {
     private let evidence: [String: BackupProblem]
     /// The IDs of the deletions that were tried.
     private var tried: Set<String> = []
+    /// How many files it has deleted.
+    private(set) var count = 0
 
     /// Marks the losses first, so that they are remembered wherever the run is killed.
     init(_ retention: RetentionPlan, _ places: Places, _ performer: Performer) async {
@@ -32,25 +34,24 @@ struct BackupClearing {
     /// Deletes files. The new file counts even if an old one cannot be deleted, so that is only noted.
     ///
     /// - Parameter isSaved: whether the new file exists.
-    /// - Returns: how many files it has deleted.
-    @discardableResult
-    mutating func delete(_ deletions: [Effect], isSaved: Bool) async throws(StepFailure) -> Int {
+    mutating func delete(_ deletions: [Effect], isSaved: Bool) async throws(StepFailure) {
         let effects = deletions.filter { !tried.contains($0.id) }
         tried.formUnion(effects.map(\.id))
-        var count = effects.count
         for start in stride(from: 0, to: effects.count, by: 200) {
             let batch = Array(effects[start...].prefix(200))
             let deleted = batch.count > 8 ? try await delete(together: batch) : []
+            count += deleted.count
             for effect in batch where !deleted.contains(effect.id) {
-                do throws(StepFailure) { try await delete(effect) } catch {
+                do throws(StepFailure) {
+                    try await delete(effect)
+                    count += 1
+                } catch {
                     guard error.kind == .file else { throw error }
                     let what = isSaved ? "the snapshot is saved, but an old snapshot" : "an old snapshot"
                     performer.note("\(what) could not be deleted: \(error.message)")
-                    count -= 1
                 }
             }
         }
-        return count
     }
 
     /// Deletes many files under one intent. Returns the IDs of the effects that were made; the others get their error

@@ -76,9 +76,9 @@ extension Snapshot {
         let most = format.encoding.mostBytes(forDatabase: seen.size.bytes)
         guard free < most else { return .enough }
         guard !format.compress else {
-            // Measuring costs a second download, and is of use only if a loss has taken room.
+            // Measuring costs a second download, and is of use only if there is something to delete.
             let mayNotFit = free / 2 < seen.retention.lastBytes ?? 0
-            return mayNotFit && !seen.retention.keptForLosses.isEmpty ? .doubtful : .unknown
+            return mayNotFit && !seen.retention.reserves.isEmpty ? .doubtful : .unknown
         }
         if let reserves = await seen.retention.reserves(freeing: most - free, seen.places) { return .after(reserves) }
         return Self.shortage(of: free, for: seen.size, at: to) == nil ? .enough : .short(free: free)
@@ -113,26 +113,31 @@ extension Snapshot {
         }
     }
 
-    /// A store does not say beforehand that it is full. Returns if the snapshot fits now, and throws otherwise.
-    func makeRoom(
-        after failure: StepFailure, _ seen: Observation, _ clearing: inout BackupClearing, _ performer: Performer
-    ) async throws(StepFailure) {
+    /// A store does not say beforehand that it is full. Returns whether the snapshot fits now.
+    func makeRoomAfterFailure(
+        _ seen: Observation, _ clearing: inout BackupClearing, _ performer: Performer
+    ) async throws(StepFailure) -> Bool {
+        guard case .unknown = seen.room, !seen.retention.reserves.isEmpty else { return false }
+        let size = try await measure(seen, performer)
+        // Of a store's room, only the size of the deleted files is certain.
+        let free = await freeBytes(seen.places) ?? 0
+        return try await giveWay(to: size.bytes - free, seen, &clearing, performer) != nil
+    }
+
+    /// Ends a step whose destination stays full. It still deletes what retention would not keep even without the new
+    /// snapshot, because a store may be far above its quota.
+    func givingUp(after failure: StepFailure, _ seen: Observation, _ clearing: inout BackupClearing) async
+        -> StepFailure
+    {
         var failure = failure
-        if case .unknown = seen.room, !seen.retention.keptForLosses.isEmpty {
-            let size = try await measure(seen, performer)
-            // Of a store's room, only the size of the deleted files is certain.
-            let free = await freeBytes(seen.places) ?? 0
-            if try await giveWay(to: size.bytes - free, seen, &clearing, performer) != nil { return }
-            failure.message += Self.keptFiles(seen.retention)
-        }
-        // Without this, the store would stay full although `keep` was lowered.
+        if clearing.count == 0 { failure.message += Self.keptFiles(seen.retention) }
         let spare = seen.retention.files.filter { $0.isSpare && !$0.isLocked }
-        let deletions = spare.map { Effect(deleting: $0.address, bytes: $0.bytes) }
-        if let count = try? await clearing.delete(deletions, isSaved: false), count > 0 {
-            failure.help =
-                "the retention policy has now deleted \(HumanValue.count(count, "old snapshot")); run the step again"
+        try? await clearing.delete(spare.map { Effect(deleting: $0.address, bytes: $0.bytes) }, isSaved: false)
+        if clearing.count > 0 {
+            let deleted = HumanValue.count(clearing.count, "old snapshot")
+            failure.help = "the retention policy has now deleted \(deleted); run the step again"
         }
-        throw failure
+        return failure
     }
 
     /// Frees so many bytes. Returns the IDs of its deletions; nil if that is not possible, and nothing was deleted.

@@ -234,10 +234,16 @@ struct Snapshot: Action {
         _ seen: Observation, _ clearing: inout BackupClearing, _ performer: Performer
     ) async throws(StepFailure) -> (MemberView, SavedSnapshot) {
         try await makeRoom(seen, &clearing, performer)
-        do throws(StepFailure) { return try await write(seen, performer) } catch {
+        do throws(StepFailure) {
+            do throws(StepFailure) { return try await write(seen, performer) } catch {
+                guard seen.places.wasFull, try await makeRoomAfterFailure(seen, &clearing, performer) else {
+                    throw error
+                }
+                return try await write(seen, performer)
+            }
+        } catch {
             guard seen.places.wasFull else { throw await explained(error, seen, performer.reader) }
-            try await makeRoom(after: error, seen, &clearing, performer)
-            return try await write(seen, performer)
+            throw await givingUp(after: error, seen, &clearing)
         }
     }
 
