@@ -77,7 +77,8 @@ final class Gate: Sendable {
             _ = try await run(step, flags) { record in
                 guard record.exitCode <= Self.signalled else { return false }
                 _ = await self.overrules(record)
-                return true
+                // The report of a refusal names its cause.
+                return self.refusal.withLock { $0 } == nil
             }
         } catch let exit as CommandExit where exit.code <= Self.signalled {
             // What cannot be planned proves no risk.

@@ -203,7 +203,8 @@ package struct Handover: Sendable {
     }
 
     private func warnOfWrapper(_ real: RealEtcdctl) {
-        warn("\(real.path) chooses the cluster itself, so no guard applies; set \(RealEtcdctl.variable) to the binary")
+        let cause = real.choosesCluster ? "chooses the cluster itself" : "may use another connection than the link"
+        warn("\(real.path) \(cause), so no guard applies; set \(RealEtcdctl.variable) to the binary")
     }
 
     private func warn(_ text: String) { Console(Redactor()).say("warning: " + text) }
