@@ -6,6 +6,7 @@
 import http.server
 import json
 import os
+import re
 import resource
 import subprocess
 import sys
@@ -166,13 +167,15 @@ def doubts_of_a_recorded_state(scene):
     scene.expect(0, "do", "record-state", "to=state.yaml", "prefixes=/migrations/,/queue/", **root)
     plan = ["plan", "main.yaml", "--against", "state.yaml", "--detailed-exitcode"]
     scene.expect(2, *plan, says=["does not contain passwords"], omits=["key /migrations/001", "--confirm"])
-    scene.write("main", [step("put", key="/unrecorded", value="1"), *migration])
-    scene.expect(2, *plan, says=["does not contain the key /unrecorded"], omits=["key /migrations/001", "--confirm"])
     scene.write("main", [deletion("/m"), *migration])
     scene.expect(2, *plan, says=["key /migrations/001"])
-    marking = {"when": "steps.access.outputs.changed", **step("put", key="/migrations/001", value="again")}
+    marking = {"when": "steps.access.outputs.enabled", **step("put", key="/migrations/001", value="again")}
     scene.write("main", [{"id": "access", **access}, marking])
     scene.expect(2, *plan, says=["key /migrations/001"])
+    state = scene.folder / "state.yaml"
+    state.write_text(re.sub(r"(?m)^(auth|access)\w*:.*\n(?: .*\n)*", "", state.read_text()))
+    scene.write("main", [access, *migration])
+    scene.expect(2, *plan, says=["does not contain users and roles"], omits=["key /migrations/001"])
 
 
 def missing_passwords(scene):

@@ -21,7 +21,6 @@ extension Planner {
     /// All that a step can change if a recorded state cannot predict it; nil if that may be anything.
     func reachInRecordedState(of action: any Action) -> [Subject]? {
         guard configuration.cluster.recorded != nil else { return nil }
-        if action is any ReadsKeys { return action.reads.filter { $0.keyRange != nil } + [.revision, .storage] }
         // Some actions on users and roles also read keys, but change none.
         let isOfAuth = action.reads.filter { $0.keyRange == nil } == [.auth]
         return isOfAuth ? [.auth] : nil
