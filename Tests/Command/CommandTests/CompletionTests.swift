@@ -82,7 +82,8 @@ extension Command {
             #expect(script.outputText.contains("snapshot") && script.status?.code == 0)
             #expect(!script.outputText.contains(/runnable|plannable/))
             let leading = ["bash": "Skip the connection flags", "zsh": "'--context=[", "fish": "playbook\" context'"]
-            #expect(script.outputText.contains(try #require(leading[shell])))
+            let sign = try #require(leading[shell])
+            #expect(script.outputText.contains(sign))
             try folder.write(script.outputText, to: "script")
             // zsh and fish are not on every machine.
             (try await folder.shell("command -v \(shell) >/dev/null || exit 0; \(shell) -n script")).expect(0)
