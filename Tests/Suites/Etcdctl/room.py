@@ -137,7 +137,7 @@ def grown(cluster, volume):
     series = Series(cluster, volume, "grown", "keep=2", "compress=true")
     series.lose_twice()
     series.leave(2.1, like=6)
-    cluster.ctl("put", "/noise", given=os.urandom(space(series.path(6)) * 3 // 2))
+    cluster.ctl("put", "/noise", given=os.urandom(space(series.path(6)) * 2))
     step = series.save(7)
     assert {3, 6, 7} <= set(series.days()) and series.path(2).name in warnings(step), (series.days(), step)
 

@@ -1,6 +1,5 @@
 """A small disk for backups, and the data that fills it."""
 
-import base64
 import functools
 import os
 import random
@@ -55,6 +54,9 @@ class Volume:
 
 
 def add_ballast(cluster):
-    """Makes the database about 600 KB, which compress to a third."""
-    cluster.ctl("put", "/ballast/noise", given=base64.b64encode(random.Random(0).randbytes(200_000)))
-    cluster.ctl("put", "/ballast/text", given=b"x" * 300_000)
+    """Adds about 800 KB of history, which compress to a quarter. Small values keep the size steady: a later write
+    copies the page that it changes, with all its values."""
+    noise = random.Random(0)
+    puts = "".join(f"put /ballast/{number} {noise.randbytes(2000).hex()}{'x' * 4000}\n" for number in range(100))
+    cluster.ctl("txn", given=f"\n{puts}\n\n".encode())
+    cluster.ctl("del", "--prefix", "/ballast/")
