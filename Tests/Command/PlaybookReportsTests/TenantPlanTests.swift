@@ -50,6 +50,21 @@ import Testing
         }
     }
 
+    @Test("A value that is not like the others stays in a long list of new keys")
+    func unusualValue() {
+        var step = SampleRecords.step(1, "quotas", "sync", .planned)
+        step.effects = (100..<600).map { number in
+            let key = KeyText(Array("/quotas/t\(number)".utf8))
+            var effect = EffectRecord(Effect("put:\(key)", .key(key), after: "3B"), kind: .write, outcome: .planned)
+            effect.diff = [number == 555 ? "+ 900" : "+ 100"]
+            return effect
+        }
+        for text in texts([step]) {
+            #expect(text.contains("key /quotas/t100: 3B; likewise 498 more"), "\(text)")
+            #expect(text.contains("key /quotas/t555") && text.contains("+ 900"))
+        }
+    }
+
     @Test("A grant of root stays in a list that is cut, even behind many irreversible changes")
     func rootGrant() {
         var step = SampleRecords.step(1, "tenants", "auth-bootstrap", .planned)

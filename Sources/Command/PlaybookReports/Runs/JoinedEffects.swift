@@ -2,12 +2,12 @@ import PlaybookRecord
 
 /// New users and roles as a reviewer reads them: one line for each, with its roles or permissions.
 ///
-/// In a long list, those that differ only in their names also share a line. The one that is not like the others then
-/// stands out, however many there are.
-enum AccessLines {
+/// In a long list, those that differ only in their names also share a line, and so do the new keys of one directory that
+/// show the same value. The one that is not like the others then stands out, however many there are.
+enum JoinedEffects {
     /// The effects of one step, with one record for each line.
     static func joining(_ effects: [EffectRecord]) -> [EffectRecord] {
-        guard effects.contains(where: { $0.access != nil }) else { return effects }
+        guard effects.contains(where: { $0.access != nil || $0.diff != nil }) else { return effects }
         var lines: [Line] = []
         var places: [Change: Int] = [:]
         for effect in effects {
@@ -51,6 +51,7 @@ enum AccessLines {
         var name: String? {
             switch first.change {
             case .auth(.role(let name)), .auth(.user(let name)): name
+            case .key(let key): "\(key)".split(separator: "/").last.map(String.init)
             default: nil
             }
         }
@@ -66,9 +67,10 @@ enum AccessLines {
 
         /// What it has in common with the lines that it may be folded with; nil if it must have its own.
         var form: [String]? {
-            guard first.access != nil, !record.grantsEverything, let name else { return nil }
+            let isShownKey = first.before == nil && first.diff != nil
+            guard first.access != nil || isShownKey, !record.grantsEverything, let name else { return nil }
             let words = [first.id, first.outcome.rawValue, "\(first.certainty)", record.after ?? ""]
-            return words.map { $0.replacingWord(name, with: "\0") }
+            return words.map { $0.replacingWord(name, with: "\0") } + (first.diff ?? [])
         }
     }
 }
