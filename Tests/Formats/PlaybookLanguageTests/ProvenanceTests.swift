@@ -6,7 +6,9 @@ private func playbook(_ text: String, calling files: [String: String] = [:], ver
     @Sendable func whole(_ name: String, _ text: String) -> [UInt8] {
         Array("version: \(version)\nname: \(name)\n\(text)\n".utf8)
     }
-    let checker = PlaybookChecker(actions: TestActions.all) { path, _ in
+    let anything = ActionDeclaration(
+        name: "anything", summary: "Take any value.", arguments: One<AnyNode>.self, outputs: NoOutputs.self)
+    let checker = PlaybookChecker(actions: TestActions.all + [anything]) { path, _ in
         guard let text = files[path] else { return .failure(UnreadableContent("no such file")) }
         return .success(IncludedFile(name: path, identity: path, bytes: whole("part", text)))
     }
@@ -83,6 +85,29 @@ struct ProvenanceTests {
         ).allSteps
         #expect(steps[2].sources == [])
         #expect(steps[3].sources == ["needs: step 3.status", "with.that: step 1.status"])
+    }
+
+    @Test(
+        "Arguments tell whether they read what only the run knows",
+        arguments: [
+            ("{key: k, value: '${{ steps .backup.outputs.path }}'}", true), ("[a, 'x-${{ cluster.healthy }}']", true),
+            ("${{ inputs.count + len(cluster . members) }}", true), ("${{ member(\"a\").id }}", true),
+            ("{then: [{put: {key: k, value: {file: f}}}]}", true), ("{value: {hex: ff}}", false),
+            ("${{ inputs.names[0] }}", false), ("steps.backup cluster.healthy member(a)", false),
+            ("$${{ cluster.healthy }}", false), ("${{ \"cluster.healthy\" }}", false),
+        ])
+    func readsTheRun(yaml: String, isSo: Bool) throws {
+        let steps = try playbook(
+            """
+            inputs: {count: {type: integer}, names: {type: list, of: string}}
+            steps:
+              - {id: backup, action: snapshot, with: {to: a}}
+              - action: anything
+                with:
+                  value: \(yaml)
+            """
+        ).steps
+        #expect(steps[1].argumentsReadTheRun == isSo)
     }
 
     @Test("A size is found through a call, and not in a text that only looks like one")
