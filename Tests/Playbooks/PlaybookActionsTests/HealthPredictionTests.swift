@@ -20,7 +20,9 @@ struct HealthPredictionTests {
 
     private static func failure(_ arguments: String, _ view: ClusterView) throws -> StepFailure? {
         let check = try bound(CheckHealth.self, arguments)
-        return PlaybookActionsTests.failure { () throws(StepFailure) in _ = try check.predict(view) }
+        return PlaybookActionsTests.failure { () throws(StepFailure) in
+            _ = try check.predict(.init(view: view, difference: nil, onlyChecks: true))
+        }
     }
 
     @Test("An alarm is told once, in words, with what disarms it")
