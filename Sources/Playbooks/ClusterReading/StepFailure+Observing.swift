@@ -117,13 +117,15 @@ extension StepFailure {
             separator: "; ")
         // Since 3.5.28, a member shows nothing of the cluster without a login.
         guard errors.contains(where: \.lacksLogin) else {
-            if errors.contains(where: \.isFromServer) {
+            // A member that has restarted with such a certificate is silent, so the certificate comes first.
+            let renewal = rejected.lazy.compactMap(\.help).first
+            if renewal == nil, errors.contains(where: \.isFromServer) {
                 return StepFailure(
                     .unreachable, "no member returns its status, and the response is an error: \(details)",
                     help: ClusterView.respondingWithErrors
                 ).explained(by: Remedy(help: ClusterView.respondingWithErrors, command: ["diagnose"]))
             }
-            if errors.contains(where: \.isSilent) {
+            if renewal == nil, errors.contains(where: \.isSilent) {
                 return StepFailure(
                     .unreachable, "no member responds, so the cluster has no quorum or cannot be reached: \(details)",
                     help: ClusterView.silentMembers
@@ -142,10 +144,8 @@ extension StepFailure {
             failure.isOfCertificates = errors.allSatisfy {
                 $0.isAboutServerCertificate || $0.suspectedSetting == .clientCertificate
             }
-            guard let help = rejected.lazy.compactMap(\.help).first else {
-                return failure.explained(by: unreached(errors))
-            }
-            return failure.advising(Remedy(cause: reasons(errors), help: help))
+            guard let renewal else { return failure.explained(by: unreached(errors)) }
+            return failure.advising(Remedy(cause: reasons(errors), help: renewal))
         }
         var failure = StepFailure(
             .unreachable, "members respond, but no password login completes: \(details)",

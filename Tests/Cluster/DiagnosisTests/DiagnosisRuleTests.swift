@@ -26,6 +26,22 @@ struct DiagnosisRuleTests {
         return period
     }
 
+    @Test("The removal of a member that has never started is offered only with a quorum", arguments: [true, false])
+    func unstarted(hasQuorum: Bool) {
+        let first = MemberView(id: 1, name: "m1", status: MemberStatus(leader: hasQuorum ? 1 : 0))
+        let second = MemberView(id: 2, name: "m2", status: hasQuorum ? MemberStatus(leader: 1) : nil)
+        let view = ClusterView(id: 9, members: [first, second, MemberView(id: 3, peerURLs: ["http://m3:2380"])])
+        let finding = PeriodRules(ObservedPeriod(view)).findings.first { $0.problem.contains("never been started") }
+        #expect(finding != nil && (finding?.command?.contains("member-remove") == true) == hasQuorum)
+    }
+
+    @Test("Peer certificates are listed as not checked", arguments: ["http", "https"])
+    func peerCertificates(scheme: String) {
+        var period = Self.calm
+        period.view.members[0].peerURLs = ["\(scheme)://m1:2380"]
+        #expect(PeriodRules(period).gaps.contains { $0.reason.contains("peer certificates") } == (scheme == "https"))
+    }
+
     private static func probes(_ seconds: Double, areAnswered: Bool = true) -> [ObservedPeriod.Probe] {
         (0..<20).map { .init(start: Double($0) / 2, seconds: seconds, isAnswered: areAnswered) }
     }

@@ -204,6 +204,65 @@ struct LogRuleTests {
         #expect(Self.found(log) == ["clock-drift m3", "no-link m3"])
     }
 
+    @Test("A member that hears from no peer is told of lost hosts, unless their logs show that they run")
+    func silentPeers() {
+        let survivor = Log(3).missing(1, 2, error: "dial tcp: i/o timeout")
+        #expect(Self.record([survivor]).findings.first?.now.contains(Finding.ifQuorumIsLost) == true)
+        let others = [1, 2].map { Log($0).missing(3, error: "dial tcp: i/o timeout") }
+        #expect(Self.record(others + [survivor]).findings.first?.now.contains(Finding.ifQuorumIsLost) == false)
+    }
+
+    @Test("After a restart, the newest reason for a failed handshake decides, and the timeline keeps the older one")
+    func followedAdvice() {
+        let log = Log(3).missing(1, 2, error: "x509: certificate signed by unknown authority").with { log in
+            log.add(1060, "received signal; shutting down")
+            log.start(at: 1062, serves: false)
+            for second in 1063...1070 {
+                for other in [1, 2] {
+                    let fields = ["remote-peer-id": Log.id(other), "error": "remote error: tls: bad certificate"]
+                    log.add(second, "prober detected unhealthy status", fields)
+                }
+            }
+        }
+        let record = Self.record([log])
+        #expect(record.problems.map(\.problem) == ["the peer certificate of m3 was rejected"])
+        #expect(record.problems.first?.now.contains("from the CA that the other members trust") == true)
+        #expect(record.timeline?.contains { $0.text.contains("does not trust the CA") } == true)
+    }
+
+    @Test("A certificate fault is over when a later start serves", arguments: [true, false])
+    func servedAgain(serves: Bool) {
+        let log = Log(3).missing(1, 2, error: "remote error: tls: bad certificate").with { log in
+            log.add(1056, "received signal; shutting down")
+            log.start(at: 1058, serves: serves)
+        }
+        #expect(Self.record([log]).findings.first?.evidence?.isOver == serves)
+    }
+
+    @Test("A taken port is over when a later start calls an election")
+    func portFreed() {
+        let log = Log(3, serves: false).with { log in
+            log.add(1, "discovery failed", ["error": "bind: address already in use"], level: "fatal")
+            log.start(at: 60, serves: false)
+        }
+        #expect(Self.found(log) == ["port-taken m3"])
+        #expect(Self.found(log.campaigning(61...62)).contains("note port-taken m3"))
+    }
+
+    @Test(
+        "Handshakes without a certificate count only at the rate of a member",
+        arguments: [(1, []), (20, ["peer-certificate"])])
+    func ownHandshake(perSecond: Int, expected: [String]) {
+        let log = Log(3).with { log in
+            for number in 0..<(12 * perSecond) {
+                log.add(
+                    900 + number / perSecond, "rejected connection on peer endpoint",
+                    ["remote-addr": "10.0.0.1:\(4000 + number)", "error": "tls: client didn't provide a certificate"])
+            }
+        }
+        #expect(Self.found(log) == expected)
+    }
+
     @Test("Peers with host names are rejected by their addresses")
     func unknownAddress() {
         let log = Log(3).with { log in

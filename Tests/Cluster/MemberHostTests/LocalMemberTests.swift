@@ -148,6 +148,7 @@ struct LocalMemberTests {
     func emptiedOthers() throws {
         let finding = try Self.finding(log: LogOwner(member: 4, cluster: 9), listed: "") { $0.stored = (9, 1 << 40) }
         #expect(finding?.now.contains("aside") == false && finding?.now.contains("from-member=m3") == true)
+        #expect(finding?.command?.first == "diff")
     }
 
     @Test("A healthy member gets no finding about its start")

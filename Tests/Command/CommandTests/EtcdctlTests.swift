@@ -40,6 +40,24 @@ struct EtcdctlTests {
         try await EtcdctlTrial.run("pasting \(EtcdctlTrial.seed) \(Repetitions.first(3, of: 0..<50).count)")
     }
 
+    @Test("Advice for lost writes, damage, an expired CA and lost hosts keeps every key", .needs(.v35))
+    func randomSituations() async throws {
+        try await EtcdctlTrial.run("situations \(EtcdctlTrial.seed) \(Repetitions.first(2, of: 0..<16).count)")
+    }
+
+    @Test(
+        "health finds lost writes, and reports none on a sound cluster in trouble", .needs(.v35),
+        arguments: Repetitions.first(1, of: 0..<10))
+    func randomRevisions(number: Int) async throws {
+        let runs = Repetitions.first(10, of: 0..<200).count
+        try await EtcdctlTrial.run("revisions \(EtcdctlTrial.seed + number) 1 \(runs)")
+    }
+
+    @Test(
+        "Checks name the member, the certificate or the user at fault", .needs(.v35),
+        arguments: ["lost_writes", "minority_ahead", "culprits", "missing_user"])
+    func culprits(name: String) async throws { try await EtcdctlTrial.run(name) }
+
     @Test("A defragmentation moves the leader only for a reason", .needs(.v35))
     func randomTransfers() async throws {
         try await EtcdctlTrial.run("transfers \(EtcdctlTrial.seed) \(Repetitions.first(6, of: 0..<24).count)")

@@ -29,6 +29,8 @@ policy = names
 x509_extensions = member
 [names]
 commonName = supplied
+[authority]
+basicConstraints = critical, CA:true
 [member]
 subjectAltName = IP:127.0.0.1, IP:127.0.0.2, IP:127.0.0.3
 extendedKeyUsage = serverAuth, clientAuth
@@ -75,6 +77,15 @@ class SecuredCluster(Cluster):
     def renew(self, number):
         for port in "client", "peer":
             self.install(number, port, "good")
+
+    def expire_authority(self):
+        """Gives the CA an end in the past, with the same name and key. Returns its valid certificate."""
+        valid = (self.folder / "ca.pem").read_bytes()
+        self.openssl("req -new -key ca.key -subj /CN=ca -out ca-request")
+        self.openssl(
+            "ca -batch -notext -config ca.conf -selfsign -keyfile ca.key -in ca-request -extensions authority "
+            "-out ca.pem -startdate 20200101000000Z -enddate 20210101000000Z")
+        return valid
 
     def writable(self):
         def write(url):
@@ -255,3 +266,62 @@ def only_peers():
         issue(cluster, "late", 300, 5)
         cluster.install(1, "peer", "late")
         cluster.tool("do", "check-certificates", code=1, says="the peer certificate of m1")
+
+
+def culprits():
+    """A failed handshake names the certificate at fault, and the tool's own handshakes blame none."""
+    with SecuredCluster() as cluster:
+        # The lines of several members must not be mixed in one log.
+        kill(cluster.members[0])
+        cluster.log = cluster.folder / "log"
+        cluster.start(0)
+        eventually("all members serve", lambda: len(cluster.writable()) == 3)
+        for _ in range(4):
+            cluster.tool("do", "check-certificates")
+        report = json.loads(cluster.run(TOOL, "diagnose", "--log=log", "--format=json").stdout)
+        assert "logs" in report and "peer-certificate" not in [one["cause"] for one in report["findings"]], report
+
+        for flag, file, says in (
+            ("--cert", "expired.pem", "expired.pem expired on 2021-01-01"),
+            ("--cert", "untrusted.pem", "untrusted.pem is from the CA other"),
+            ("--cacert", "other.pem", "other.pem; its issuer is ca"),
+        ):
+            cluster.tool("health", flag, file, "--key", "key.pem", code=69, says=says)
+        for number in range(3):
+            cluster.install(number, "client", "expired")
+        for line in "health", "diagnose":
+            for says in "expired on 2021-01-01", "renew the certificate in --cert-file":
+                cluster.tool(line, code=69, says=says)
+        for number in range(3):
+            cluster.renew(number)
+        valid = cluster.expire_authority()
+        cluster.tool("do", "check-certificates", code=69, says="ca.pem expired on 2021-01-01")
+        # An expired CA beside its renewed certificate explains nothing.
+        with open(cluster.folder / "ca.pem", "ab") as file:
+            file.write(valid)
+        cluster.install(0, "client", "expired")
+        assert b"the CA ca in" not in cluster.tool("health", code=1, says="expired on 2021-01-01")
+
+
+class CertificateUsersCluster(SecuredCluster):
+    def flags(self, name):
+        return super().flags(name) | {"client-cert-auth": "true"}
+
+
+def missing_user():
+    """A denied request names its user, who may be the common name of the certificate."""
+    with CertificateUsersCluster() as cluster:
+        for line in "user add root:Xq3vTz81", "user add app:Xq3vTz81", "auth enable":
+            cluster.ctl(*line.split())
+        for url in cluster.urls:
+            get = ETCDCTL, "get", "a", "--endpoints", url
+            eventually("the member denies reads", lambda get=get: b"denied" in cluster.run(*get).stderr)
+        for line, says in (
+            ("get a", "the user member (the CN of the client certificate) may not read"),
+            ("watch a", "the user member"), ("get a --user app:Xq3vTz81", "the user app may not read"),
+            ("user list", "you are member, the CN of the client certificate, and there is no such user"),
+            ("health", "CN of the client certificate"),
+        ):
+            ended = cluster.run(TOOL, *line.split())
+            said = " ".join((ended.stdout + ended.stderr).decode().split())
+            assert says in said and "next: etcd-playbook user list" not in said and "Xq3v" not in said, said

@@ -2,6 +2,8 @@
 
 scripts/test/suite.sh etcdctl [TRIAL]
 scripts/test/suite.sh etcdctl twins|scripts|wrappers|access|certificates|careless|pasting|transfers FIRST-SEED SEEDS
+scripts/test/suite.sh etcdctl situations FIRST-SEED SEEDS
+scripts/test/suite.sh etcdctl revisions FIRST-SEED SEEDS RUNS
 scripts/test/suite.sh etcdctl positions SEED [LINES]
 scripts/test/suite.sh etcdctl year FIRST-SEED SEEDS [NIGHTS]
 """
@@ -17,7 +19,15 @@ import subprocess
 import sys
 
 from access import access
-from certificates import certificates, forgotten_peers, only_peers, other_causes, short_lived_peers
+from certificates import (
+    certificates,
+    culprits,
+    forgotten_peers,
+    missing_user,
+    only_peers,
+    other_causes,
+    short_lived_peers,
+)
 from command_line import contexts, inputs, one_cluster, positions, silence
 from defragmentation import (
     endless_snapshot,
@@ -36,7 +46,8 @@ from launcher import ETCDCTL, eventually, free_port, kill
 from leader_leases import application_leases, hidden_leases, only_leader, raft_snapshot
 from link import careless, handover, risks
 from link_waits import lock_waits, passwords
-from pasting import pasting
+from lost_writes import lost_writes, minority_ahead, revisions
+from pasting import pasting, situations
 from retention import overlaps, retention
 from room import room
 from script_form import lease_errors, scripts, single, unlocked
@@ -266,6 +277,7 @@ TRIALS = {
         late_cluster, writing_webhook, overlaps, transfers, unread_leases, open_snapshot, running_compaction, one_pass,
         small_gain, urgent_snapshot, endless_snapshot, short_lease, unread_metrics,
         application_leases, hidden_leases, only_leader, raft_snapshot, dead_cluster, short_lived_peers, only_peers,
+        lost_writes, minority_ahead, revisions, situations, culprits, missing_user,
     )
 }
 for chosen in sys.argv[1:2] or TRIALS:

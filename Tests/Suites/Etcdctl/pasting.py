@@ -1,14 +1,17 @@
 """An operator who only pastes the `next:` lines, on clusters that are broken in random ways. etcdctl is the judge."""
 
+import contextlib
 import json
 import random
 import re
 import shlex
 import shutil
+import socket
 
 from certificates import SecuredCluster
 from endings import overwrite_on_disk
 from launcher import ETCDCTL, eventually, free_port, kill
+from lost_writes import KEYS, count_keys, keys_in, lose_writes, write_keys
 from world import TOOL, Cluster
 
 # Each seed has one of these. From the second round on, it also has one of the others, in turn.
@@ -54,6 +57,7 @@ def add_learner(cluster, starts):
 def damage(cluster, faults, chance):
     victim, other = chance.sample(range(3), 2)
     named = member_id(cluster, f"m{victim}")
+    write_keys(cluster)
     cluster.ctl("put", "a", RIGHT.decode())
     if faults & {"learner", "unstarted"}:
         add_learner(cluster, starts="learner" in faults)
@@ -127,6 +131,10 @@ def follow_advice(cluster, faults, words, victim):
         assert json.loads(cluster.tool("health", "--format=json"))["healthy"]
         for member in cluster.read("member", "list")["members"]:
             assert RIGHT in cluster.ctl("get", "a", "--consistency=s", "--endpoints", member["clientURLs"][0])
+            assert count_keys(cluster, member["clientURLs"][0]) == KEYS
+    get = ETCDCTL, "get", "kept/", "--prefix", "--keys-only", "--endpoints"
+    counts = [cluster.run(*get, url) for url in cluster.urls]
+    assert {len(one.stdout.split()) for one in counts if one.returncode == 0} == {KEYS}, counts
     for backup in cluster.folder.glob("backups/*.db"):
         assert WRONG not in backup.read_bytes(), "a safety snapshot has come from the corrupt member"
 
@@ -145,3 +153,137 @@ def pasting(first=0, seeds=50):
             # Under NOSPACE, most people begin with a defragmentation.
             start = ["defrag", "--cluster", "min-reclaim=0B"] if "nospace" in faults else ["health"]
             follow_advice(cluster, faults, start, victim)
+
+
+def diagnose_host(cluster, number):
+    """The first finding of diagnose on the host of a member, which has a unit and a log."""
+    words = shlex.join(cluster.members[number].args[3:])
+    (cluster.folder / "etcd.service").write_text(f"[Service]\nExecStart={words}\n")
+    report = cluster.tool("diagnose", "--etcd-config=etcd.service", f"--log={cluster.log}", "--format=json", code=1)
+    return json.loads(report)["findings"][0]
+
+
+def member_with_lost_writes(chance):
+    with Cluster(3, election=2000) as cluster:
+        victim = chance.randrange(3)
+        cluster.ctl("put", "a", RIGHT.decode())
+        lose_writes(cluster, victim)
+        if chance.random() < 0.5:
+            leader = f"{member_id(cluster, f'm{victim}'):x}"
+            eventually("it leads", lambda: cluster.run(ETCDCTL, "move-leader", leader).returncode == 0)
+        follow_advice(cluster, set(), chance.choice([["health"], ["do", "check-hash"]]), victim)
+        [backup], [own] = cluster.folder.glob("backups/*.db"), cluster.folder.glob("diverged-member-*.db")
+        assert keys_in(cluster, own) < keys_in(cluster, backup) == KEYS
+
+
+def expired_authority(_chance):
+    with SecuredCluster() as cluster:
+        write_keys(cluster)
+        valid = cluster.expire_authority()
+        kill(cluster.members[0])
+        cluster.log = cluster.folder / "log"
+        cluster.start(0)
+        code, text = paste(cluster, ["health"], 0)
+        assert code == 69 and "next:" not in text, text
+        assert f"the CA ca in {cluster.folder}/ca.pem expired on 2021" in " ".join(text.split()), text
+        eventually("the member has logged", lambda: "expired" in cluster.log.read_text())
+        finding = diagnose_host(cluster, 0)
+        assert finding["problem"] == "the CA ca of m0 has expired" and "renew the CA" in finding["now"], finding
+        (cluster.folder / "ca.pem").write_bytes(valid)
+        kill(cluster.members[0])
+        cluster.start(0)
+        assert [count_keys(cluster, url) for url in cluster.urls] == [KEYS] * 3
+
+
+def damaged_only_member(chance):
+    cluster = Cluster()
+    cluster.log = cluster.folder / "log"
+    with cluster:
+        write_keys(cluster)
+        cluster.ctl("put", "filler", given=WRONG * 2000)
+        cluster.members[0].terminate()
+        cluster.members[0].wait()
+        data = cluster.folder / "m0"
+        if has_bad_page := chance.random() < 0.5:
+            # Every page with the filler gets the type of a free list.
+            content = bytearray((file := data / "member/snap/db").read_bytes())
+            for found in re.finditer(b"\n\6filler", content):
+                content[found.start() // 4096 * 4096 + 8] = 0x10
+        else:
+            content = (file := next(data.glob("member/wal/*.wal"))).read_bytes().replace(b"value-0010", b"VALUE-0010")
+        file.write_bytes(content)
+        finding = diagnose_host(cluster, 0)
+        assert finding["cause"] == "damaged" and "may be missing" in finding["now"], finding
+        assert ("--salvage" in finding["command"]) == has_bad_page, finding
+        cluster.tool(*finding["command"])
+        assert file.read_bytes() == content, "the restore has changed the old data"
+        data.rename(cluster.folder / "aside")
+        (cluster.folder / "m0.restored").rename(data)
+        cluster.start(0)
+        assert count_keys(cluster, cluster.urls[0]) == KEYS
+
+
+HOST_SCRIPT = """
+ask() { : >"$1"; while [ -e "$1" ]; do sleep 0.1; done; }
+locate() { data=$PWD/m0; }
+stop_etcd() { ask stop; }
+start_etcd() { ask start; }
+"""
+
+
+def rebuild_survivor(cluster):
+    """Runs the rebuild, and stops and starts the member as its service manager would."""
+    (cluster.folder / "host.sh").write_text(HOST_SCRIPT)
+    arguments = "script=host.sh", "gone=m1,m2", f"initial-cluster=m0={cluster.peers['m0']}"
+    process, output = cluster.follow(TOOL, "do", "rebuild", *arguments, "--confirm", "rebuild", "--", "env", "M={name}")
+
+    def serve():
+        for name, work in ("stop", lambda: kill(cluster.members[0])), ("start", lambda: cluster.start(0)):
+            if (request := cluster.folder / name).exists():
+                work()
+                request.unlink()
+        return process.poll() is not None
+
+    eventually("the rebuild ends", serve, seconds=300)
+    said = output.read_text() + output.with_suffix(".errors").read_text()
+    assert process.returncode == 0, said
+    return said
+
+
+@contextlib.contextmanager
+def silence(url):
+    """Like a host that is gone, a port with a full backlog neither responds nor refuses."""
+    address = "127.0.0.1", int(url.split(":")[2])
+    with socket.create_server(address, backlog=0), socket.socket() as filler:
+        filler.setblocking(False)
+        filler.connect_ex(address)
+        yield
+
+
+def lost_hosts(_chance):
+    with Cluster(3) as cluster, contextlib.ExitStack() as ports:
+        write_keys(cluster)
+        assert count_keys(cluster, cluster.urls[0]) == KEYS
+        for process in cluster.members.values():
+            kill(process)
+        for name in "m1", "m2":
+            ports.enter_context(silence(cluster.peers[name]))
+        cluster.log = cluster.folder / "log"
+        cluster.start(0)
+        eventually("the survivor has logged timeouts", lambda: cluster.log.read_text().count("i/o timeout") > 8)
+        cluster.env["ETCDCTL_ENDPOINTS"] = cluster.urls[0]
+        finding = diagnose_host(cluster, 0)
+        assert finding["cause"] == "no-link" and "firewall" in finding["now"], finding
+        assert "if they are gone for good" in finding["now"] and "do rebuild" in finding["now"], finding
+        assert "add-member" in rebuild_survivor(cluster)
+        cluster.tool("health", says="add-member")
+        assert count_keys(cluster, cluster.urls[0]) == KEYS
+
+
+def situations(first=0, seeds=12):
+    """Trouble that needs a person on a host. The trial does what the advice says, and no key may be missing."""
+    trials = [member_with_lost_writes, damaged_only_member, expired_authority, lost_hosts]
+    for seed in range(first, first + seeds):
+        trial = trials[seed % len(trials)]
+        print(f"seed {seed}: {trial.__name__}", flush=True)
+        trial(random.Random(seed))

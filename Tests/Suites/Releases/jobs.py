@@ -75,4 +75,5 @@ class Job:
     @property
     def gets_new_playbook(self) -> bool:
         """Whether an upgrade also replaces the playbook. Its steps may then differ, but not its results."""
-        return "/usr/share/etcd-playbook/" in self.script or "etcd-playbook init" in self.script
+        shipped = "/usr/share/etcd-playbook/", "etcd-playbook init", "etcd-playbook run replace-member "
+        return any(words in self.script for words in shipped)

@@ -40,6 +40,21 @@ extension RebuildTests {
         }
     }
 
+    @Test("Disks that have begun a new history are not said to have the data of the backup")
+    func emptiedAndUsed() async throws {
+        try await RebuildHosts.with(.one) { hosts in
+            for key in ["a", "b", "c"] { try await hosts.put(key) }
+            try await hosts.save("b.db")
+            try await hosts.destroy()
+            try await hosts.cluster.members[0].start()
+            try await hosts.put("new")
+            try await hosts.destroy(keeping: 1)
+            (try await hosts.rebuild("from=b.db")).expect(3, "older than the backup", "even-if-repairable")
+            (try await hosts.rebuild("from=b.db", "even-if-repairable=true")).expect(0, "add-member")
+            try await hosts.expectKeys(["a", "b", "c"])
+        }
+    }
+
     @Test("A source that is behind the logs of corrupt disks gets a warning")
     func staleSource() async throws {
         try await RebuildHosts.with(.three) { hosts in
