@@ -116,7 +116,9 @@ package struct PlaybookJob: Sendable {
                 return "run \(run) may have applied it already: \(folder.path(of: run)) cannot be read"
             }
             guard history.header.origin.saved?.plan.run.id == saved.plan.run.id else { continue }
-            if history.isOpen || history.steps.contains(where: \.changed) { return "run \(run) has already applied it" }
+            if history.isOpen || history.steps.contains(where: \.changed) {
+                return "run \(run) has already applied it, at least in part"
+            }
         }
         return nil
     }

@@ -69,6 +69,15 @@ extension Command {
                   - action: sync
                     with: {prefix: /c/, from: keys.yaml, keys: [{key: /c/password, value: {file: password}}]}
                 """
+            let copy = """
+                version: 2
+                name: copy
+                steps:
+                  - {id: read, action: get, with: {key: /c/password}}
+                  - {action: put, with: {key: /copy, value: "${{ steps.read.outputs.values[0] }}"}}
+                  - {action: put, with: {key: /file, value: {file: password}}}
+                  - {action: mirror, with: {prefix: /c/, to-prefix: /d/}}
+                """
             let ended = try await run(
                 """
                 tool put /c/password old-Kq7vXw2m; tool put /c/mode old-mode; tool put /c/gone old-gone
@@ -77,7 +86,14 @@ extension Command {
                 fails 1 grep -e Kq7vXw2m all.txt all.json
                 tool do record-state to=state.yaml prefixes=/c/
                 tool plan config.yaml --show-new-values >live.txt
+                mv password elsewhere
                 tool plan config.yaml --show-values --against state.yaml >recorded.txt
+                : >password
+                fails 1 tool plan config.yaml
+                mv elsewhere password
+                tool plan copy.yaml --show-new-values >copy.txt
+                grep /copy copy.txt
+                fails 1 grep -e old- -e Kq7vXw2m copy.txt
                 for plan in live.txt recorded.txt; do
                     grep '+ new-mode' $plan
                     fails 1 grep -e old- -e Kq7vXw2m -e binary $plan
@@ -86,8 +102,40 @@ extension Command {
                 [ "$(tool get /c/password --print-value-only)" = new-Kq7vXw2m ]
                 """,
                 files: [
-                    "config.yaml": config, "keys.yaml": "/c: {mode: new-mode, password: x}", "password": "new-Kq7vXw2m",
+                    "config.yaml": config, "copy.yaml": copy, "keys.yaml": "/c: {mode: new-mode, password: x}",
+                    "password": "new-Kq7vXw2m",
                 ])
+            ended.expect(0)
+        }
+
+        @Test("An offline plan names every item of a loop that it cannot predict")
+        func unknownIterations() async throws {
+            let grants = """
+                version: 2
+                name: grants
+                steps: [{for-each: [a, b, root, c, d], action: user-grant-role, with: {user: ci, role: "${{ item }}"}}]
+                """
+            try await run("tool plan --offline grants.yaml", files: ["grants.yaml": grants]).expect(0, "role: root")
+        }
+
+        @Test("A part of a webhook's URL that is also the playbook's name stays in the journal")
+        func nameInWebhook() async throws {
+            let payments = """
+                version: 2
+                name: payments
+                inputs: {alerts: {type: list, of: {channel: string}}}
+                steps:
+                  - for-each: ${{ inputs.alerts }}
+                    when: len(cluster.members) == 0
+                    action: notify
+                    with: {url: "http://127.0.0.1:1/${{ item.channel }}"}
+                """
+            let ended = try await run(
+                """
+                tool run p.yaml --set 'alerts=[{channel: payments}, {channel: Kq7vXw2mZp9s}]'
+                tool history | grep payments
+                fails 1 grep -r Kq7vXw2mZp9s state/etcd-playbook/runs
+                """, files: ["p.yaml": payments])
             ended.expect(0)
         }
 

@@ -49,7 +49,7 @@ private struct WrittenTexts {
     /// A template or a comparison is also judged as a whole, together with its key.
     private func texts(ofValue value: Node, key: Node?) -> [ShownValues.Text] {
         let written = texts(of: value)
-        if value.scalar != nil, !uses.within(value).contains(where: \.isJudgedWithKey) { return written }
+        if value.scalar != nil, !uses.within(value).contains(where: { $0.form == .inText }) { return written }
         var parts: [Node?] = [key, value]
         for entry in value.entries ?? [] { parts.append(entry.value) }
         let line = parts.compactMap { $0?.scalar?.text }.joined(separator: " ")
@@ -80,17 +80,11 @@ extension ValueUse {
         }
     }
 
-    /// Whether the names around it decide if it is taken for a credential.
-    fileprivate var isJudgedWithKey: Bool {
-        if case .declared(isText: true, _) = origin.root { return true }
-        return form == .inText
-    }
-
     /// Whether it is a text from the playbook or its inputs, other than the text around the expression itself.
     fileprivate var mayComparePassword: Bool {
         switch origin.root {
-        case .constant(let isText, _), .declared(let isText, _): isText
-        case .input, .written: true
+        case .constant(let isText, _): isText
+        case .input, .written, .declared: true
         case .template: form == .computed
         case .result, .run, .cluster, .member: false
         }

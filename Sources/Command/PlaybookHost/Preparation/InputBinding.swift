@@ -1,6 +1,7 @@
 import PlaybookEngine
 import PlaybookLanguage
 import PlaybookRecord
+import SystemTools
 import YAMLSyntax
 
 /// Sets the values of a playbook's inputs, and lets its values read files.
@@ -50,9 +51,17 @@ struct InputBinding {
         resolution.apply(to: &scope, playbook.inputs)
         scope.readFile = Self.content
         scope.expandHome = HomeFolder(environment).expand
-        given.webhooks = GivenInputs.webhooks(of: playbook, scope)
+        given.webhooks = GivenInputs.webhooks(of: playbook, scope, besides: names(of: playbook))
         return Bound(
             scope: scope, findings: resolution.findings, sources: sources, given: given, emptied: resolution.emptied)
+    }
+
+    /// The names by which a journal finds the playbook and its cluster again.
+    private func names(of playbook: Playbook) -> [String] {
+        let flags = ConnectionFlags(request.connection)
+        let places = [flags.context, flags.clusterFile, flags.statefulSet, environment["ETCDCTL_ENDPOINTS"]]
+        return [playbook.name, request.source.path, absolutePath(".")] + places.compactMap(\.self)
+            + (flags.endpoints ?? [])
     }
 
     /// Whether the inputs come from the command line, and not from a saved plan or an earlier run.

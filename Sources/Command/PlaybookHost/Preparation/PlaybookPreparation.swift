@@ -205,8 +205,7 @@ final class PlaybookPreparation {
     }
 
     private func shownValues(of playbook: Playbook) -> ShownValues {
-        // A recorded state has no values to show.
-        if request.showsValues { return request.recorded == nil ? .all : .new }
+        if request.showsValues { return .all }
         return request.showsNewValues ? .new : ShownValues(writtenIn: playbook, checked.scope.version)
     }
 

@@ -5,7 +5,10 @@ package import PlaybookRecord
 /// the journal has marks in their place, and the URLs are with the copy of the playbook until the run is done.
 extension GivenInputs {
     /// The texts among the inputs that are the URL of a webhook, or a part of one that nothing else uses.
-    static func webhooks(of playbook: Playbook, _ scope: Scope) -> [String] {
+    ///
+    /// - Parameter names: what the journal needs in order to resume the run, such as the name of its context. A part of a URL
+    ///   that occurs in one of these is a name too, and no token.
+    static func webhooks(of playbook: Playbook, _ scope: Scope, besides names: [String]) -> [String] {
         let uses = playbook.usesOfSections + playbook.allSteps.flatMap(\.usesBesideMessages)
         let inURLs = uses.filter(\.isInWebhookURL).map(\.origin).filter { $0.input != nil }
         guard !inURLs.isEmpty else { return [] }
@@ -17,10 +20,11 @@ extension GivenInputs {
         let hidden = texts.filter { origin, text in
             guard inURLs.contains(where: { $0.root == origin.root }) else { return false }
             if WebhookURL(text: text)?.host.isEmpty == false { return true }
+            guard text.count >= 8, inURLs.contains(where: origin.overlaps) else { return false }
             // A mark whose text is lost becomes empty, which must not change any other step. Marks replace text, and
             // the fields of a record often repeat each other.
-            let isNeeded = elsewhere.contains(where: origin.overlaps) || !origin.fields.isEmpty && needed.contains(text)
-            return text.count >= 8 && inURLs.contains(where: origin.overlaps) && !isNeeded
+            let others = origin.fields.isEmpty ? names : names + needed
+            return !elsewhere.contains(where: origin.overlaps) && !others.contains { $0.contains(text) }
         }
         // One can be the beginning of another.
         return Set(hidden.map(\.text)).sorted { ($0.count, $0) > ($1.count, $1) }

@@ -67,13 +67,15 @@ private struct Iteration {
         return shown
     }
 
-    private func generalised(_ text: String) -> String { text.replacingWord(item, with: "*") }
+    private func generalised(_ text: String) -> String {
+        SecretPatterns.namesScript(text) ? text : text.replacingWord(item, with: "*")
+    }
 }
 
 extension ShownStep {
-    /// Whether it has neither changed anything, nor failed, nor warned.
+    /// Whether it is known to change nothing, and has neither failed nor warned.
     fileprivate var mayBeFolded: Bool {
-        guard [.planned, .may, .undetermined, .succeeded, .skipped].contains(step.status) else { return false }
+        guard [.planned, .may, .succeeded, .skipped].contains(step.status) else { return false }
         let hasWarning = step.notes.contains(where: StepNote.isWarning) || step.guards.contains { $0.ruling != .holds }
         return !step.changed && step.effects.isEmpty && !hasWarning
     }

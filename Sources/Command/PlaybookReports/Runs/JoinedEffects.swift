@@ -6,7 +6,9 @@ import PlaybookRecord
 /// show the same value. The one that is not like the others then stands out, however many there are.
 enum JoinedEffects {
     /// The effects of one step, with one record for each line.
-    static func joining(_ effects: [EffectRecord]) -> [EffectRecord] {
+    ///
+    /// - Parameter mostNames: how many names a shared line lists. Of more, it has only a few.
+    static func joining(_ effects: [EffectRecord], mostNames: Int) -> [EffectRecord] {
         guard effects.contains(where: { $0.access != nil || $0.diff != nil }) else { return effects }
         var lines: [Line] = []
         var places: [Change: Int] = [:]
@@ -18,10 +20,10 @@ enum JoinedEffects {
             if effect.access == .creates { places[effect.change] = lines.count }
             lines.append(Line(first: effect))
         }
-        return lines.count > ShownEffects.mostOfStep ? folding(lines) : lines.map(\.record)
+        return lines.count > ShownEffects.mostOfStep ? folding(lines, mostNames) : lines.map(\.record)
     }
 
-    private static func folding(_ lines: [Line]) -> [EffectRecord] {
+    private static func folding(_ lines: [Line], _ mostNames: Int) -> [EffectRecord] {
         let forms = lines.map(\.form)
         let alike = Dictionary(grouping: lines.indices) { forms[$0] }
         return lines.indices.compactMap { index in
@@ -31,7 +33,8 @@ enum JoinedEffects {
             guard index == same.first else { return nil }
             let others = same.dropFirst().compactMap { lines[$0].name }
             var record = lines[index].record
-            let rest = "likewise \(others.count) more, each with its own name: \(HumanValue.sample(others))"
+            let names = others.count <= mostNames ? others.joined(separator: ", ") : HumanValue.sample(others)
+            let rest = "likewise \(others.count) more, each with its own name: \(names)"
             record.after = [record.stateInWords, rest].compactMap(\.self).joined(separator: "; ")
             return record
         }

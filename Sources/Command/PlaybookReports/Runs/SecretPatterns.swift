@@ -18,6 +18,11 @@ enum SecretPatterns {
         return StoredPhrase.readsSecrets + shown.joined(separator: ", ")
     }
 
+    /// Whether a text has a command that runs another program, which only its arguments name.
+    static func namesScript(_ text: String) -> Bool {
+        text.contains(#/command (\S*/)?((ba|da|z)?sh|python[\d.]*|perl|ruby|node|env|sudo)\s/#)
+    }
+
     private static let fewest = 4
 
     /// The parts of a reference, each with the character that ends it. The first two are its kind, and the program of a
@@ -34,7 +39,15 @@ enum SecretPatterns {
     }
 
     /// References share a pattern only if they run the same program, or begin alike.
-    private static func family(_ words: [String]) -> [String] { words.prefix(2) + ["\(words.count)"] }
+    private static func family(_ words: [String]) -> [String] {
+        namesScript(words.joined()) ? wordsOfScript(words) : words.prefix(2) + ["\(words.count)"]
+    }
+
+    /// The interpreter with its first argument that is no option.
+    private static func wordsOfScript(_ words: [String]) -> [String] {
+        let line = words.joined().split(separator: " ").map(String.init)
+        return line.prefix(2) + line.dropFirst(2).filter { !$0.hasPrefix("-") }.prefix(1) + ["\(words.count)"]
+    }
 
     private static func pattern(of references: [[String]]) -> String {
         let first = references[0]

@@ -15,6 +15,8 @@ package struct Scope: Sendable {
     package var laterSteps: Set<String> = []
     /// Reads a `{file: PATH}` when arguments are bound; without it such a value is unknown.
     package var readFile: (@Sendable (String) throws(UnreadableContent) -> [UInt8])?
+    /// False in a plan without the cluster, which reads no file that counts as a secret.
+    package var readsSecretFiles = true
     /// Replaces a leading `~` or `~user` of a path with the home folder when arguments are bound; without it the path
     /// remains unchanged.
     package var expandHome: (@Sendable (String) throws(UnreadableContent) -> String)?

@@ -43,7 +43,8 @@ struct OriginVisibility {
         for use in uses {
             // A plan shows a value that stands in the playbook as it is.
             let isWritten = if case .written = use.origin.root { use.form == .whole } else { false }
-            let isHidden = use.isInWebhook || use.isInValue && !(isWritten && version.has(.writtenValues))
+            let isHidden =
+                use.isInWebhook || use.isInSecretCommand || use.isInValue && !(isWritten && version.has(.writtenValues))
             if isHidden, use.form != .computed || use.isFromItem {
                 hidden[use.origin.root, default: []].insert(use.origin)
             } else if !isHidden, use.form != .computed {

@@ -71,7 +71,7 @@ extension InputDeclaration {
     /// The flow of what the declaration itself says of the value: its default or its choices.
     var flowOfDeclaration: ValueFlow {
         guard !choices.isEmpty || byDefault?.isBlank == false else { return ValueFlow() }
-        return ValueFlow(.declared(isText: choices.isEmpty && byDefault?.hasString == true, at: range))
+        return ValueFlow(.declared(isText: choices.isEmpty && byDefault?.type == .string, at: range))
     }
 
     /// The same for the fields of its records, whose defaults also complete the records that a caller gives.
@@ -83,13 +83,4 @@ extension InputDeclaration {
 
 extension Value {
     fileprivate var isBlank: Bool { self == .string("") || self == .list([]) }
-
-    fileprivate var hasString: Bool {
-        switch self {
-        case .string: true
-        case .list(let items): items.contains(where: \.hasString)
-        case .record(let fields): fields.values.contains(where: \.hasString)
-        default: false
-        }
-    }
 }

@@ -21,7 +21,7 @@ package struct ValueOrigin: Sendable, Hashable {
         case template(String, at: SourceRange)
         /// A constant in an expression.
         case constant(isText: Bool, at: SourceRange)
-        /// The default or the choices of an input. `isText` says that it is a default with free text.
+        /// The default or the choices of an input. `isText` says that it is a default that is one free text.
         case declared(isText: Bool, at: SourceRange)
     }
 
@@ -76,6 +76,8 @@ package struct ValueUse: Sendable, Hashable {
     package var isInWebhookURL: Bool { keys == ["with", "url"] || keys == ["notify", "url"] }
     /// Whether it is in the URL or the body of a webhook.
     var isInWebhook: Bool { isInWebhookURL || keys == ["with", "body"] }
+    /// Whether it is in the command that prints a password, whose arguments can be credentials themselves.
+    var isInSecretCommand: Bool { keys.suffix(2) == ["password", "command"] }
     /// Whether it is in a value that is written to a key, or compared with one.
     var isInValue: Bool { isInArguments && keys.contains("value") && keys.last != "file" && !isInForEach }
 }
@@ -117,6 +119,9 @@ extension PlaybookStep {
         let inConditions = uses.filter { $0.isInArguments && $0.keys.last == RepeatedEntry.conditionKey }
         return arguments.mentionsCluster || inConditions.contains { $0.origin.root == .cluster && !$0.isFromItem }
     }
+
+    /// Whether it writes a value that an earlier step has read from a key.
+    package var copiesValueOfKey: Bool { uses.contains { $0.isInValue && $0.origin.isValueOfKey } }
 
     /// The uses of the run's ID or time in its arguments.
     package var argumentsNamingRun: [ValueUse] {

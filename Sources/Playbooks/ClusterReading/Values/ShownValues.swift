@@ -33,17 +33,20 @@ package enum ShownValues: Sendable {
 
     /// The lines for an effect; nil if its values are not shown.
     ///
-    /// - Parameter redact: removes secrets, before one can be divided between lines.
-    package func diff(of effect: Effect, _ redact: (String) -> String) -> [String]? {
+    /// - Parameters:
+    ///   - hasOldValues: false for a recorded state, which has only stand-ins for them.
+    ///   - redact: removes secrets, before one can be divided between lines.
+    package func diff(of effect: Effect, hasOldValues: Bool = true, _ redact: (String) -> String) -> [String]? {
         guard !effect.contents.isSecret else { return nil }
         if showsAllNewValues, let keys = effect.contents.keys, keys.entries.contains(where: { $0.shown.new != nil }) {
             return keys.entries.prefix(ChangedKeys.mostShown).flatMap { entry in
                 let one = Effect(
                     "", .key(KeyText(entry.key)), contents: .init(old: entry.shown.old, new: entry.shown.new))
-                return ["  \(KeyText(entry.key)):"] + (self.diff(of: one, redact) ?? [])
+                return ["  \(KeyText(entry.key)):"] + (self.diff(of: one, hasOldValues: hasOldValues, redact) ?? [])
             }
         }
-        let (old, new) = (effect.contents.old, effect.contents.new)
+        let old = hasOldValues ? effect.contents.old : nil
+        let new = effect.contents.new
         // If the new value has a secret, the old one has its predecessor, which the redactor does not know.
         let hasSecret = new.map { String(decoding: $0, as: UTF8.self) }.map { showsAllNewValues && redact($0) != $0 }
         var before = old.map { visibility(of: .stored($0, effect.change)) } ?? .hidden

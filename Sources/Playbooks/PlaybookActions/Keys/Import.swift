@@ -59,7 +59,7 @@ struct Import: Action, ReadsFiles, ReadsKeys {
 
     typealias Outputs = WrittenKeys
 
-    static let traits: Set<ActionTrait> = [.comparesBeforeWriting]
+    static let traits: Set<ActionTrait> = [.comparesBeforeWriting, .writesGivenValues]
     var reads: [Subject] { [.keys([], end: [0])] + from.paths.map(Subject.file) }
     var secretReferences: [SecretReference] { place.secretReferences }
 

@@ -53,7 +53,7 @@ struct Put: Action, ReadsKeys, AcceptsStandIns, Batching {
               with: {key: "/regions/${{ item }}", value: open, batch: 100}
             """),
     ]
-    static let traits: Set<ActionTrait> = [.comparesBeforeWriting, .batches]
+    static let traits: Set<ActionTrait> = [.comparesBeforeWriting, .batches, .writesGivenValues]
     static let standIns = ["value": String(decoding: StandIn.value, as: UTF8.self)]
     static var batchOutputs: (any OutputSet.Type)? { WrittenKeys.self }
     static func batch(of items: [Put]) -> (any Action)? { PutBatch(puts: items) }

@@ -49,7 +49,7 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
                     value: up
             """),
     ]
-    static let traits: Set<ActionTrait> = [.canDestroy, .findsKeysToDelete]
+    static let traits: Set<ActionTrait> = [.canDestroy, .findsKeysToDelete, .writesGivenValues]
 
     @Argument("The prefix of the keys to change.") var prefix: KeyArgument<ByteText>
     @Argument(
@@ -86,7 +86,7 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
 
     /// Where its keys come from, for messages.
     private var sourceName: String {
-        (sourceFiles + (keys == nil ? [] : ["the list of keys"])).joined(separator: " + ")
+        (sourceFiles + (keys == nil ? [] : ["the list"])).joined(separator: " + ")
     }
 
     /// The files with their added prefix, and over them the keys of the playbook.
@@ -124,7 +124,9 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
 
     func predict(_ seen: SyncChanges) throws(StepFailure) -> Prediction<Outputs> {
         let difference = seen.difference
-        guard difference.count > 0 || allowEmpty else { throw .empty(sourceName, KeyWords.range(range)) }
+        guard difference.count > 0 || allowEmpty else {
+            throw .empty(sourceName, KeyWords.range(range), isList: from == nil)
+        }
         var outputs = Outputs()
         (outputs.written, outputs.deleted) = (difference.writes, difference.surplus)
         outputs.unchanged = difference.equal
@@ -193,6 +195,14 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
             renaming: MirrorRenaming(from: [], to: []), leavingOut: cluster.lockKey)
         (comparison.comparable, comparison.changedKeys) = (cluster.comparable, cluster.changedKeys)
         comparison.secretKeys = keys?.secretKeys ?? []
+        if cluster.isRecorded, !comparison.secretKeys.isEmpty {
+            // Such a plan has not read the secrets, so it takes a key that exists for unchanged, as it does a password.
+            cluster.assumePasswords()
+            comparison.comparable = { [secrets = comparison.secretKeys] found, value in
+                secrets.contains(found.key)
+                    ? KeyValue(key: found.key, value: value) : cluster.comparable(found, with: value)
+            }
+        }
         do throws(StepFailure) {
             let difference = try await comparison.run(revision: revision, take)
             guard !comparison.isCut || difference.surplus == 0 else { throw .cut(sourceName) }
@@ -214,10 +224,11 @@ extension StepFailure {
             help: "write the file again without --limit")
     }
 
-    fileprivate static func empty(_ file: String, _ range: String) -> StepFailure {
-        StepFailure(
-            .refused, "\(file) has no keys, so every key in \(range) would be deleted",
-            help: "check the file; if it is meant to be empty, set allow-empty: true"
-        ).explained(by: Remedy(help: "check the file", override: .init("allow-empty", to: "delete all of those keys")))
+    fileprivate static func empty(_ source: String, _ range: String, isList: Bool = false) -> StepFailure {
+        let check = isList ? "check the inputs and the conditions of its entries" : "check the file"
+        return StepFailure(
+            .refused, "\(source) has no keys, so every key in \(range) would be deleted",
+            help: "\(check); if it is meant to be empty, set allow-empty: true"
+        ).explained(by: Remedy(help: check, override: .init("allow-empty", to: "delete all of those keys")))
     }
 }

@@ -1,3 +1,4 @@
+import PlaybookEngine
 import PlaybookLanguage
 import PlaybookRecord
 import YAMLSyntax
@@ -18,7 +19,20 @@ struct SyncedKey: ArgumentSet {
         var printed: Value { .string("") }
 
         static func read(_ node: Node, by reader: ArgumentReader) -> Content? {
-            ByteText.read(node, by: reader).map { Content(bytes: $0.bytes, isSecret: node["file"] != nil) }
+            guard let path = node["file"] else {
+                return ByteText.read(node, by: reader).map { Content(bytes: $0.bytes, isSecret: false) }
+            }
+            if reader.pass == .bind, !reader.scope.readsSecretFiles {
+                return String.read(path, by: reader).map { _ in Content(bytes: StandIn.value, isSecret: true) }
+            }
+            guard let bytes = ByteText.read(node, by: reader)?.bytes else { return nil }
+            guard bytes.isEmpty else { return Content(bytes: bytes, isSecret: true) }
+            // A secret manager that has failed leaves an empty file.
+            reader.report(
+                Diagnostic(
+                    .unreadableContent, at: path.range.firstLine, "the file with this secret is empty",
+                    help: "restore the file; for an empty value, write \"\""))
+            return nil
         }
     }
 }

@@ -115,7 +115,9 @@ package struct Approval: Sendable {
                     case .reversible: true
                     case .anything: !match.isOtherValue
                     }
-                if !step.implies(effect, isBeforeRun: isBeforeRun) {
+                if !step.implies(effect, isBeforeRun: isBeforeRun),
+                    !context.hasCreatedUser(whosePasswordIsSetBy: effect)
+                {
                     if let unconfirmed, kind >= .destructive, leeway >= .reversible { return .unconfirmed(unconfirmed) }
                     guard isFree else { return .unlisted(match.difference) }
                 }
@@ -162,6 +164,20 @@ package struct Approval: Sendable {
             guard effect.binding.need ?? .beforeRun == .beforeRun else { throw .outOfDate(["the step \(words)"]) }
             context.log.addNote(
                 "\(StepNote.warning)left out: \(effect.record.change.facts.subject())", step: context.step)
+        }
+    }
+}
+
+extension StepContext {
+    /// While authentication is off, a resumed step cannot check the password of a user that it has just created, and sets
+    /// it again. The approval of the user covers that.
+    fileprivate func hasCreatedUser(whosePasswordIsSetBy effect: Effect) -> Bool {
+        guard case .auth(.user(let name)) = effect.change, effect.id == AuthChange.passwordID(of: name) else {
+            return false
+        }
+        return recovery.before.calls.contains { call in
+            (call.isMade || call.isOpen)
+                && call.intent.effects.contains { $0.change == effect.change && $0.access == .creates }
         }
     }
 }

@@ -133,7 +133,7 @@ extension ClusterReader {
             guard let reference = change.password else { return false }
             return isRecorded ? "\(reference)" == password : try await secret(reference).revealText() == password
         }
-        context.plan?.recorded?.assumePassword()
+        assumePasswords()
         guard !isRecorded else { return true }
         let known = KnownLogins.Login(user: name, password: password)
         if let result = memory?.results.withLock({ $0[known] }) { return result }
@@ -143,6 +143,9 @@ extension ClusterReader {
         memory?.results.withLock { $0[known] = login != nil }
         return login != nil
     }
+
+    /// Notes that a plan against a recorded state assumes something about a password that it cannot check.
+    package func assumePasswords() { context.plan?.recorded?.assumePassword() }
 
     /// Whether etcd says that a user has no password. Only the error of a login shows that, while authentication is on.
     package func hasNoPassword(_ name: String) async throws(StepFailure) -> Bool {

@@ -100,6 +100,15 @@ extension Planner {
         if let view = modelledView, changes.touched.step(touching: [.members, .alarms]) != nil { scope.update(view) }
     }
 
+    /// A plan that shows only new values must not show those that a step copies from the cluster or from a backup, nor a
+    /// value from a file, which may be a password. Files of keys are configuration.
+    private func shownValues(of step: PlaybookStep) -> ShownValues {
+        let shown = configuration.reporting.shownValues
+        guard case .new = shown, let action = configuration.catalog.action(named: step.action) else { return shown }
+        let readsValueFile = step.arguments.namesAFile && !(action is any ReadsFiles.Type)
+        return action.has(.writesGivenValues) && !step.copiesValueOfKey && !readsValueFile ? shown : .none
+    }
+
     /// The members and alarms after the steps so far.
     var modelledView: ClusterView? { view.map(model.view) }
 
@@ -122,7 +131,8 @@ extension Planner {
         record.reviewedRevision = effect.contents.oldRevision.map { max(StandIn.real($0), view?.revision ?? 0, 1) }
         record.facts = ValueDigest { [effect] in effect.digestOfFacts }
         if configuration.reporting.isSaved { planned.review.effects.append(binding(of: effect, isOpen: reason != nil)) }
-        record.diff = configuration.reporting.shownValues.diff(of: effect, configuration.host.redact)
+        record.diff = shownValues(of: planned.step).diff(
+            of: effect, hasOldValues: configuration.cluster.recorded == nil, configuration.host.redact)
         planned.record.effects.append(record)
         if severity.isLenient(about: effect) { planned.version2.needsConfirmation = true }
         guard let refusal, planned.record.error == nil else { return }

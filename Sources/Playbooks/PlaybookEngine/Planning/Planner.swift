@@ -40,6 +40,7 @@ package struct Planner: PlaybookWalk {
         changes = PlannedChanges(ofLock: configuration.touchedByLock)
         earlierRun = configuration.history.map { ResumeCursor($0, configuration.playbook) }
         var names = configuration.scope
+        names.readsSecretFiles = configuration.client != nil
         if let read = names.readFile {
             names.readFile = { [log = configuration.log] path throws(UnreadableContent) in
                 log.note(valueFile: path)

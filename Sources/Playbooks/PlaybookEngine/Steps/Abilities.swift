@@ -9,6 +9,8 @@ package enum ActionTrait: Sendable {
     /// Whether each write compares what it overwrites with the observation, so that the run can reuse the plan's
     /// observation.
     case comparesBeforeWriting
+    /// The values that it writes come from its arguments or from files of keys, and not from a cluster or a backup.
+    case writesGivenValues
     /// It conforms to ``Batching``. Asking every action for that conformance would slow down each start.
     case batches
     /// It only judges the present state of the cluster, without waiting. A run without changes follows its

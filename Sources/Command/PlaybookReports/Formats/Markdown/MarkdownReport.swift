@@ -149,7 +149,7 @@ extension MarkdownReport {
     private mutating func add(_ listed: ListedChanges) {
         let changes = record.steps.flatMap { step in
             let effects = listed.effects(of: step)
-            return (isVerbose ? effects : JoinedEffects.joining(effects)).map { (step, $0) }
+            return (isVerbose ? effects : JoinedEffects.joining(effects, mostNames: mostRows)).map { (step, $0) }
         }
         guard !changes.isEmpty else { return }
         add("### \(listed.title)")

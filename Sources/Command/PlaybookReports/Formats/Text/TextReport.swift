@@ -215,7 +215,7 @@ extension TextReport {
         // The table of the step has the measured sizes of the members that were defragmented.
         let hasTable = step.outputs.contains { $0.name == "members" && !$0.value.records.isEmpty }
         var all = step.effects.filter { !(hasTable && $0.kind == .blocking && $0.outcome == .done) }
-        if !style.isVerbose { all = JoinedEffects.joining(all) }
+        if !style.isVerbose { all = JoinedEffects.joining(all, mostNames: ShownEffects.mostOfStep) }
         let effects = ShownEffects(all, most: style.isVerbose ? .max : ShownEffects.mostOfStep)
         for (effect, words) in lines(of: effects.indices.map { all[$0] }, in: step)
         where !(style.isBrief && withRemarks && effect.outcome == .notReached) {
