@@ -137,6 +137,12 @@ def minority_ahead():
         cluster.tool("snapshot", "save", "backup.db", says="members hold different data")
         assert keys_in(cluster, "backup.db") == KEYS
 
+        # A higher revision does not outweigh a CORRUPT alarm.
+        cluster.raise_alarm("CORRUPT", call(cluster.urls[0], "maintenance/status", {})["header"]["member_id"])
+        kill(cluster.members[2])
+        cluster.tool("snapshot", "save", "unaccused.db")
+        assert keys_in(cluster, "unaccused.db") < KEYS
+
 
 class Relay:
     """Passes each connection to one of some ports, after a delay for each piece. It may cut a connection."""

@@ -21,12 +21,15 @@ package enum SnapshotSources {
         return ranked.filter { rank($0, view).0 == best.0 && rank($0, view).1 == best.1 }
     }
 
-    /// The same without the members that are behind, unless no other voter responds.
+    /// The same without the members that are behind, if a voter responds that is neither behind nor has a
+    /// CORRUPT alarm.
     package static func ranked(_ view: ClusterView, given difference: RevisionDifference?) throws(StepFailure)
         -> [MemberView]
     {
         let behind = Set(difference?.behind.map(\.id) ?? [])
-        let hasOther = view.voters.contains { $0.isReachable && !behind.contains($0.id) }
+        let hasOther = view.voters.contains {
+            $0.isReachable && !behind.contains($0.id) && !view.hasAlarm(.corrupt, $0.id)
+        }
         return try ranked(view, avoiding: hasOther ? behind : [])
     }
 
