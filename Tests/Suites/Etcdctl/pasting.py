@@ -214,13 +214,44 @@ def damaged_only_member(chance):
         file.write_bytes(content)
         finding = diagnose_host(cluster, 0)
         assert finding["cause"] == "damaged" and "may be missing" in finding["now"], finding
-        assert ("--salvage" in finding["command"]) == has_bad_page, finding
-        cluster.tool(*finding["command"])
+        restore = finding["command"]
+        if has_bad_page:
+            # Without its member list, it could be the founder of a cluster that has grown.
+            assert restore[0] == "diagnose" and "Only if m0 was the only member" in finding["now"], finding
+            restore = shlex.split(re.search(r"^etcd-playbook (snapshot restore .*)", finding["now"], re.MULTILINE)[1])
+        assert ("--salvage" in restore) == has_bad_page, finding
+        cluster.tool(*restore)
         assert file.read_bytes() == content, "the restore has changed the old data"
         data.rename(cluster.folder / "aside")
         (cluster.folder / "m0.restored").rename(data)
         cluster.start(0)
         assert count_keys(cluster, cluster.urls[0]) == KEYS
+
+
+def damaged_founder():
+    """The flags of a cluster's first member list only itself. Its advice must not start a second cluster."""
+    with Cluster(3) as cluster:
+        write_keys(cluster)
+        kill(cluster.members[0])
+        with open(cluster.folder / "m0/member/snap/db", "r+b") as file:
+            file.write(bytes(8192))
+        log = cluster.folder / "own-wal"
+        (cluster.folder / "m0/member/wal").rename(log)
+        words = [word for word in cluster.members[0].args[3:] if not word.startswith("--initial-cluster=")]
+        words += [f"--initial-cluster=m0={cluster.peers['m0']}", f"--wal-dir={log}"]
+        (cluster.folder / "etcd.service").write_text(f"[Service]\nExecStart={shlex.join(words)}\n")
+        del cluster.env["ETCDCTL_ENDPOINTS"]
+
+        def finding_of(*command):
+            findings = json.loads(cluster.tool(*command, "--format=json", code=1))["findings"]
+            return next(one for one in findings if one["cause"] == "damaged")
+
+        finding = finding_of("diagnose", "--etcd-config=etcd.service", "--endpoints", cluster.urls[0])
+        assert "member list could not be read" in finding["now"] and f"{log} aside" in finding["now"], finding
+        assert finding["command"][0] == "diagnose", finding
+        command = [word.replace("URL_OF_ANOTHER_MEMBER", cluster.urls[1]) for word in finding["command"]]
+        count_keys(cluster, cluster.urls[1])
+        assert finding_of(*command)["command"][:2] == ["run", "replace-member"]
 
 
 HOST_SCRIPT = """

@@ -52,7 +52,7 @@ extension LocalMember {
 
     func withQuorum(_ view: ClusterView?, _ cure: Remedy) -> Remedy {
         guard view?.hasQuorum != true else { return cure }
-        guard view != nil || !isAlone else { return restoreOfOnlyMember }
+        guard view != nil || !isAlone else { return knownMembers == 1 ? restoreOfOnlyMember : adviceForFounder }
         if view == nil, let askOthers { return askOthers.after("keep \(settings.dataFolder) as it is: ") }
         let help =
             "keep \(settings.dataFolder) as it is, because this host sees no quorum among the other members. "
@@ -74,9 +74,36 @@ extension LocalMember {
         }
         return Remedy(
             help: """
-                \(keep). Restore its own data into a new directory. \(possibleLoss). Then stop etcd, swap the contents of \
-                the two directories, and start etcd. Use a backup only if the restore fails, or if keys are missing
+                \(keep). Restore its own data into a new directory. \(possibleLoss). \(stepsAfterRestore)
                 """, command: restore)
+    }
+
+    /// The first member of a cluster that has grown still lists only itself. A restore would start a second cluster at
+    /// its URLs, so the command only looks.
+    private var adviceForFounder: Remedy {
+        let help = """
+            keep \(settings.dataFolder) as it is. Its member list could not be read, and its configuration does not show \
+            members that joined later. If there are any, diagnose again with the client URL of one of them. Only if \
+            \(name) was the only member, restore
+            """
+        let command = diagnosis(through: "URL_OF_ANOTHER_MEMBER")
+        guard let restore = restoreOfOwnData else {
+            return Remedy(
+                help: help + " the newest backup; see etcd-playbook snapshot restore --help", command: command)
+        }
+        return Remedy(
+            help: help + " its own data into a new directory with the following command. \(possibleLoss). "
+                + "\(stepsAfterRestore):\n\(Remedy.line(restore))", command: command)
+    }
+
+    /// How the restored data takes the place of the old. A restore writes the log into the new data directory.
+    private var stepsAfterRestore: String {
+        let restoredLog = settings.dataFolder + "/member/wal"
+        let logSteps =
+            settings.logFolder == restoredLog
+            ? "" : "move the old files in \(settings.logFolder) aside, move the files of \(restoredLog) there, "
+        return "Then stop etcd, swap the contents of the two directories, \(logSteps)and start etcd. "
+            + "Use a backup only if the restore fails, or if keys are missing"
     }
 
     /// The command that writes the member's data into a new directory, as a cluster of one; nil without a database.
@@ -101,15 +128,22 @@ extension LocalMember {
     var askOthers: Remedy? {
         guard let first = unasked.first else { return nil }
         let urls = Set(unasked.map(\.description)).sorted().joined(separator: ",")
-        var command = ["diagnose", "--etcd-config", settings.path, "--endpoints", urls]
+        let command = diagnosis(through: urls)
         let help = "the state of the cluster is unknown, because this command has no connection to it"
         guard first.usesTLS else { return Remedy(help: help, command: command) }
-        for (flag, setting) in [("--cacert", "trusted-ca-file"), ("--cert", "cert-file"), ("--key", "key-file")] {
-            if let file = settings.files.first(where: { $0.flag == setting }) { command += [flag, file.path] }
-        }
         return Remedy(
             help: help + ". If the members do not accept this member's certificate, pass a client certificate instead",
             command: command)
+    }
+
+    /// The command that diagnoses this member through these endpoints, with its own TLS files if this command lacks them.
+    private func diagnosis(through urls: String) -> [String] {
+        var command = ["diagnose", "--etcd-config", settings.path, "--endpoints", urls]
+        guard unasked.first?.usesTLS == true else { return command }
+        for (flag, setting) in [("--cacert", "trusted-ca-file"), ("--cert", "cert-file"), ("--key", "key-file")] {
+            if let file = settings.files.first(where: { $0.flag == setting }) { command += [flag, file.path] }
+        }
+        return command
     }
 
     /// Whether neither its database nor its settings know another member.
