@@ -72,7 +72,7 @@ extension BackupLoss {
                 + "restore; if you do not need the file, delete it yourself"
         case (.massDeletion, let after?) where after.path == new:
             return "\(StepNote.warning)most keys were deleted since the last backup: \(after.words). Retention keeps "
-                + "both files. \(repair)"
+                + "both files. \(repair). For a cluster that holds a queue, set detect-mass-deletion to false"
         case (.massDeletion, let after?):
             return "retention keeps two files because of a mass deletion: \(after.words). \(repair). Otherwise, you "
                 + "can delete the first file"

@@ -116,6 +116,12 @@ package struct BackupSeries: Sendable {
         plan.reported = losses.reported
         noteMarkers(markers, of: losses.all, among: alike, in: &plan)
         guard mayDelete else { return plan }
+        if !retention.detectsMassDeletions {
+            let unused = markers.filter {
+                $0.kind == .massDeletion && losses.surplus.contains("\(address(of: $0.backup))")
+            }
+            plan.staleMarkers += unused.map { address(of: $0.kind.marker(of: $0.backup)) }
+        }
         let needed = kept(own, retention, countingNew: false)
         let unread = found.count(where: \.members.isEmpty)
         others += [

@@ -35,7 +35,7 @@ package struct RetentionPlan: Sendable {
     var reported: [BackupLoss] = []
     /// The losses that have no marker yet.
     var unmarked: [(loss: BackupLoss, marker: BackupAddress)] = []
-    /// The markers whose backups have gone.
+    /// The markers whose backups have gone, or are deleted now because their rule is off.
     var staleMarkers: [BackupAddress] = []
 
     /// A plan that deletes nothing.

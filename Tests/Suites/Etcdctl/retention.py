@@ -51,6 +51,7 @@ def retention():
         fill(cluster, "/events/", 100, f"--lease={cluster.read('lease', 'grant', '900')['ID']:x}")
         notes, _ = night(cluster)
         assert all("warning: most keys were deleted" in note for note in notes), notes
+        assert all("detect-mass-deletion" in note for note in notes), notes
         for _ in range(3):
             notes, now = night(cluster)
         for before, files, note in zip(good, now, notes, strict=True):
@@ -68,6 +69,12 @@ def retention():
         for files in now:
             files[0].unlink()
         assert {len(files) for files in night(cluster)[1]} == {2}
+
+        # A drained queue fails a rehearsal only without the flag.
+        cluster.ctl("del", "--prefix", "/events/")
+        night(cluster)
+        cluster.tool(*rehearsal, code=1, says="add --allow-mass-deletion")
+        cluster.tool(*rehearsal, "--allow-mass-deletion")
 
 
 def has_attributes(folder):

@@ -126,6 +126,7 @@ def turned_off(cluster, volume):
         series.save(day, queue=day != 2)
     assert series.days() == [1, 2, 3]
     assert not series.save(4, "detect-mass-deletion=false", queue=False)["notes"] and series.days() == [4]
+    assert not list(volume.path.glob(".queue-*")), "a marker has outlived its backup"
     for has_queue in True, False:
         series.save(5, "overwrite=true", queue=has_queue)
         cluster.tool("run", "backup", "--set", "keep=1", "--set", "detect_mass_deletion=false")

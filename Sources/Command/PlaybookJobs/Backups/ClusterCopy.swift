@@ -21,6 +21,8 @@ package struct CopySource: Sendable {
     var etcd: String?
     /// The members that are stopped before the run: by their names in the copy, or in the cluster.
     package var down: [String] = []
+    /// Whether the backup may have far fewer keys than the one before it.
+    package var allowsMassDeletion = false
 
     package init(_ backup: BackupSource?, members: Int?, etcd: String?) {
         (self.backup, self.members, self.etcd) = (backup, members, etcd)
@@ -344,12 +346,13 @@ extension CopyMaking {
                 continue
             }
             record.previousKeys = before
-            guard keys < before / 2 else { return }
+            guard keys < before / 2, !source.allowsMassDeletion else { return }
             let way = choice.moment.map { "add --revision \($0.revision)" } ?? "specify the file"
             throw SessionFailure(
                 .failed,
                 "\(record.snapshot) has \(HumanValue.count(keys, "key")), and the previous backup, \(path), has \(before)",
-                help: "find out what deleted the keys. If that was intended, \(way) to rehearse this backup now")
+                help: "find out what deleted the keys. If that was intended, \(way) to rehearse this backup now. "
+                    + "For a cluster that holds a queue, add --allow-mass-deletion")
         }
     }
 

@@ -57,6 +57,9 @@ struct RehearseCommand: ClusterCommand {
     @Option(help: ArgumentHelp("The etcd binary to run (default: etcd on PATH).", valueName: "path"))
     var etcd: String?
 
+    @Flag(help: "Accept a backup with fewer than half as many keys as the previous one, as for a queue.")
+    var allowMassDeletion = false
+
     @OptionGroup(title: "Inputs")
     var playbook: PlaybookOptions
 
@@ -90,6 +93,7 @@ struct RehearseCommand: ClusterCommand {
             source = CopySource(
                 snapshot.map { BackupSource($0, at: backups.moment, reader) }, members: members, etcd: etcd)
             source.down = down
+            source.allowsMassDeletion = allowMassDeletion
             // Its journal is useless after the copy is deleted, and can have keys of it.
             do throws(SandboxError) {
                 folder = try TemporaryFolder()
