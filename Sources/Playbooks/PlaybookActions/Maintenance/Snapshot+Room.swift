@@ -131,6 +131,7 @@ extension Snapshot {
     {
         var failure = failure
         if clearing.count == 0 { failure.message += Self.keptFiles(seen.retention) }
+        if failure.help == nil { failure.help = "free space there, or write to another disk" }
         let spare = seen.retention.files.filter { $0.isSpare && !$0.isLocked }
         try? await clearing.delete(spare.map { Effect(deleting: $0.address, bytes: $0.bytes) }, isSaved: false)
         if clearing.count > 0 {
@@ -164,7 +165,9 @@ extension Snapshot {
     func refusal(of size: ByteSize, beside free: Int64, _ seen: Observation) -> StepFailure {
         let shortage = Self.shortage(of: free, for: size, at: to) ?? "the disk has too little space for \(to)"
         return StepFailure(
-            .refused, shortage + Self.keptFiles(seen.retention), help: "free space there, or write to another disk",
+            .refused, shortage + Self.keptFiles(seen.retention),
+            help: "free space there, or write to another disk"
+                + (kept.keep == nil ? "" : ". The disk needs room for one more backup than keep specifies"),
             restsOn: [.file(to)])
     }
 
