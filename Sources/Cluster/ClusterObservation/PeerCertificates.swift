@@ -28,6 +28,8 @@ package struct PeerCertificates: Sendable {
     package fileprivate(set) var ports: [Port] = []
     /// The members with TLS whose peer URLs this host cannot reach.
     fileprivate var unread: [MemberView] = []
+    /// The only member, if it has TLS at its peer URL and was not asked.
+    package fileprivate(set) var skipped: MemberView?
 
     package init() {}
 
@@ -77,9 +79,14 @@ extension MemberView {
 
 extension ClusterObserver {
     /// Reads the certificate of each member at its peer URLs. etcd logs each handshake as a rejected connection.
-    package func peerCertificates(in view: ClusterView) async -> PeerCertificates {
+    ///
+    /// - Parameter evenIfAlone: whether to read that of an only member, which no other member verifies.
+    package func peerCertificates(in view: ClusterView, evenIfAlone: Bool = false) async -> PeerCertificates {
         var found = PeerCertificates()
-        guard view.hasPeerCertificates else { return found }
+        guard view.hasPeerCertificates || evenIfAlone else {
+            found.skipped = view.members.first { !$0.securePeerURLs.isEmpty }
+            return found
+        }
         let members = view.members.filter { $0.isStarted && !$0.isPlanned && !$0.securePeerURLs.isEmpty }
         let ports = await concurrently(members) { member -> PeerCertificates.Port? in
             // Through a forward, the same address can belong to another cluster on this side.

@@ -4,7 +4,7 @@ import PlaybookRecord
 /// The certificate that has made a TLS handshake of this client fail. The error of the handshake does not say which.
 package struct RejectedCertificate: Sendable, Equatable {
     private enum Fault: Sendable, Equatable {
-        case authorityDates, memberDates, memberIssuer, clientDates, clientIssuer
+        case authorityDates, memberDates, memberIssuer, clientDates, clientIssuer, acceptedIssuer
     }
 
     private let fault: Fault
@@ -27,6 +27,12 @@ package struct RejectedCertificate: Sendable, Equatable {
             """
         case .clientDates: "check this host's clock. If it is right, renew the client certificate"
         case .clientIssuer: "use a client certificate from a CA in the members' --trusted-ca-file"
+        case .acceptedIssuer:
+            """
+            the member accepts a CA with the name of this certificate's issuer, so the CA in its --trusted-ca-file may be \
+            expired or outdated. If it is, renew that file, and restart the member. Otherwise, pass another client \
+            certificate, and its key
+            """
         case .memberIssuer: nil
         }
     }
@@ -71,6 +77,9 @@ package struct RejectedCertificate: Sendable, Equatable {
         } else if !accepted.isEmpty, !accepted.contains(where: { name in chain.contains { $0.hasIssuer(name) } }) {
             fault = .clientIssuer
             message = "\(error.message): \(file) is from the CA \(own.issuerName), which the member does not trust"
+        } else if !accepted.isEmpty {
+            fault = .acceptedIssuer
+            message = error.message
         } else {
             return nil
         }

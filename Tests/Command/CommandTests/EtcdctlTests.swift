@@ -55,7 +55,7 @@ struct EtcdctlTests {
 
     @Test(
         "Checks name the member, the certificate or the user at fault", .needs(.v35),
-        arguments: ["lost_writes", "minority_ahead", "culprits", "missing_user"])
+        arguments: ["lost_writes", "minority_ahead", "culprits", "missing_user", "damaged_founder", "only_member"])
     func culprits(name: String) async throws { try await EtcdctlTrial.run(name) }
 
     @Test("A defragmentation moves the leader only for a reason", .needs(.v35))

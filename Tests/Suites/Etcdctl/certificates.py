@@ -268,6 +268,31 @@ def only_peers():
         cluster.tool("do", "check-certificates", code=1, says="the peer certificate of m1")
 
 
+def only_member():
+    """Its peer certificate is checked on request, and its own file of CAs can be the one that has expired."""
+    cluster = SecuredCluster()
+    cluster.urls, cluster.peers = cluster.urls[:1], {"m0": cluster.peers["m0"]}
+    cluster.env["ETCDCTL_ENDPOINTS"] = cluster.urls[0]
+    with cluster:
+        issue(cluster, "late", 300, 0.25)
+        cluster.install(0, "peer", "late")
+        cluster.tool("do", "check-certificates", says="was not checked, because it is the only member")
+        cluster.tool("do", "check-certificates", "peer-valid-for=1h", says="peer certificates")
+        cluster.tool("do", "check-certificates", "peer-valid-for=12h", code=1, says="the peer certificate of m0")
+
+        (cluster.folder / "valid-ca.pem").write_bytes(cluster.expire_authority())
+        cluster.env["ETCDCTL_CACERT"] = f"{cluster.folder}/valid-ca.pem"
+        kill(cluster.members[0])
+        cluster.start(0)
+
+        def blames_member():
+            ended = cluster.run(TOOL, "health")
+            said = " ".join((ended.stdout + ended.stderr).decode().split())
+            return "--trusted-ca-file may be expired or outdated" in said
+
+        eventually("health suspects the member's file of CAs", blames_member)
+
+
 def culprits():
     """A failed handshake names the certificate at fault, and the tool's own handshakes blame none."""
     with SecuredCluster() as cluster:

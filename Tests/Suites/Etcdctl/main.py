@@ -24,6 +24,7 @@ from certificates import (
     culprits,
     forgotten_peers,
     missing_user,
+    only_member,
     only_peers,
     other_causes,
     short_lived_peers,
@@ -47,7 +48,7 @@ from leader_leases import application_leases, hidden_leases, only_leader, raft_s
 from link import careless, handover, risks
 from link_waits import lock_waits, passwords
 from lost_writes import lost_writes, minority_ahead, revisions
-from pasting import pasting, situations
+from pasting import damaged_founder, pasting, situations
 from retention import overlaps, retention
 from room import room
 from script_form import lease_errors, scripts, single, unlocked
@@ -277,7 +278,7 @@ TRIALS = {
         late_cluster, writing_webhook, overlaps, transfers, unread_leases, open_snapshot, running_compaction, one_pass,
         small_gain, urgent_snapshot, endless_snapshot, short_lease, unread_metrics,
         application_leases, hidden_leases, only_leader, raft_snapshot, dead_cluster, short_lived_peers, only_peers,
-        lost_writes, minority_ahead, revisions, situations, culprits, missing_user,
+        lost_writes, minority_ahead, revisions, situations, culprits, missing_user, damaged_founder, only_member,
     )
 }
 for chosen in sys.argv[1:2] or TRIALS:

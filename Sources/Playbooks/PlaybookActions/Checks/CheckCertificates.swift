@@ -74,7 +74,7 @@ struct CheckCertificates: Action, ReadsFiles {
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
         try cluster.expectLive(for: "certificates")
         var seen = Observation(view: try await cluster.detailedView())
-        seen.peers = await cluster.peerCertificates(in: seen.view)
+        seen.peers = await cluster.peerCertificates(in: seen.view, evenIfAlone: peerValidFor != nil)
         seen.onlyChecks = cluster.onlyChecks
         if let issuedBy { seen.authority = try Self.certificates(in: issuedBy).first }
         guard let accepted else { return seen }
@@ -180,6 +180,11 @@ struct CheckCertificates: Action, ReadsFiles {
             }
         }
         var notes = seen.peers.notes
+        if let member = seen.peers.skipped {
+            notes.append(
+                "the peer certificate of \(member.shortName) was not checked, because it is the only member; "
+                    + "set peer-valid-for to check it")
+        }
         if !shortLived.isEmpty {
             notes.append(
                 StepNote.warning + HumanValue.merged(shortLived).joined(separator: "; ")

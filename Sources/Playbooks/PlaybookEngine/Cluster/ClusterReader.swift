@@ -55,8 +55,8 @@ package final class ClusterReader: KeyReader {
     package var onlyChecks: Bool { context.run.survey.onlyChecks }
 
     /// Reads the certificates at the peer URLs. etcd logs each of these handshakes as a rejected connection.
-    package func peerCertificates(in view: ClusterView) async -> PeerCertificates {
-        isRecorded ? PeerCertificates() : await observer.peerCertificates(in: view)
+    package func peerCertificates(in view: ClusterView, evenIfAlone: Bool = false) async -> PeerCertificates {
+        isRecorded ? PeerCertificates() : await observer.peerCertificates(in: view, evenIfAlone: evenIfAlone)
     }
 
     /// The cluster as guards see it before a change of its voters or its leader: also with the links between the members,
