@@ -96,6 +96,7 @@ package struct EtcdctlLine: Sendable {
             guard !has("count-only") || format == "fields" else { throw UsageError("--count-only needs -w fields") }
             // A guarded line is judged in any format.
             if spelling.request != nil, !onlyPlans {
+                if !printsFormat { try refuseEmptyPrefix() }
                 _ = try printerFormat()
                 return try withoutSettings(.request)
             }
@@ -108,6 +109,12 @@ package struct EtcdctlLine: Sendable {
         case .restore(let arguments): return .restore(arguments)
         case .local: return .local
         }
+    }
+
+    /// Throws for a script's `del ""`, unless that risk is accepted.
+    func refuseEmptyPrefix() throws {
+        guard spelling.name == "del", operands[0].isEmpty, !Risk.emptyPrefix.isAccepted(in: environment) else { return }
+        throw Risk.emptyPrefix.refusal(in: environment)
     }
 
     private func withoutSettings(_ work: Work) throws(UsageError) -> Work {

@@ -121,9 +121,7 @@ struct Spelling: Sendable {
             return .step(step)
         }
         .requesting { line, cluster in
-            guard !line.operands[0].isEmpty || Risk.emptyPrefix.isAccepted(in: line.environment) else {
-                throw Risk.emptyPrefix.refusal(in: line.environment)
-            }
+            try line.refuseEmptyPrefix()
             try await DirectWrite(cluster).delete(line.range(), showingPrevious: line.has("prev-kv"))
         }
         .replying(.deleted),

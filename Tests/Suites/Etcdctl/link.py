@@ -75,6 +75,7 @@ def handover():
         for line in (
             "get a -w protobuf",
             "put a 1",
+            "put a",
             "del a --prefix",
             "txn",
             "version",
@@ -102,7 +103,6 @@ def handover():
             "compaction 1",
             "alarm disarm",
             "role add r",
-            "put a",
             "snapshot save a.db",
             "snapshot status a.db",
             "snapshot restore a.db",
@@ -117,6 +117,7 @@ def handover():
         for words in ("del", "", "--prefix"), ("--future", "x", "del", "--from-key", "", "-w", "fields"):
             assert not handed(*words)
             assert handed(*words, ETCD_PLAYBOOK_ACCEPT_RISK="stall, empty-prefix")
+        assert not handed("put", "a", ETCD_PLAYBOOK_ETCDCTL=str(folder / "binary"))
         assert cluster.ctl("get", "a", "--print-value-only") == b"given\xff\n"
 
         # A command under `lock` calls the link again.

@@ -1,8 +1,11 @@
 """Scripts behind wrappers and in every format, with the link and without it. Another cluster must stay untouched."""
 
+import json
+import os
 import subprocess
+import urllib.request
 
-from launcher import ETCDCTL, free_port
+from launcher import ETCD, ETCDCTL, eventually, free_port, kill
 from link import program
 from script_form import steady
 from twins import ROOT, Twins
@@ -189,6 +192,68 @@ def wrapper_connections():
         assert add_role("g", "--user root", given) == (True, True, b"Password: \nRole g created\nleft\n")
 
 
+def shims():
+    """A plain shim keeps its guards behind a balancer and beside a dead member, and its lines work with a token."""
+    with Cluster(3) as cluster:
+        host, calls = Host(cluster, has_link=True), cluster.folder / "calls"
+        calls.touch()
+        recording = f'#!/bin/sh\necho "$*" >>"$HOME/calls"\n{EXEC}'
+
+        def is_guarded(line):
+            ended = host.run(f"etcdctl {line}")
+            assert ended.returncode == 0, ended
+            return b"no guard applies" not in ended.stderr
+
+        balancer = f"127.0.0.1:{free_port()}"
+        cluster.follow(ETCD, "gateway", "start", f"--endpoints={','.join(cluster.urls)}", f"--listen-addr={balancer}")
+        eventually("it serves", lambda: cluster.run(ETCDCTL, "get", "x", "--endpoints", balancer).returncode == 0)
+        host.install(SHIMS["shim"], balancer)
+        for number in range(3):
+            assert is_guarded(f"role add balanced{number}")
+        # At the same address, a namesake differs only in the position of its log.
+        for number, status in enumerate(cluster.read("endpoint", "status")):
+            status["Endpoint"] = cluster.urls[0]
+            status["Status"]["raftIndex"] += 1000
+            host.install(f"#!/bin/sh\n[ $1 != endpoint ] || exec echo '{json.dumps([status])}'\n{EXEC}")
+            assert not is_guarded(f"role add namesake{number}")
+
+        host.install(recording, ",".join(cluster.urls))
+        assert host.run("etcdctl put k", b"v").returncode == 0 and calls.read_text() == "put k\n"
+        # This shim finds the link again. It ends a recursion, so that a fault does not fill the host.
+        again = '[ ${#DEPTH} -lt 4 ] || { echo endless >"$HOME/calls"; exit 9; }\nDEPTH=x$DEPTH exec etcdctl "$@"\n'
+        host.install(f"#!/bin/sh\n{again}")
+        ended = host.run("ETCDCTL_AUTH_JWT_TOKEN=abc etcdctl get k")
+        assert b"v\n" in ended.stdout and "endless" not in calls.read_text(), ended
+        host.install("#!/bin/sh\nexit 42\n")
+        os.mkfifo(cluster.folder / "pipe")
+        ended = host.run("etcdctl --cacert pipe compaction 1")
+        assert ended.returncode == 42 and b"no guard applies" in ended.stderr, ended
+
+        kill(cluster.members[2])
+        cluster.wait()
+        host.install(recording, ",".join(cluster.urls))
+        assert is_guarded("role add degraded") and "--command-timeout=1s" in calls.read_text()
+        # etcdctl rejects that flag beside its variable.
+        host.install(f"#!/bin/sh\nexport ETCDCTL_COMMAND_TIMEOUT=3s\n{EXEC}", ",".join(cluster.urls))
+        assert is_guarded("role add patient")
+
+    with Cluster() as cluster:
+        host = Host(cluster, has_link=True)
+        host.install(SHIMS["shim"])
+        cluster.ctl("put", "k", "v")
+        for line in "user add app:Wn5cJy3hTe8u", "role add app", "user grant-role app app":
+            cluster.ctl(*line.split())
+        cluster.ctl("role", "grant-permission", "app", "read", "k")
+        enable_authentication(cluster)
+        # etcdctl 3.5 does not send the token, and etcd 3.6 gives no status without it.
+        for name, password in ROOT.split(":"), ("app", "Wn5cJy3hTe8u"):
+            login = json.dumps({"name": name, "password": password}).encode()
+            with urllib.request.urlopen(f"{cluster.urls[0]}/v3/auth/authenticate", login) as answer:
+                host.variables["ETCDCTL_AUTH_JWT_TOKEN"] = json.load(answer)["token"]
+            ended = host.run("etcdctl get k")
+            assert ended.stdout == b"k\nv\n", ended
+
+
 def any_format():
     """A line is judged whatever its format and ETCDCTL_API are, and then gets the output of etcdctl."""
     with Cluster() as cluster:
@@ -200,6 +265,9 @@ def any_format():
         for line, risk in ("alarm disarm", "corruption"), ("del '' --prefix", "empty-prefix"):
             ended = host.run(f"ETCDCTL_API=2 etcdctl {line}")
             assert ended.returncode and f"ACCEPT_RISK={risk}".encode() in ended.stderr, ended
+        for form in FORMATS:
+            ended = host.run(f"etcdctl del '' --prefix -w {form}")
+            assert ended.returncode == 128 and b"ACCEPT_RISK=empty-prefix" in ended.stderr, ended
         ended = host.run("ETCD_PLAYBOOK_ACCEPT_RISK=corruption ETCDCTL_API=2 etcdctl alarm disarm")
         assert ended.returncode == 0 and cluster.ctl("alarm", "list") == b"" and cluster.ctl("get", "a"), ended
         cluster.tool("etcdctl", "role", "add", "r", "-w", "fields", code=128, says="has no format fields")

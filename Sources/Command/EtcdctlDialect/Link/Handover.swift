@@ -50,6 +50,8 @@ package struct Handover: Sendable {
         guard !speaksV3 || !staysUnasked else { return }
         real = RealEtcdctl(for: typed.words, program: program, environment)
         route = real.map(route(to:)) ?? .tool
+        // A probe that probed again would never end.
+        if route == .open, real?.isInProbe == true { route = isOwn ? .tool : .real }
     }
 
     /// Whether the words alone show that the real etcdctl gets the line.
@@ -116,7 +118,7 @@ package struct Handover: Sendable {
         }
         if readsSnapshot { return .open }
         if isOwn { return real.isScript && !readsPipe ? .open : .tool }
-        guard let line = command?.line, !real.choosesCluster, isDoneBetter(line) else { return .real }
+        guard let line = command?.line, !real.choosesCluster, isDoneBetter(line, than: real) else { return .real }
         guard real.isScript || !line.printsFormat else { return .tool }
         return readsPipe ? .real : .open
     }
@@ -158,12 +160,13 @@ package struct Handover: Sendable {
         return isOwn && (command == nil || namesCluster || spelling?.name == "version")
     }
 
-    private func isDoneBetter(_ line: EtcdctlLine) -> Bool {
+    private func isDoneBetter(_ line: EtcdctlLine, than real: RealEtcdctl) -> Bool {
         if line.command == "snapshot" { return !Self.isReplaceableLink(line.operands[0]) }
         // These work in the tool, and not in etcdctl 3.5.
         let isNewer =
             environment["ETCDCTL_AUTH_JWT_TOKEN"] != nil || typed.flags.contains(where: Self.newerFlags.contains)
-        return isGuarded || line.readsValue || isNewer
+        // A put has no guard, so it is not worth the questions to a script.
+        return isGuarded || line.readsValue && !real.isScript || isNewer
     }
 
     /// etcdctl replaces a symlink by the snapshot, and the tool never does. `/dev/stdout` must not be replaced.
@@ -187,6 +190,8 @@ package struct Handover: Sendable {
     private func warnOfMissingGuards(_ real: RealEtcdctl) {
         if isGuarded, real.choosesCluster {
             warnOfWrapper(real)
+        } else if isGuarded, command != nil, readsPipe {
+            warn("only one program can read a certificate from a pipe, so no guard applies; put it in a file")
         } else if isGuarded, environment.errorIsTerminal {
             warn("etcd-playbook does not understand this line, so no guard applies")
         }

@@ -12,6 +12,8 @@ struct RealEtcdctl: Sendable {
     /// Lists the programs that a command has been handed to. One that leads back to this tool is not tried again.
     private static let trailVariable = "ETCD_PLAYBOOK_HANDED_OVER"
     private static let longestTrail = 16
+    /// Stands in the trail of a command that ``ask(_:without:password:)`` has started.
+    private static let probeMark = "probe"
 
     let path: String
     /// Whether it is a script, which may choose a cluster in any way. See ``ScriptReach``.
@@ -19,6 +21,9 @@ struct RealEtcdctl: Sendable {
     /// Whether its text shows that it adds its own connection, or runs etcdctl elsewhere.
     let choosesCluster: Bool
     private let trail: [String]
+
+    /// Whether this process answers a question of the link, because a script has led back to it.
+    var isInProbe: Bool { trail.contains(Self.probeMark) }
 
     /// Finds it; nil if there is none.
     ///
@@ -96,6 +101,7 @@ struct RealEtcdctl: Sendable {
     func ask(_ words: [String], without omitted: [String] = [], password: String? = nil) async -> CollectedOutput? {
         var variables = ProcessEnvironment.current.filter { !omitted.contains($0.key) }
         if let password { variables["ETCDCTL_PASSWORD"] = password }
+        variables[Self.trailVariable] = Self.probeMark
         // As a shell does, this runs a script that has no #! line.
         var launch = ChildLaunch(
             collecting: "/bin/sh", ["-c", #"exec "$0" "$@""#, path] + words, environment: variables)

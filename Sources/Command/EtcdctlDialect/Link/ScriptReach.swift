@@ -62,29 +62,57 @@ struct ScriptReach {
         let output = CommandOutput(script.typed.with(environment: environment).with(output: .silent))
         let client = try? await connection.client(output)
         defer { client?.close() }
-        let before = await Self.answers(of: client)
-        let theirs = Responder.all(in: await ask(["endpoint", "status", "--write-out=json"])?.output ?? [])
-        let after = await Self.answers(of: client)
+        let before = await Self.answers(of: client, .timeout(.seconds(2))).members
+        let theirs = await respondersOfScript(expecting: before.count, of: client?.endpoints.count ?? 0)
+        // A silent member is not awaited twice, unless the script has heard from one that the tool has not.
+        let isComplete =
+            !before.isEmpty && theirs.allSatisfy { one in before.contains { $0.sharesPlace(with: one) } }
+        let after = await Self.answers(of: client, at: isComplete ? before.map(\.endpoint) : nil)
         guard !theirs.isEmpty else {
+            if await dependsOnToken(connection, after) { return .same }
             // Two rejections do not show that both came from the same cluster.
             return after.members.isEmpty && (mayAskAgain || !after.isRejected) ? nil : .unproven
         }
         guard let client, !after.members.isEmpty else { return .unproven }
         guard Set(theirs.map(\.cluster)) == Set(after.members.map(\.cluster)) else { return .otherCluster }
-        var matched: Set<UInt64> = []
         for responder in theirs {
-            let first = before.members.first { $0.member == responder.member }
-            guard let last = after.members.first(where: { $0.member == responder.member }),
-                responder.isBetween(first, and: last), await Self.isAddress(of: responder, among: after.members, client)
-            else { return .unproven }
-            matched.insert(responder.member)
+            if await Self.isSameMember(responder, before, after.members, client) { continue }
+            guard await Self.isBehindBalancer(responder, before, after.members, client) else { return .unproven }
         }
-        guard matched == Set(after.members.map(\.member)) else { return .unproven }
+        guard after.members.allSatisfy({ theirs.contains(where: $0.sharesPlace) }) else { return .unproven }
         return await hasOtherLogin(client, after.members) ? .unproven : .same
     }
 
-    private func ask(_ words: [String]) async -> CollectedOutput? {
-        await real.ask(words + flags, without: omitted, password: script.typed.connection.enteredPassword)
+    /// The members that give the script their status.
+    ///
+    /// - Parameters:
+    ///   - expected: how many of the tool's endpoints have answered.
+    ///   - total: how many it has.
+    private func respondersOfScript(expecting expected: Int, of total: Int) async -> [Responder] {
+        let words = ["endpoint", "status", "--write-out=json"]
+        // etcdctl waits for each silent endpoint in turn. But a member may be slow, or the script may reject the flag.
+        if 0 < expected, expected < total {
+            let found = Responder.all(in: await ask(words, then: ["--command-timeout=1s"])?.output ?? [])
+            if found.count >= expected { return found }
+        }
+        return Responder.all(in: await ask(words)?.output ?? [])
+    }
+
+    /// Whether the line has a token, and the tool's cluster gives no status without one. etcdctl 3.5 does not send it,
+    /// so even a plain shim cannot connect then.
+    private func dependsOnToken(_ connection: ConnectionChoice, _ answers: Answers) async -> Bool {
+        var environment = script.typed.environment
+        guard environment["ETCDCTL_AUTH_JWT_TOKEN"] != nil else { return false }
+        guard !answers.members.isEmpty else { return answers.isRejected }
+        environment.variables["ETCDCTL_AUTH_JWT_TOKEN"] = nil
+        let output = CommandOutput(script.typed.with(environment: environment).with(output: .silent))
+        guard let client = try? await connection.client(output) else { return false }
+        defer { client.close() }
+        return await Self.answers(of: client, at: answers.members.map(\.endpoint)).isRejected
+    }
+
+    private func ask(_ words: [String], then overrides: [String] = []) async -> CollectedOutput? {
+        await real.ask(words + flags + overrides, without: omitted, password: script.typed.connection.enteredPassword)
     }
 
     /// Older servers give their status to anyone, so it does not show whether the script adds credentials.
@@ -100,14 +128,42 @@ struct ScriptReach {
         }
     }
 
-    private static func answers(of client: EtcdClient?) async -> Answers {
+    /// - Parameter endpoints: nil for all of the client's.
+    private static func answers(
+        of client: EtcdClient?, at endpoints: [EtcdEndpoint]? = nil, _ options: CallOptions = ScriptReach.options
+    ) async -> Answers {
         guard let client else { return Answers() }
-        let each = await concurrently(client.endpoints) { endpoint -> Answers in
+        let each = await concurrently(endpoints ?? client.endpoints) { endpoint -> Answers in
             do throws(EtcdError) {
                 return Answers(members: [Responder(try await client.status(of: endpoint, options: options), endpoint)])
             } catch { return Answers(isRejected: rejections.contains(error.code)) }
         }
         return Answers(members: each.flatMap(\.members), isRejected: each.contains(where: \.isRejected))
+    }
+
+    /// Whether the script's responder is a member that has also answered the tool.
+    private static func isSameMember(
+        _ theirs: Responder, _ before: [Responder], _ after: [Responder], _ client: EtcdClient
+    ) async -> Bool {
+        guard let last = after.first(where: { $0.member == theirs.member }),
+            theirs.isBetween(before.first { $0.member == theirs.member }, and: last)
+        else { return false }
+        return await isAddress(of: theirs, among: after, client)
+    }
+
+    /// Whether one of the tool's addresses has led the script to another member of the tool's cluster. Its position in
+    /// the log must lie among those that this cluster has reported, because the IDs alone may be a namesake's.
+    private static func isBehindBalancer(
+        _ theirs: Responder, _ before: [Responder], _ after: [Responder], _ client: EtcdClient
+    ) async -> Bool {
+        guard after.contains(where: { $0.member != theirs.member && $0.endpoint.isSameAddress(as: theirs.endpoint) }),
+            let members = try? await client.memberList(linearizable: false, options: options).members,
+            let member = members.first(where: { $0.id == theirs.member })
+        else { return false }
+        if theirs.isAmong(before + after) { return true }
+        // That member may be behind the others, or ahead of them.
+        let own = await answers(of: client, at: member.clientURLs.compactMap { try? EtcdEndpoint($0) }).members
+        return theirs.isAmong(before + after + own.filter { $0.member == theirs.member })
     }
 
     /// Whether the script's address of a member is one of the tool's, or one that the member advertises.
@@ -139,6 +195,16 @@ private struct Responder: Sendable {
     /// - Parameter first: an earlier status of the tool's member; nil if it gave none.
     func isBetween(_ first: Responder?, and last: Responder) -> Bool {
         (first?.raftIndex ?? 0) <= raftIndex && raftIndex <= last.raftIndex
+    }
+
+    /// Whether its position in the log is neither below nor above all of theirs.
+    func isAmong(_ others: [Responder]) -> Bool {
+        others.contains { $0.raftIndex <= raftIndex } && others.contains { raftIndex <= $0.raftIndex }
+    }
+
+    /// Whether both are the same member, or have answered at the same address.
+    func sharesPlace(with other: Responder) -> Bool {
+        member == other.member || endpoint.isSameAddress(as: other.endpoint)
     }
 }
 
