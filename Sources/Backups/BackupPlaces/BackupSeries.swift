@@ -107,14 +107,14 @@ package struct BackupSeries: Sendable {
         let notAhead = asked.subtracting(retention.kept(ahead.map { Self.time(in: $0.path) }).map { ahead[$0].path })
         let markers = mayDelete ? try await markers(places) : []
         let losses = await SeriesLosses(
-            among: inOrder, and: identity(new), unwanted: notAhead,
+            among: inOrder, and: identity(new), unwanted: notAhead, keep: retention.newest,
             detectsMassDeletions: retention.detectsMassDeletions,
             marked: markers.map { BackupLoss(kind: $0.kind, before: "\(address(of: $0.backup))") }, places)
 
         var plan = RetentionPlan(remarks: Self.notes(others))
         plan.new = "\(newest)"
         plan.reported = losses.reported
-        noteMarkers(markers, of: losses.all, among: alike, in: &plan)
+        noteMarkers(markers, of: losses.deservingMarkers, among: alike, in: &plan)
         guard mayDelete else { return plan }
         if !retention.detectsMassDeletions {
             let unused = markers.filter {
@@ -148,7 +148,10 @@ package struct BackupSeries: Sendable {
                     address: address, bytes: file.bytes, isLocked: isLocked, isSpare: !needed.contains("\(address)")))
         }
         let ordinary = keptByName(own, retention, countingNew: false)
+        var periods = retention
+        periods.newest = 0
         let expiring = ordinary.subtracting(keptByName(own, retention, countingNew: true))
+            .subtracting(keptByName(own, periods, countingNew: false))
         plan.reserves = losses.reserves(beside: ordinary, expiring: expiring).compactMap { path, reason in
             sizes[path].map { RetentionPlan.Reserve(address: address(of: $0.name), bytes: $0.bytes, reason: reason) }
         }

@@ -11,6 +11,8 @@ package struct RetentionPlan: Sendable {
             case loss
             /// It is the oldest ordinary backup, and the backup from before the newest loss has taken its room.
             case displaced
+            /// The same with `keep: 1`, where the oldest ordinary backup is also the newest.
+            case displacedNewest
         }
 
         package var address: BackupAddress

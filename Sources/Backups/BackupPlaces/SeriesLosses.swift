@@ -8,6 +8,10 @@ struct SeriesLosses {
     let reported: [BackupLoss]
     /// The paths of the unwanted backups that no loss keeps.
     let surplus: Set<String>
+    /// The paths of the backups that have a marker.
+    private let marked: Set<String>
+    /// The paths of the backups after which a loss needs no further confirmation.
+    private let trusted: Set<String>
     /// The oldest first.
     private let backups: [BackupIdentity]
     private let new: BackupIdentity
@@ -15,10 +19,11 @@ struct SeriesLosses {
     /// - Parameters:
     ///   - backups: the earlier backups, the oldest first.
     ///   - unwanted: the paths of those that are deleted unless a loss keeps them. Only their keys are counted.
+    ///   - keep: so many of the newest backups have no gaps between them.
     ///   - marked: the losses that have a marker.
     init(
-        among backups: [BackupIdentity], and new: BackupIdentity, unwanted: Set<String>, detectsMassDeletions: Bool,
-        marked: [BackupLoss], _ places: Places
+        among backups: [BackupIdentity], and new: BackupIdentity, unwanted: Set<String>, keep: Int,
+        detectsMassDeletions: Bool, marked: [BackupLoss], _ places: Places
     ) async {
         let position = Dictionary(backups.enumerated().map { ($1.path, $0) }) { first, _ in first }
         var seen: Set<String> = []
@@ -36,9 +41,21 @@ struct SeriesLosses {
             let found = await counts.massDeletions(in: backups + [new], touching: unneeded.union([new.path]))
             deletions = distinct(found.map(BackupLoss.init) + marked.filter { $0.kind == .massDeletion })
         }
-        let keeping = deletions.filter { !unneeded.isDisjoint(with: $0.paths) }.suffix(MassDeletion.mostKept)
+        let markedPaths = Set(marked.map(\.before))
+        // A run that could not count the keys has left no marker. Its loss shows only when the files are read.
+        let recent = backups.suffix(keep)
+        let beforeUncounted = zip(recent, recent.dropFirst()).filter { $0.1.permanentKeys == nil }.map { $0.0.path }
+        let trusted = markedPaths.union(beforeUncounted)
+        let candidates = deletions.filter { !unneeded.isDisjoint(with: $0.paths) }
+        var keeping = Array(candidates.suffix(MassDeletion.mostKept))
+        // Unconfirmed losses do not push the newest confirmed one out.
+        if let confirmed = deletions.last(where: { $0.isConfirmed(by: trusted, or: new) }) {
+            keeping = candidates.dropLast(keeping.count).filter { $0.before == confirmed.before } + keeping
+        }
         let surplus = unneeded.subtracting(keeping.flatMap(\.paths))
         self.surplus = surplus
+        self.marked = markedPaths
+        self.trusted = trusted
         self.backups = backups
         self.new = new
         all = (drops + latestDrop + deletions).filter { !surplus.contains($0.before) }
@@ -48,6 +65,13 @@ struct SeriesLosses {
             + keeping.reversed().filter { $0.after?.path != new.path }
             + deletions.filter { $0.after?.path == new.path }
     }
+
+    /// The losses that should have a marker. In a series without any, as from an earlier release, these are all.
+    var deservingMarkers: [BackupLoss] {
+        all.contains { marked.contains($0.before) } ? all.filter(isConfirmed) : all
+    }
+
+    private func isConfirmed(_ loss: BackupLoss) -> Bool { loss.isConfirmed(by: trusted, or: new) }
 
     /// A fall of the revision since the last backup, unless that backup's run has overlapped with this one.
     private static func drop(from last: BackupIdentity?, to new: BackupIdentity) -> [BackupLoss] {
@@ -60,23 +84,25 @@ struct SeriesLosses {
     ///
     /// - Parameters:
     ///   - ordinary: the backups that exist before the new one if no data was ever lost.
-    ///   - expiring: those of them that the new backup replaces. Only one of these goes early, so a series of failed
-    ///     backups cannot use up the ordinary ones.
+    ///   - expiring: those of them that the new backup replaces, and that no period keeps now. Only one of these goes
+    ///     early, so a series of failed backups cannot use up the ordinary ones.
     func reserves(
         beside ordinary: Set<String>, expiring: Set<String>
     ) -> [(path: String, reason: RetentionPlan.Reserve.Reason)] {
         let extra = backups.map(\.path).filter { !ordinary.contains($0) }
         var reserves = extra.filter(surplus.contains).map { ($0, RetentionPlan.Reserve.Reason.surplus) }
-        guard let newest = all.last else { return reserves }
+        guard let newest = all.last(where: isConfirmed) ?? all.last else { return reserves }
         let kept = Set(extra).subtracting(surplus).subtracting([newest.before])
         reserves += byLoss().filter(kept.contains).map { ($0, .loss) }
         let oldest = backups.first { expiring.contains($0.path) && $0.revision <= new.revision }
-        if let oldest, !ordinary.contains(newest.before) { reserves.append((oldest.path, .displaced)) }
+        if let oldest, !ordinary.contains(newest.before) {
+            reserves.append((oldest.path, oldest.path == backups.last?.path ? .displacedNewest : .displaced))
+        }
         return reserves
     }
 
-    /// The backups, grouped by the loss that keeps them, the oldest loss first. The backup from before a loss is the
-    /// most valuable of its group, and comes last.
+    /// The backups, grouped by the loss that keeps them: the unconfirmed losses first, then the oldest. The backup from
+    /// before a loss is the most valuable of its group, and comes last.
     private func byLoss() -> [String] {
         var ranks: [(loss: Int, isBefore: Int, index: Int)] = []
         // A backup that belongs to no loss itself is kept for its high revision, because of the next loss.
@@ -89,6 +115,17 @@ struct SeriesLosses {
                 ranks.append((all.lastIndex { $0.after?.path == backup.path } ?? next, 0, index))
             }
         }
-        return ranks.sorted { $0 < $1 }.map { backups[$0.index].path }
+        let unconfirmed = Set(all.indices.filter { !isConfirmed(all[$0]) })
+        let sorted = ranks.sorted { $0 < $1 }
+        let order = sorted.filter { unconfirmed.contains($0.loss) } + sorted.filter { !unconfirmed.contains($0.loss) }
+        return order.map { backups[$0.index].path }
+    }
+}
+
+extension BackupLoss {
+    /// Whether it was seen between two backups that followed each other. Retention makes distant backups neighbours,
+    /// and a slow decline between those looks like a loss too.
+    fileprivate func isConfirmed(by trusted: Set<String>, or new: BackupIdentity) -> Bool {
+        trusted.contains(before) || after?.path == new.path
     }
 }

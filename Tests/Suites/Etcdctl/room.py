@@ -4,6 +4,7 @@ import json
 import os
 import shutil
 
+from Releases.web import Web
 from retention import RECIPIENT, fill
 from volume import Volume, add_ballast, mounting, space
 from world import TOOL, Cluster
@@ -119,6 +120,63 @@ def periods(cluster, volume):
     assert series.days() == [1, 2, 3, 4, 5, 6]
 
 
+def replaced_in_period(cluster, volume):
+    """Last night's backup is that of its week until the new one exists."""
+    series = Series(cluster, volume, "weekly", "keep-weekly=2")
+    volume.hold(32 << 20)
+    for day in 1, 2, 12, 13, 14:
+        series.save(day, queue=day != 2)
+    series.path(2).unlink()
+    series.leave(0.5, like=14)
+    series.save(15, code=3)
+    assert series.days() == [1, 12, 14], series.days()
+
+
+def only_one(cluster, volume):
+    """With keep=1, the newest backup gives way, and the run warns of that."""
+    series = Series(cluster, volume, "one", "keep=1")
+    volume.hold(32 << 20)
+    for day in 1, 2:
+        series.save(day, queue=day == 1)
+    series.leave(0.5, like=2)
+    warning = warnings(series.save(3))
+    assert "the newest backup" in warning and series.path(2).name in warning and series.days() == [1, 3], warning
+
+
+def slow_decline(cluster, volume):
+    """The gap between the days 2 and 6 looks like a second loss, which must not take the place of the real one."""
+    series = Series(cluster, volume, "slow", "keep=2")
+    volume.hold(32 << 20)
+    for day, keys in enumerate([100, 40, 34, 28, 22, 16, 16, 16], start=1):
+        cluster.ctl("del", "--prefix", "/jobs/")
+        fill(cluster, "/jobs/", keys)
+        series.save(day)
+    assert series.days() == [1, 2, 6, 7, 8], series.days()
+    assert [path.name for path in volume.path.glob(".slow-*")] == [f".{series.path(1).name}.before-mass-deletion"]
+    for day in range(9, 13):
+        series.leave(0.5, like=day - 1)
+        series.save(day)
+    assert series.days() == [1, 11, 12], series.days()
+
+
+def bucket(cluster, _volume):
+    """A store does not say how much room it has. With a quota of three and a half backups, each night has one."""
+    store = Web("127.0.0.1", port=0)
+    settings = (
+        f"AWS_ENDPOINT_URL=http://127.0.0.1:{store.server_address[1]}", "AWS_REGION=us-east-1",
+        "AWS_ACCESS_KEY_ID=mockid", "AWS_SECRET_ACCESS_KEY=mocksecret", "AWS_EC2_METADATA_DISABLED=true",
+    )
+    fill(cluster, "/jobs/", 40)
+    for day in range(1, 7):
+        name = f"backups/e-2020010{day}T000000Z.db.zst"
+        ended = cluster.run("env", *settings, TOOL, "do", "snapshot", f"to=s3://{name}", "keep=2", "compress=true")
+        assert ended.returncode == 0, ended
+        store.quota = 3.5 * len(store.objects[name].data)
+        cluster.ctl("del", "--prefix", "/jobs/")
+    store.stop()
+    assert sorted(name[17] for name in store.objects if name.endswith(".zst")) == ["1", "5", "6"], list(store.objects)
+
+
 def turned_off(cluster, volume):
     series = Series(cluster, volume, "queue", "keep=1")
     volume.hold(32 << 20)
@@ -150,7 +208,10 @@ def room():
         in_order(Series(cluster, volume, "plain", "keep=2"), is_predicted=True)
         in_order(Series(cluster, volume, "secret", "keep=2", f"encrypt-for={RECIPIENT}"), is_predicted=True)
         in_order(Series(cluster, volume, "small", "keep=2", "compress=true"), is_predicted=False)
-        for scene in left_over, only_if_enough, after_kill, periods, turned_off, grown:
+        for scene in (
+            left_over, only_if_enough, after_kill, periods, replaced_in_period, only_one, slow_decline, bucket,
+            turned_off, grown,
+        ):
             for path in volume.path.iterdir():
                 path.unlink()
             scene(cluster, volume)

@@ -30,8 +30,9 @@ class StoredObject:
 class Web(ThreadingHTTPServer):
     """Keeps what is posted as messages, and what is put as objects. Small objects are never posted in parts."""
 
-    def __init__(self, host: str) -> None:
-        super().__init__((host, WEB_PORT), _Handler)
+    def __init__(self, host: str, port: int = WEB_PORT) -> None:
+        super().__init__((host, port), _Handler)
+        self.quota = float("inf")
         self.messages: list[tuple[str, str]] = []
         self.objects: dict[str, StoredObject] = {}
         threading.Thread(target=self.serve_forever, args=(0.02,), daemon=True).start()
@@ -63,6 +64,8 @@ class _Handler(BaseHTTPRequestHandler):
         stored = StoredObject(self._body(), metadata, datetime.now(timezone.utc))
         if self.headers["If-None-Match"] and self._name in self.server.objects:
             return self._respond(412, b"<Error><Code>PreconditionFailed</Code></Error>")
+        if sum(len(one.data) for one in [stored, *self.server.objects.values()]) > self.server.quota:
+            return self._respond(403, b"<Error><Code>QuotaExceeded</Code></Error>")
         self.server.objects[self._name] = stored
         self._respond(200, headers={"ETag": stored.tag})
 

@@ -62,6 +62,12 @@ enum SnapshotRoom: Sendable {
                 "\(reserve.address) is deleted before the new snapshot is saved, because the last backup from before "
                     + "a loss of data takes its room")
         }
+        for reserve in reserves where reserve.reason == .displacedNewest {
+            notes.append(
+                "\(StepNote.warning)room is short and keep is 1, so the newest backup, \(reserve.address), is deleted "
+                    + "before the new snapshot is saved. If that fails, only the last backup from before a loss of "
+                    + "data remains; make room for one more backup")
+        }
         return notes
     }
 
@@ -113,14 +119,14 @@ extension Snapshot {
         }
     }
 
-    /// A store does not say beforehand that it is full. Returns whether the snapshot fits now.
+    /// A store does not say beforehand that it is full. Returns whether the snapshot is likely to fit now.
     func makeRoomAfterFailure(
         _ seen: Observation, _ clearing: inout BackupClearing, _ performer: Performer
     ) async throws(StepFailure) -> Bool {
         guard case .unknown = seen.room, !seen.retention.reserves.isEmpty else { return false }
         let size = try await measure(seen, performer)
-        // Of a store's room, only the size of the deleted files is certain.
-        let free = await freeBytes(seen.places) ?? 0
+        // A store is assumed to have a little room left. Otherwise a slight growth would stop the backups for good.
+        let free = await freeBytes(seen.places) ?? size.bytes / 10
         return try await giveWay(to: size.bytes - free, seen, &clearing, performer) != nil
     }
 
