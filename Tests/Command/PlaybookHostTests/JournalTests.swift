@@ -452,6 +452,44 @@ struct ResumableRunTests {
         #expect(settle(most: 1, newestSuccesses: 2) == ["20300101T000000Z-rare"])
     }
 
+    @Test("A playbook that runs from a new directory each time has only one newest success")
+    func varyingDirectory() async throws {
+        for day in 1...3 {
+            try await run("2030010\(day)T000000Z", "check", .done)
+            let path = state.path(of: "2030010\(day)T000000Z-check")
+            let playbook = try #require(ParsedJournal(try ReadJournal.read(path).records)).header.playbook.path
+            let text = try String(contentsOfFile: path, encoding: .utf8)
+            let moved = text.replacingOccurrences(of: "\"\(playbook)\"", with: "\"/build-\(day)/check.yaml\"")
+            try #require(moved != text)
+            try Data(moved.utf8).write(to: URL(filePath: path))
+        }
+        #expect(settle(most: 1).count == 2)
+    }
+
+    @Test("Checks that stay as newest successes do not displace a change")
+    func successesBesideChanges() async throws {
+        let step = StepRecord(
+            number: 1, id: nil, title: "put", action: "put", place: .start, status: .succeeded, changed: true)
+        for day in 1...4 {
+            try await run("2030010\(day)T000000Z", "change", .done, [.step(JournalStep(StepPath(1), step))])
+        }
+        for number in 100..<202 { try await run("20300105T000\(number)Z", "check\(number)", .done) }
+        #expect(settle(most: 102) == ["20300101T000000Z-change"])
+    }
+
+    @Test("Journals are deleted even if the index never persists, and the oldest ones must stay")
+    func withoutIndex() async throws {
+        for number in 100..<120 { try await run("20300101T000\(number)Z", "killed", nil) }
+        for number in 100..<130 { try await run("20300102T000\(number)Z", "check", .done) }
+        var limits = JournalLimits.ofRuns
+        limits.most = 10
+        for _ in 0..<200 {
+            state.prune(limits, now: now)
+            try FileManager.default.removeItem(atPath: state.runs + "/.index")
+        }
+        #expect(try state.list().count == 30)
+    }
+
     @Test("A journal that has changed since it was indexed is judged again, and a damaged index is rebuilt")
     func outdatedIndex() async throws {
         try await run("20300101T000000Z", "resumed", .failed)

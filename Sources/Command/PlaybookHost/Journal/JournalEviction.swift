@@ -68,7 +68,8 @@ extension StateFolder {
         return deleted
     }
 
-    /// Reads the journals that the index does not know, the oldest first.
+    /// Reads the journals that the index does not know: the oldest, and as many random ones. If the index does not
+    /// persist, the oldest alone could be the same each time, and allow no deletion.
     private func learn(_ runs: [String], atMost reads: Int, in index: JournalIndex) {
         var unknown: [String] = []
         var unreadable: [String] = []
@@ -84,8 +85,9 @@ extension StateFolder {
                 unreadable.append(run)
             }
         }
+        let order = Array(unknown.prefix(reads / 2)) + unknown.dropFirst(reads / 2).shuffled()
         // What kept a journal from being read may have passed.
-        for run in (unknown + unreadable.shuffled().prefix(1)).prefix(reads) {
+        for run in (order + unreadable.shuffled().prefix(1)).prefix(reads) {
             index.facts[run] = JournalFacts.read(run, in: self).facts
         }
     }
@@ -153,10 +155,19 @@ private struct JournalEviction {
             guard let one = facts[run] else { return true }
             return one.ending == .done && !one.hasChanged && !newestSuccesses.contains(run) && !successors.contains(run)
         }
+        // A check that stays as a newest success would have been a spare. It lets a change stay, and stays too.
+        var extraPlaces = kept.dropFirst(Self.alwaysKept).count {
+            newestSuccesses.contains($0) && facts[$0]?.hasChanged == false
+        }
         var victims: [String] = []
         for run in runs.dropFirst(kept.count) {
             guard let one = facts[run], mayGo(run, one) else { continue }
-            let victim = one.hasChanged && run >= oldest ? spares.popLast() ?? run : run
+            let isChange = one.hasChanged && run >= oldest
+            if isChange, spares.isEmpty, extraPlaces > 0 {
+                extraPlaces -= 1
+                continue
+            }
+            let victim = isChange ? spares.popLast() ?? run : run
             if facts[victim] != nil { victims.append(victim) }
         }
         return victims

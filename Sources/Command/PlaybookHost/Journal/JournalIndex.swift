@@ -19,8 +19,8 @@ struct JournalFacts: Equatable {
     var hasChanged = false
     /// Equal for the runs of which a later one takes the place of an earlier one for `resume`.
     var task: UInt64 = 0
-    /// Equal for the runs of one playbook on one cluster. The working directory does not count, because CI may use a
-    /// new one each time.
+    /// Equal for the runs of one playbook on one cluster. Directories do not count, because CI may use a new one each
+    /// time.
     var job: UInt64 = 0
     /// The size of the file, which shows whether the run has continued since.
     var bytes: Int64
@@ -41,8 +41,9 @@ extension JournalFacts {
         facts.ending = history.isDone ? .done : history.wasInterrupted ? .interrupted : .failed
         facts.hasChanged = journal.mentionsChange
         facts.task = digest(own.folder, own.playbook, own.cluster)
+        let file = own.playbook.split(separator: "/").last.map(String.init)
         // Single members with etcd's default URLs all have the same cluster ID.
-        facts.job = digest(header.playbook.name, own.playbook, own.cluster, header.cluster?.context)
+        facts.job = digest(header.playbook.name, file, own.cluster, header.cluster?.context)
         return (facts, header.playbook.path)
     }
 
