@@ -31,9 +31,10 @@ def application_leases():
     """The granted time and the keys of a lease decide. Each lease here would outlast the expected block by far."""
     with Tuned(3, {"unsafe-no-fsync": "true"}) as cluster:
         job = *PLAYBOOK, "--set", "member_timeout=1h"
-        cluster.lease(3600, "as-long-as-the-timeout")
         cluster.lease(3000)
-        cluster.follow(ETCDCTL, "lease", "keep-alive", cluster.lease(10))
+        # Without a follower's time, even a lease without keys is a reason to hand over.
+        assert moves(cluster, *REWRITE, f"members={cluster.leader()}", says="because a lease could end")
+        cluster.lease(3600, "as-long-as-the-timeout")
         assert "can lose" not in said(cluster, "plan", *job, "--out", "calm.plan")
         assert WARNING not in said(cluster, "plan", *job, "--set", "order=keep-leader")
         assert not moves(cluster, "run", *job)

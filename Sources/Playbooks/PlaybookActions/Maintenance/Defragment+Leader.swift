@@ -7,8 +7,8 @@ import PlaybookRecord
 /// Whether the leader hands over before its turn. A blocked leader still replicates writes, but renews no leases. A
 /// transfer drops the writes that are in flight, so it is made only if it protects something.
 ///
-/// The block can last for all of `member-timeout`, so the expected time decides only about longer leases, and about the
-/// run lock.
+/// The block can last for all of `member-timeout`, so the expected time decides only about longer leases, those
+/// without keys, and the run lock.
 extension Defragment {
     /// Adds the transfer, or says why there is none.
     func predictTransfer(

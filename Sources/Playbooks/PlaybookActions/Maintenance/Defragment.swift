@@ -16,7 +16,7 @@ struct Defragment: Action {
         A member is unavailable while its database is rewritten. Members are therefore defragmented one at a time, \
         followers first, and the cluster must be healthy again before the next one starts. Only the leader renews \
         leases, so it transfers leadership before its turn if another client has keys on a lease that is shorter than \
-        member-timeout, or if the leases cannot be read. For longer leases, the followers show how long a rewrite \
+        member-timeout, or if the leases cannot be read. For all other leases, the followers show how long a rewrite \
         takes. If no other voter can lead as well, the leader stays, and the plan warns about short leases.
 
         The step waits for up to member-timeout while a member compacts, or sends a snapshot to a client or another \

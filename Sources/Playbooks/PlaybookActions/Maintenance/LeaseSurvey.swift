@@ -4,18 +4,19 @@ import PlaybookEngine
 import PlaybookLanguage
 import SystemTools
 
-/// How long the leases of a cluster can do without a renewal. Only leases that are in use count: those with other keys
-/// than that of the run lock.
+/// How long the leases of a cluster can do without a renewal.
 struct LeaseSurvey: Sendable {
     /// Why the leader must not be blocked, however short the block is expected to be.
     enum Danger {
-        /// With the granted time of the shortest lease.
+        /// With the granted time of the shortest lease in use.
         case shortLease(seconds: Int64)
         case unreadLeases
     }
 
     /// The shortest granted time among the leases that were read, in seconds.
     private(set) var shortest: Int64?
+    /// The same among the leases that are in use: those with other keys than that of the run lock.
+    private var shortestInUse: Int64?
     /// Whether every lease was read.
     private var isComplete = false
     /// Neither the run lock nor a lease that was read ends if the renewals pause for fewer seconds than this.
@@ -48,9 +49,11 @@ struct LeaseSurvey: Sendable {
         }
     }
 
-    /// Nil if it is known that no lease is shorter than the longest block that the step allows.
+    /// Nil if it is known that no lease in use is shorter than the longest block that the step allows.
     func danger(within limit: PlaybookDuration) -> Danger? {
-        if let shortest, Duration.seconds(shortest) < limit.duration { return .shortLease(seconds: shortest) }
+        if let seconds = shortestInUse, Duration.seconds(seconds) < limit.duration {
+            return .shortLease(seconds: seconds)
+        }
         return isComplete ? nil : .unreadLeases
     }
 
@@ -66,11 +69,12 @@ struct LeaseSurvey: Sendable {
 
     /// A lease can have thousands of keys, so they are read only for the leases that could change the result.
     private mutating func add(_ leases: [LeaseTimeToLiveResponse], _ cluster: ClusterReader) async {
-        let shorter = leases.filter { $0.grantedTTL < shortest ?? .max }.sorted { $0.grantedTTL < $1.grantedTTL }
-        if let lease = await Self.firstInUse(shorter, cluster) { shortest = lease.grantedTTL }
-        guard shortest != nil else { return }
-        let tighter = leases.filter { $0.margin < tolerance }.sorted { $0.margin < $1.margin }
-        if let lease = await Self.firstInUse(tighter, cluster) { tolerance = lease.margin }
+        for lease in leases {
+            shortest = min(shortest ?? .max, lease.grantedTTL)
+            tolerance = min(tolerance, lease.margin)
+        }
+        let shorter = leases.filter { $0.grantedTTL < shortestInUse ?? .max }.sorted { $0.grantedTTL < $1.grantedTTL }
+        if let lease = await Self.firstInUse(shorter, cluster) { shortestInUse = lease.grantedTTL }
     }
 
     /// A lease whose keys cannot be read counts as in use.
