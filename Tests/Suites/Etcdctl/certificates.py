@@ -254,18 +254,21 @@ def short_lived_peers():
 
 
 def only_peers():
-    """With TLS only between the members, their certificates decide."""
+    """With TLS only between the members, their certificates decide if the step gives them a limit."""
     cluster = SecuredCluster()
     cluster.urls = [url.replace("https", "http") for url in cluster.urls]
     cluster.env = {name: value for name, value in cluster.env.items() if not name.startswith("ETCDCTL")}
     cluster.env["ETCDCTL_ENDPOINTS"] = ",".join(cluster.urls)
     with cluster:
         eventually("all members serve", lambda: len(cluster.writable()) == 3)
-        cluster.tool("do", "check-certificates", says="only the peer certificates were checked")
-        cluster.tool("do", "check-certificates", "issued-by=other.pem", code=1, says="no member presents")
+        for says in "no member presents", "peer-valid-for":
+            cluster.tool("do", "check-certificates", code=1, says=says)
+        check = "do", "check-certificates", "peer-valid-for=30d"
+        cluster.tool(*check, says="only the peer certificates were checked")
+        cluster.tool(*check, "issued-by=other.pem", code=1, says="no member presents")
         issue(cluster, "late", 300, 5)
         cluster.install(1, "peer", "late")
-        cluster.tool("do", "check-certificates", code=1, says="the peer certificate of m1")
+        cluster.tool(*check, code=1, says="the peer certificate of m1")
 
 
 def only_member():

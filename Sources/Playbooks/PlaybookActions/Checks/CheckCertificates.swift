@@ -105,7 +105,8 @@ struct CheckCertificates: Action, ReadsFiles {
         guard !all.isEmpty || checksOnlyPeers(seen) else {
             _ = try checkPeers(seen, validFor: .seconds(0))
             throw StepFailure(
-                .failed, "no member presents a certificate", help: "use https:// endpoints if the cluster has TLS")
+                .failed, "no member presents a certificate",
+                help: "use https:// endpoints if the cluster has TLS; if only its peers use TLS, set peer-valid-for")
         }
         let end = seen.now.milliseconds + validFor.nanoseconds / 1_000_000
         // An old authority may expire if it is being replaced.
@@ -152,6 +153,7 @@ struct CheckCertificates: Action, ReadsFiles {
 
     /// Whether the cluster has TLS only between its members, and the step asks for nothing but their dates.
     private func checksOnlyPeers(_ seen: Observation) -> Bool {
+        guard peerValidFor != nil else { return false }
         let servesTLS = seen.view.members.flatMap(\.clientURLs).contains { (try? EtcdEndpoint($0))?.usesTLS == true }
         return !seen.peers.ports.isEmpty && !servesTLS && issuedBy == nil && accepted == nil
     }
