@@ -61,7 +61,7 @@ struct ProvenanceTests {
         #expect(steps[0].sources == ["for-each: inputs.consumers"])
         #expect(steps[1].sources == [])
         #expect(
-            steps[2].sources.filter { !$0.contains("for-each") } == [
+            steps[2].sources.filter { !$0.contains("for-each") }.sorted() == [
                 "with.then.put.key: inputs.consumers.app", "with.then.put.value: inputs.consumers.secret",
             ])
     }
