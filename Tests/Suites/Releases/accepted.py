@@ -37,8 +37,8 @@ ACCEPTED = [
     ),
     Accepted(
         r"--out|a saved plan hides",
-        r"\.savedPlan: was [123], is 4",
-        "version 4 of saved plans is bound to the keys and values that were reviewed; the earlier versions still run",
+        r"\.savedPlan: was [1-4], is 5",
+        "version 5 of saved plans has no hidden value in the labels of loops; the earlier versions still run",
     ),
     Accepted(
         r"^921aa1c .*(under-a-lease|add-member)",
