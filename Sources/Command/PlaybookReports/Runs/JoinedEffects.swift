@@ -30,11 +30,11 @@ enum JoinedEffects {
             guard forms[index] != nil, let same = alike[forms[index]], same.count >= fewestFolded else {
                 return lines[index].record
             }
-            guard index == same.first else { return nil }
-            let others = same.dropFirst().compactMap { lines[$0].name }
+            guard index == same.first, let name = lines[index].name else { return nil }
+            let others = same.dropFirst().compactMap { lines[$0].name }.sorted()
             var record = lines[index].record
             let names = others.count <= mostNames ? others.joined(separator: ", ") : HumanValue.sample(others)
-            let rest = "likewise \(others.count) more, each with its own name: \(names)"
+            let rest = "likewise \(others.count) more, with their names in place of \(name): \(names)"
             record.after = [record.stateInWords, rest].compactMap(\.self).joined(separator: "; ")
             return record
         }
