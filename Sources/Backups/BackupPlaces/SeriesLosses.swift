@@ -42,10 +42,9 @@ struct SeriesLosses {
             deletions = distinct(found.map(BackupLoss.init) + marked.filter { $0.kind == .massDeletion })
         }
         let markedPaths = Set(marked.map(\.before))
-        // A run that could not count the keys has left no marker. Its loss shows only when the files are read.
-        let recent = backups.suffix(keep)
-        let beforeUncounted = zip(recent, recent.dropFirst()).filter { $0.1.permanentKeys == nil }.map { $0.0.path }
-        let trusted = markedPaths.union(beforeUncounted)
+        // The newest backups have followed each other, so a loss between them is real, even if no run has marked it: it
+        // could not count the keys, was of an earlier release, or had no retention.
+        let trusted = markedPaths.union(backups.suffix(keep).dropLast().map(\.path))
         let candidates = deletions.filter { !unneeded.isDisjoint(with: $0.paths) }
         var keeping = Array(candidates.suffix(MassDeletion.mostKept))
         // Unconfirmed losses do not push the newest confirmed one out.
@@ -124,8 +123,8 @@ struct SeriesLosses {
 
 extension BackupLoss {
     /// Whether it was seen between two backups that followed each other. Retention makes distant backups neighbours,
-    /// and a slow decline between those looks like a loss too.
+    /// and a slow decline between those looks like a mass deletion too. A revision never declines.
     fileprivate func isConfirmed(by trusted: Set<String>, or new: BackupIdentity) -> Bool {
-        trusted.contains(before) || after?.path == new.path
+        kind == .revisionDrop || trusted.contains(before) || after?.path == new.path
     }
 }

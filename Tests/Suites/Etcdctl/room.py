@@ -159,6 +159,19 @@ def slow_decline(cluster, volume):
     assert series.days() == [1, 11, 12], series.days()
 
 
+def unmarked_loss(cluster, volume):
+    """The backup after the second purge is taken by hand, without retention. That loss is the newest all the same."""
+    series = Series(cluster, volume, "hand", "keep=3")
+    volume.hold(32 << 20)
+    for day in range(1, 10):
+        taker = Series(cluster, volume, "hand") if day == 6 else series
+        taker.save(day, queue=day not in (2, 6))
+    for day in range(10, 15):
+        series.leave(0.5, like=day - 1)
+        series.save(day)
+    assert series.days() == [5, 12, 13, 14], series.days()
+
+
 def bucket(cluster, _volume):
     """A store does not say how much room it has. With a quota of three and a half backups, each night has one."""
     store = Web("127.0.0.1", port=0)
@@ -209,8 +222,8 @@ def room():
         in_order(Series(cluster, volume, "secret", "keep=2", f"encrypt-for={RECIPIENT}"), is_predicted=True)
         in_order(Series(cluster, volume, "small", "keep=2", "compress=true"), is_predicted=False)
         for scene in (
-            left_over, only_if_enough, after_kill, periods, replaced_in_period, only_one, slow_decline, bucket,
-            turned_off, grown,
+            left_over, only_if_enough, after_kill, periods, replaced_in_period, only_one, slow_decline,
+            unmarked_loss, bucket, turned_off, grown,
         ):
             for path in volume.path.iterdir():
                 path.unlink()

@@ -126,7 +126,9 @@ extension Snapshot {
         guard case .unknown = seen.room, !seen.retention.reserves.isEmpty else { return false }
         let size = try await measure(seen, performer)
         // A store is assumed to have a little room left. Otherwise a slight growth would stop the backups for good.
-        let free = await freeBytes(seen.places) ?? size.bytes / 10
+        // The only current backup is not deleted on that guess.
+        let risksNewest = seen.retention.reserves.contains { $0.reason == .displacedNewest }
+        let free = await freeBytes(seen.places) ?? (risksNewest ? 0 : size.bytes / 10)
         return try await giveWay(to: size.bytes - free, seen, &clearing, performer) != nil
     }
 
