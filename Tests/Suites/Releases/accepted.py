@@ -80,9 +80,14 @@ ACCEPTED = [
         "a saved plan has no entry for the transfer of leadership that is left out",
     ),
     Accepted(
-        r"rolling-defragmentation|kubeadm-weekly|docs/team.md",
+        r"rolling-defragmentation|kubeadm-weekly|docs/team.md|run backup",
         r"\.steps\[\d+\]\.place\.line: ",
         "these built-in playbooks have one more input, which moves their steps down",
+    ),
+    Accepted(
+        r"playbook quotas",
+        r'\.item: was "name=\w+ quota=\d+", is "name=\w+"',
+        "the label of an iteration showed a value that the same plan hides",
     ),
     Accepted(
         r"^a4e2f9e protection: a defragmentation would cost the quorum",

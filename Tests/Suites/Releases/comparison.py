@@ -95,6 +95,8 @@ def kept(old: Any, new: Any, place: str, ignored: set[str], grows: bool = False)
         if old.get("action") == "defragment" and _transfers(old) and not _transfers(new):
             yield Difference(f"{place} (transfer of leadership)", "made", "left out")
             old = _without_transfer(old, new)
+        elif old.get("action") == "defragment" and place.startswith("JSON of rehearse "):
+            old = _with_leader_of(new, old)
         for key in sorted(old.keys() - ignored):
             if key in new:
                 yield from kept(old[key], new[key], f"{place}.{key}", ignored, grows)
@@ -128,6 +130,15 @@ def _without_transfer(step: dict[str, Any], today: dict[str, Any]) -> dict[str, 
     last = [member["name"] for member in today["outputs"].get("members", [])[-1:]]
     for member in step["outputs"].get("members", []):
         member["leader"] = member["name"] in last
+    return step
+
+
+def _with_leader_of(today: dict[str, Any], step: dict[str, Any]) -> dict[str, Any]:
+    """The step of a rehearsal with today's leader, because each temporary copy elects any member."""
+    step = copy.deepcopy(step)
+    leaders = [member["name"] for member in today.get("outputs", {}).get("members", []) if member.get("leader")]
+    for member in step["outputs"].get("members", []):
+        member["leader"] = member["name"] in leaders
     return step
 
 
