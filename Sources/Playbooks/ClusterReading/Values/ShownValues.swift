@@ -47,10 +47,7 @@ package enum ShownValues: Sendable {
         }
         let old = hasOldValues ? effect.contents.old : nil
         let new = effect.contents.new
-        // If the new value has a secret, the old one has its predecessor, which the redactor does not know.
-        let hasSecret = new.map { String(decoding: $0, as: UTF8.self) }.map { showsAllNewValues && redact($0) != $0 }
-        var before = old.map { visibility(of: .stored($0, effect.change)) } ?? .hidden
-        if before == .shown, hasSecret == true { before = .hidden }
+        let before = old.map { visibility(of: .stored($0, effect.change)) } ?? .hidden
         let after = new.map { visibility(of: .new($0, effect.change)) } ?? .hidden
         guard before != .hidden || after != .hidden else { return nil }
         let diff = ValueDiff.lines(
