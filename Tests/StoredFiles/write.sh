@@ -176,6 +176,7 @@ END
         await grep ': waiting' "$work/$1.log"
         end KILL $!
         cp "$work/$1"/runs/*.jsonl "$1.jsonl"
+        cp "$work/$1"/runs-playbooks/*.json "$1.jsonl.playbook"
     }
 
     new_cluster

@@ -103,6 +103,11 @@ struct StoredCopy {
         try change(name) { $0.replacing("/opt/playbooks", with: folder.path) }
         chmod(folder.file(name), 0o600)
         try move(name, to: "state/etcd-playbook/runs/\(id).jsonl")
+        // The run's copy of its playbook has the built-in playbooks as that release had them.
+        let copy = name + ".playbook"
+        if FileManager.default.fileExists(atPath: folder.file(copy)) {
+            try move(copy, to: "state/etcd-playbook/runs-playbooks/\(id).json")
+        }
         return id
     }
 
