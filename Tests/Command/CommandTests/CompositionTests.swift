@@ -403,7 +403,8 @@ extension Command {
             let etcd = (try EtcdBinary.system.resolve() as NSString).deletingLastPathComponent
             let line = "PATH=\"${ETCD_PLAYBOOK%/*}:\(etcd):$PATH\" '\(DocumentedPage.root)/examples/team/test.sh'"
             let ended = try await PlaybookFolder().shell(line, within: .seconds(480))
-            ended.expect(0, "role reports: read on prefix /tenants/orders/", "file secrets/production/reports")
+            let role = "role reports: readwrite on prefix /tenants/reports/, read on prefix /tenants/orders/"
+            ended.expect(0, role, "file secrets/production/reports")
         }
 
         @Test("The guide shows the files of the example as they are")

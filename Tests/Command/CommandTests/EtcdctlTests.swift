@@ -131,7 +131,7 @@ struct EtcdctlTests {
 
     @Test("A format may follow its short flag in the same word")
     func joinedFormat() async throws {
-        try await folder.run("history", "-ojson").expect(0, "[]")
+        try await folder.run("history", "-ojson", "--state-dir", folder.file("state")).expect(0, "[]")
     }
 
     @Test("A change takes every flag of do, except the one that allows commands")
