@@ -200,6 +200,9 @@ def damaged_only_member(chance):
     cluster.log = cluster.folder / "log"
     with cluster:
         write_keys(cluster)
+        # bbolt leaves the last three writes on one page. That page is destroyed, so it must have no kept key.
+        for spacer in "ab":
+            cluster.ctl("put", f"spacer/{spacer}", "x")
         cluster.ctl("put", "filler", given=WRONG * 2000)
         cluster.members[0].terminate()
         cluster.members[0].wait()
