@@ -1,5 +1,6 @@
 import CurlHTTP
 import Digests
+import FoundationEssentials
 package import ObjectStorage
 import Synchronization
 
@@ -144,7 +145,7 @@ package final class BucketServer: Sendable {
             return error("400 Bad Request", "XAmzContentSHA256Mismatch")
         }
         let digest = request.fields["content-md5"]
-        if !request.body.isEmpty, digest != MD5.hash(request.body).base64 {
+        if !request.body.isEmpty, digest != Data(MD5.hash(request.body)).base64EncodedString() {
             return error("400 Bad Request", "BadDigest")
         }
         return signed.path.hasPrefix("/\(bucket)/") ? nil : error("404 Not Found", "NoSuchBucket")

@@ -1,5 +1,6 @@
 import CurlHTTP
 import Digests
+import FoundationEssentials
 import Glibc
 import HTTPCommon
 import Synchronization
@@ -157,7 +158,7 @@ package final class Bucket: Sendable {
         // The signature covers a body through its MD5, which is also the only check of what arrives that all stores make.
         // A second digest would take as long as sending it.
         let digest = body.isEmpty ? SHA256Hasher.hash([]).hexadecimal : "UNSIGNED-PAYLOAD"
-        let check = body.isEmpty ? [] : [("content-md5", MD5.hash(body).base64)]
+        let check = body.isEmpty ? [] : [("content-md5", Data(MD5.hash(body)).base64EncodedString())]
         return try await Self.trying(what) { () async throws(StoreError) in
             try await settings.withKeys { keys async throws(StoreError) in
                 var request = self.request(

@@ -58,7 +58,5 @@ struct SignatureTests {
         #expect(
             HMACSHA256.hash(text, key: [UInt8](repeating: 0xAA, count: 131)).hexadecimal
                 == "60e431591ee0b67f0d8a26aacbf5b77f8e0bc6213728c5140546040f0ee37f54")
-        #expect(
-            ["", "f", "fo", "foo", "foob"].map { Array($0.utf8).base64 } == ["", "Zg==", "Zm8=", "Zm9v", "Zm9vYg=="])
     }
 }

@@ -1,4 +1,5 @@
 import Digests
+import FoundationEssentials
 
 /// Why an encrypted file cannot be read.
 package enum AgeProblem: Error, Sendable, Equatable {
@@ -163,7 +164,7 @@ package struct AgeHeader {
 
 extension [UInt8] {
     /// In base64 without `=` at its end, as age writes it.
-    var unpaddedBase64: String { String(base64.prefix { $0 != "=" }) }
+    var unpaddedBase64: String { String(Data(self).base64EncodedString().prefix { $0 != "=" }) }
 
     /// Nil if the text is not exactly what ``unpaddedBase64`` gives for some bytes.
     init?(unpaddedBase64 text: String) {

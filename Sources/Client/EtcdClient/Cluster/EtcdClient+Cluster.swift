@@ -21,7 +21,7 @@ extension EtcdClient {
     public func memberAdd(
         peerURLs: [String], isLearner: Bool = false, options: CallOptions = .default
     ) async throws(EtcdError) -> MemberAddResponse {
-        try PeerURL.check(peerURLs, for: "member add")
+        try MemberURL.checkPeers(peerURLs, for: "member add")
         return try await perform(.memberAdd, MemberAddition(peerURLs: peerURLs, isLearner: isLearner), options)
     }
 
@@ -38,7 +38,7 @@ extension EtcdClient {
     public func memberUpdate(
         _ id: UInt64, peerURLs: [String], options: CallOptions = .default
     ) async throws(EtcdError) -> MemberListResponse {
-        try PeerURL.check(peerURLs, for: "member update")
+        try MemberURL.checkPeers(peerURLs, for: "member update")
         return try await perform(.memberUpdate, MemberChange(id: id, peerURLs: peerURLs), options)
     }
 

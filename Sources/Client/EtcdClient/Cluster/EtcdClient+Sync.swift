@@ -61,15 +61,20 @@ extension EtcdClient {
 
     /// Whether a server with this release is more than one minor version older than the API of this library.
     package static func isTooOld(_ version: String) -> Bool {
-        let numbers = version.split(separator: ".").prefix(2).compactMap { Int($0) }
-        return numbers.count == 2 && (numbers[0], numbers[1]) < oldestSupported
+        let numbers = versionNumbers(version)
+        return numbers.count >= 2 && numbers.lexicographicallyPrecedes(oldestSupported)
     }
+}
+
+/// The numbers that a server's version begins with: `[3, 5, 16]` for `3.5.16`, and `[3, 6]` for `3.6.0-rc.1`.
+func versionNumbers(_ version: String) -> [Int] {
+    version.split(separator: ".").map { Int($0) }.prefix { $0 != nil }.compactMap(\.self)
 }
 
 private let syncTimeout = Duration.seconds(5)
 /// The minor release before the API of this library.
-private let oldestSupported = (3, 6)
+private let oldestSupported = [3, 6]
 
 private func serverTooOld(_ version: String) -> String {
-    "the server is etcd \(version), older than \(oldestSupported.0).\(oldestSupported.1), and reject-old-cluster is on"
+    "the server is etcd \(version), older than \(oldestSupported[0]).\(oldestSupported[1]), and reject-old-cluster is on"
 }

@@ -65,8 +65,8 @@ package struct ProgressRequests: Sendable {
     /// Before 3.4.25 and 3.5.8, a notification can overtake events. Before 3.4.31 and 3.5.13, a request for a watch that
     /// is behind can block all later ones.
     package static func areReliable(in version: String) -> Bool {
-        let numbers = version.split(separator: ".").map { Int($0) ?? -1 }
-        guard numbers.count == 3, !numbers.contains(-1) else { return false }
+        let numbers = versionNumbers(version)
+        guard numbers.count == 3 else { return false }
         return !numbers.lexicographicallyPrecedes(numbers.starts(with: [3, 4]) ? [3, 4, 31] : [3, 5, 13])
     }
 

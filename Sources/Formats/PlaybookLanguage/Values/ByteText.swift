@@ -1,3 +1,4 @@
+import FoundationEssentials
 package import YAMLSyntax
 
 /// The bytes of a key or a value: text, `{base64: …}`, `{hex: …}` or `{file: PATH}`. Files are read when arguments are
@@ -110,23 +111,7 @@ package enum Base64 {
         return bytes
     }
 
-    package static func encode(_ bytes: some Sequence<UInt8>) -> String {
-        let alphabet = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/".utf8)
-        var symbols: [UInt8] = []
-        var bits: UInt32 = 0
-        var width = 0
-        for byte in bytes {
-            bits = (bits << 8 | UInt32(byte)) & 0xFFFF
-            width += 8
-            while width >= 6 {
-                width -= 6
-                symbols.append(alphabet[Int(bits >> UInt32(width) & 0x3F)])
-            }
-        }
-        if width > 0 { symbols.append(alphabet[Int(bits << UInt32(6 - width) & 0x3F)]) }
-        while symbols.count % 4 != 0 { symbols.append(UInt8(ascii: "=")) }
-        return String(decoding: symbols, as: UTF8.self)
-    }
+    package static func encode(_ bytes: some Sequence<UInt8>) -> String { Data(bytes).base64EncodedString() }
 
     private static func digit(_ symbol: UInt8) -> UInt32? {
         switch symbol {

@@ -104,7 +104,7 @@ struct MemberAdd: Action {
 
     /// A scheme that no member uses is usually a typing error, but it may also begin a migration to TLS.
     private func warningsOnScheme(in view: ClusterView) -> [String] {
-        let used = Set(view.members.flatMap(\.peerURLs).compactMap { MemberURL($0)?.scheme })
+        let used = Set(MemberURL.all(view.members.flatMap(\.peerURLs)).map(\.scheme))
         guard used.count == 1, let usual = used.first else { return [] }
         return peerUrls.filter { !$0.hasPrefix("\(usual):") }.map {
             "\(StepNote.warning)the other members use \(usual) for their peer URLs, but \($0) does not. The new "
@@ -202,14 +202,13 @@ struct MemberAdd: Action {
     /// The flags for the addresses of the new member. It serves clients on the host of its peer URL, with the scheme
     /// and the port of the other members. If it shares a host with one, it takes an unused port below its peer port.
     private func addresses(like others: [MemberView]) -> [(String, String)] {
-        let (peers, clients) = (
-            peerUrls.compactMap(MemberURL.init), others.flatMap(\.clientURLs).compactMap(MemberURL.init)
-        )
+        let peers = MemberURL.all(peerUrls)
+        let clients = MemberURL.all(others.flatMap(\.clientURLs))
         guard var client = peers.first, let model = clients.first(where: { $0.scheme == "https" }) ?? clients.first
         else { return [] }
         client.scheme = model.scheme
         client.port = clients.contains { $0.host == client.host } ? client.port - 1 : model.port
-        let used: [MemberURL] = clients + others.flatMap(\.peerURLs).compactMap(MemberURL.init)
+        let used = clients + MemberURL.all(others.flatMap(\.peerURLs))
         while used.contains(where: { $0.host == client.host && $0.port == client.port }) { client.port -= 1 }
         return [
             ("  --listen-peer-urls", Set(peers.map(\.listener)).sorted().joined(separator: ",")),
@@ -218,23 +217,12 @@ struct MemberAdd: Action {
     }
 }
 
-/// A URL of a member with a host and a port.
-private struct MemberURL {
-    var scheme: Substring
-    var host: Substring
-    var port: Int
-
-    init?(_ url: String) {
-        guard url.hasPrefix("http"), let first = url.firstIndex(of: ":"), let last = url.lastIndex(of: ":"),
-            let port = UInt16(url[last...].dropFirst())
-        else { return nil }
-        (scheme, host, self.port) = (url[..<first], url[first..<last].dropFirst(3), Int(port))
-    }
-
-    var text: String { "\(scheme)://\(host):\(port)" }
+extension MemberURL {
+    /// Leaves out the URLs without a host and a port, such as Unix sockets.
+    fileprivate static func all(_ urls: [String]) -> [MemberURL] { urls.compactMap { try? MemberURL($0) } }
 
     /// etcd listens only on addresses, not on names.
-    var listener: String {
+    fileprivate var listener: String {
         let isAddress = host == "localhost" || host.hasPrefix("[") || host.allSatisfy { $0.isNumber || $0 == "." }
         return isAddress ? text : "\(scheme)://0.0.0.0:\(port)"
     }

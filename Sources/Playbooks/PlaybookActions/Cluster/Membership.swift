@@ -82,30 +82,17 @@ extension [Member] {
     }
 }
 
-/// etcd's rules for peer URLs (`types.NewURLs`).
+/// Checks the peer URLs in the arguments of a step.
 enum PeerURLs {
     /// The problems of these URLs, reported for the argument `field`.
     static func problems(_ urls: [String], field: String) -> [FieldProblem] {
         urls.compactMap { url in
-            problem(url).map {
+            MemberURL.problem(of: url).map {
                 FieldProblem(
-                    field, "\"\(url)\" is not a peer URL: \($0)", help: "write http://HOST:PORT or https://HOST:PORT")
+                    field, "\"\(url)\" is not a peer URL: it \($0.rawValue)",
+                    help: "write http://HOST:PORT or https://HOST:PORT")
             }
         }
-    }
-
-    private static func problem(_ url: String) -> String? {
-        guard let scheme = ["http://", "https://"].first(where: url.hasPrefix) else {
-            return "it does not start with http:// or https://"
-        }
-        let rest = url.dropFirst(scheme.count)
-        guard !rest.contains("/"), !rest.contains("?"), !rest.contains("@"), !rest.contains(" ") else {
-            return "it must consist of only a scheme, a host and a port"
-        }
-        guard let colon = rest.lastIndex(of: ":"), let port = Int(rest[rest.index(after: colon)...]),
-            (1...65_535).contains(port), colon != rest.startIndex
-        else { return "it has no port" }
-        return nil
     }
 }
 

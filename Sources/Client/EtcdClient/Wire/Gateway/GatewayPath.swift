@@ -54,9 +54,14 @@ enum GatewayPrefix: String, Sendable {
     ///
     /// - Parameter version: as in `3.4.23`.
     init?(serverVersion version: String) {
-        let numbers = version.split(separator: ".").prefix(2).map { Int($0) }
-        guard numbers.count == 2, let major = numbers[0], let minor = numbers[1], major >= 3 else { return nil }
-        self = major > 3 || minor >= 4 ? .v3 : minor == 3 ? .v3beta : .v3alpha
+        let numbers = versionNumbers(version)
+        guard numbers.count >= 2 else { return nil }
+        switch (numbers[0], numbers[1]) {
+        case (..<3, _): return nil
+        case (3, ..<3): self = .v3alpha
+        case (3, 3): self = .v3beta
+        default: self = .v3
+        }
     }
 }
 
