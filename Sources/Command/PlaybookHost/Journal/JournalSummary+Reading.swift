@@ -2,10 +2,26 @@ import PlaybookEngine
 package import PlaybookRecord
 
 extension JournalSummary {
-    /// The summary of a run from its journal.
-    package init?(_ run: String, in folder: StateFolder) throws(SessionFailure) {
+    /// The summary of a run from its journal; nil if the run is not chosen. Only the steps of a chosen run are decoded.
+    ///
+    /// - Parameters:
+    ///   - needsChange: whether only a run that has changed the cluster is chosen.
+    ///   - isChosen: gets what the first and the last line of the journal show, which excludes the counts.
+    package init?(
+        _ run: String, in folder: StateFolder, needsChange: Bool, where isChosen: (JournalSummary) -> Bool
+    ) throws(SessionFailure) {
         let path = folder.path(of: run)
-        guard let history = ParsedJournal(try folder.read(run).records) else { return nil }
+        guard let ends = ParsedJournal(try folder.read(run, onlyEnds: true).records),
+            isChosen(JournalSummary(run, ends, at: path))
+        else { return nil }
+        // Without an end, the only change can be in a step that has no line yet.
+        if needsChange, ends.end != nil, !ReadJournal.mayHaveChange(path) { return nil }
+        guard let whole = ParsedJournal(try folder.read(run).records) else { return nil }
+        self.init(run, whole, at: path)
+        if needsChange, changes == 0 { return nil }
+    }
+
+    private init(_ run: String, _ history: ParsedJournal, at path: String) {
         let unfinished = JournalFile.isInUse(path) ? JournalSummary.running : JournalSummary.cutOff
         self.init(
             run: run, playbook: history.header.playbook.name, path: history.header.playbook.path,

@@ -109,7 +109,6 @@ struct HistoryCommand: Subcommand {
         let fits = context.map(ContextChoice.list)?.contains { pattern in
             run.context.map { ContextChoice.isName($0, matching: pattern) } == true
         }
-        if changed, run.changes == 0 { return false }
         if let until, run.started > until { return false }
         return fits != false && (!failed || run.hasFailed) && since.map { run.started >= $0 } != false
     }
@@ -128,8 +127,8 @@ struct HistoryCommand: Subcommand {
             var hasOthers = false
             for run in try folder.list() where runs.count < last ?? (since == nil ? 20 : .max) {
                 do throws(SessionFailure) {
-                    guard let summary = try JournalSummary(run, in: folder) else { continue }
-                    if isChosen(summary) { runs.append(summary) } else { hasOthers = true }
+                    let summary = try JournalSummary(run, in: folder, needsChange: changed, where: isChosen)
+                    if let summary { runs.append(summary) } else { hasOthers = true }
                 } catch {
                     output.console.say("warning: \(error.failure.message)")
                 }
