@@ -23,7 +23,8 @@ package indirect enum JournalRecord: Sendable {
     /// not say where to look for its call in the cluster's history. Up to version 4, only the help of a failure says what
     /// to do next, and the header does not have the files of keys. Up to version 5, its saved plan has no review.
     /// Up to version 6, a step does not have the revision at which it ended. Up to version 7, a person has no actor and
-    /// no commit. Up to version 8, the label of a loop item has all its fields.
+    /// no commit. Up to version 8, the label of a loop item has all its fields, and what is still wrong after a run is
+    /// only among its warnings.
     package static let version = 9
 }
 
@@ -337,6 +338,8 @@ package struct JournalEnd: Sendable, Codable {
     package var seconds: Double?
     package var error: FailureRecord?
     package var warnings: [String]
+    /// What was still wrong with the cluster after the run.
+    package var remaining: FailureRecord?
     /// False for a run that was rejected before its first step, which cannot be resumed.
     package var hasBegun: Bool?
 
@@ -347,6 +350,7 @@ package struct JournalEnd: Sendable, Codable {
         seconds = record.run.seconds
         error = record.error
         warnings = record.warnings
+        remaining = record.remaining
     }
 }
 

@@ -181,6 +181,7 @@ package struct ParsedJournal: Sendable {
                 person: header.origin.person),
             quorum: quorum, steps: steps, warnings: end?.warnings ?? header.warnings, error: end?.error)
         record.exitCode = end?.exitCode ?? record.exitCode
+        record.remaining = end?.remaining
         if end == nil {
             record.error = isRunning ? .goesOn : .died(isOpen, resumption ?? "etcd-playbook resume \(identity.id)")
         }
