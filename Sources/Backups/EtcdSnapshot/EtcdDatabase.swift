@@ -1,6 +1,7 @@
 import Digests
 import Dispatch
 import Synchronization
+import SystemTools
 
 /// A snapshot file of etcd, or the data folder of a stopped member.
 ///
@@ -58,32 +59,42 @@ public final class EtcdDatabase: Sendable {
     /// Reads the whole file, and checks its digest, every page and every item.
     ///
     /// A wrong digest is part of the result, and a damaged structure is an error.
-    public func verify() throws(SnapshotError) -> Verification {
+    public func verify() throws(SnapshotError) -> Verification { try verify { _ in }.found }
+
+    /// Does the same, and calls `work` as soon as the structure has proved sound, while the digest is still computed.
+    /// If the file cannot be read or has changed, that error takes precedence over an error of `work`.
+    func verify<Value>(
+        meanwhile work: (DatabaseSummary) throws(SnapshotError) -> Value
+    ) throws(SnapshotError) -> (found: Verification, value: Value) {
         file.progress?.expect(2 * file.size)
         let digest = Mutex(Result<SnapshotDigest, SnapshotError>.success(.absent))
-        let summary = Mutex(Result<DatabaseSummary, SnapshotError>.success(DatabaseSummary()))
-        DispatchQueue.concurrentPerform(iterations: 2) { number in
-            if number == 0 {
-                let found = Result { () throws(SnapshotError) in try readDigest() }
-                digest.withLock { $0 = found }
-            } else {
-                let found = Result { () throws(SnapshotError) in try summarize() }
-                summary.withLock { $0 = found }
-            }
+        let isHashed = DispatchSemaphore(value: 0)
+        let hash: @Sendable () -> Void = {
+            let found = Result { () throws(SnapshotError) in try self.readDigest() }
+            digest.withLock { $0 = found }
+            isHashed.signal()
         }
+        if !BlockingThread.start(hash) { hash() }
+        let summary = Result { () throws(SnapshotError) in try summarize() }
+        let value = Result { () throws(SnapshotError) in try work(try summary.get()) }
+        isHashed.wait()
         try file.checkUnchanged()
-        return Verification(
-            digest: try digest.withLock({ $0 }).get(), summary: try summary.withLock({ $0 }).get())
+        let found = Verification(digest: try digest.withLock({ $0 }).get(), summary: try summary.get())
+        return (found, try value.get())
+    }
+
+    /// The result of ``readDigest()`` if it is known without reading the file.
+    var knownDigest: SnapshotDigest? {
+        file.knownDigest ?? (file.size % StreamDigest.blockSize == SHA256Hasher.digestLength ? nil : .absent)
     }
 
     /// Reads the whole file, and compares the digest at its end.
     public func readDigest() throws(SnapshotError) -> SnapshotDigest {
-        if let known = file.knownDigest {
+        if let knownDigest {
             file.progress?.advance(file.size)
-            return known
+            return knownDigest
         }
         let end = file.size - SHA256Hasher.digestLength
-        guard file.size % StreamDigest.blockSize == SHA256Hasher.digestLength else { return .absent }
         var hasher = SHA256Hasher()
         let piece = UnsafeMutableRawBufferPointer.allocate(byteCount: Self.pieceSize, alignment: 16)
         defer { piece.deallocate() }

@@ -119,8 +119,10 @@ final class DataFolder {
 
     private static let logName = "0000000000000000-0000000000000000.wal"
 
-    private func discard() {
+    /// Removes what was written, unless the folder is complete.
+    func discard() {
         guard isOwner, !isComplete else { return }
+        isOwner = false
         removeTemporary()
         if let wal = folder.wal { unlink("\(wal)/\(Self.logName)") }
         removeCreated()

@@ -40,8 +40,8 @@ public struct RestoredFolder: Sendable, Hashable {
 extension EtcdDatabase {
     /// Writes data folders for members of a new cluster.
     ///
-    /// The snapshot and the folders are checked first, and nothing remains of a restore that fails. Members of the same
-    /// cluster can be restored one by one, as long as the cluster, the snapshot and the options are the same.
+    /// The data appears only after the whole snapshot was checked, and nothing remains of a restore that fails. Members of
+    /// the same cluster can be restored one by one, as long as the cluster, the snapshot and the options are the same.
     ///
     /// - Parameters:
     ///   - cluster: the new cluster.
@@ -55,18 +55,44 @@ extension EtcdDatabase {
         isCancelled: () -> Bool = { false }
     ) throws(SnapshotError) -> Verification {
         for folder in folders { _ = try cluster.chosen(folder.member) }
-        let found = try verify()
-        try write(found, cluster, to: folders, options, isCancelled)
-        return found
+        return try write(folders, isCancelled) { _ in (cluster, options) }.found
     }
 
-    /// Writes the folders, after the whole file was checked.
+    /// The new cluster, and what to change in its data.
+    typealias RestoreTarget = (cluster: RestoredCluster, options: RestoreOptions)
+
+    /// Writes the folders under temporary names while the digest is computed, and renames them if it matches.
+    ///
+    /// - Parameter decide: chooses the target for a snapshot with this content.
     func write(
-        _ found: Verification, _ cluster: RestoredCluster, to folders: [RestoredFolder], _ options: RestoreOptions,
-        _ isCancelled: () -> Bool
+        _ folders: [RestoredFolder], _ isCancelled: () -> Bool,
+        decide: (DatabaseSummary) throws(SnapshotError) -> RestoreTarget
+    ) throws(SnapshotError) -> (found: Verification, target: RestoreTarget) {
+        var staged: [DataFolder] = []
+        // The first folder may have created the parent of all, and can remove it only when the others are gone.
+        defer { for folder in staged.reversed() { folder.discard() } }
+        var failure: SnapshotError?
+        let (found, target) = try verify { (summary) throws(SnapshotError) -> RestoreTarget in
+            let target = try decide(summary)
+            if let knownDigest { try checkDigest(knownDigest, target.options) }
+            do throws(SnapshotError) { try stage(folders, summary, target, in: &staged, isCancelled) } catch {
+                failure = error
+            }
+            return target
+        }
+        // Making room on the disk would not help with a corrupt snapshot, so that error comes first.
+        try checkDigest(found.digest, target.options)
+        if let failure { throw failure }
+        if isCancelled() { throw .cancelled }
+        for folder in staged { try folder.finish() }
+        return (found, target)
+    }
+
+    private func stage(
+        _ folders: [RestoredFolder], _ summary: DatabaseSummary, _ target: RestoreTarget,
+        in written: inout [DataFolder], _ isCancelled: () -> Bool
     ) throws(SnapshotError) {
-        if !options.skipsHashCheck, lost == nil { try checkDigest(found.digest) }
-        let summary = found.summary
+        let (cluster, options) = target
         guard options.bumpRevision >= 0, options.bumpRevision <= Int64.max / 2 - summary.revision else {
             throw .invalid(
                 "the revision cannot be bumped by \(options.bumpRevision)", "use a number such as 1000000000")
@@ -75,7 +101,6 @@ extension EtcdDatabase {
 
         let log = RestoredLog(cluster: cluster)
         let snapshot = RestoredRaftSnapshot(log: log)
-        var written: [DataFolder] = []
         for folder in folders {
             // The new member runs as the same user as the old one.
             let data = try DataFolder(folder, ownedLike: self.log?.isFound == true ? file.path : nil)
@@ -91,11 +116,10 @@ extension EtcdDatabase {
             if let member = cluster.id(of: folder.member) { try data.writeLog(log.file(of: member)) }
             written.append(data)
         }
-        if isCancelled() { throw .cancelled }
-        for folder in written { try folder.finish() }
     }
 
-    private func checkDigest(_ digest: SnapshotDigest) throws(SnapshotError) {
+    private func checkDigest(_ digest: SnapshotDigest, _ options: RestoreOptions) throws(SnapshotError) {
+        guard !options.skipsHashCheck, lost == nil else { return }
         switch digest {
         case .good: return
         case .bad:

@@ -237,9 +237,9 @@ extension EtcdDatabase {
         let planned = try request.cluster(from: self)
         let folders = try request.folders(of: planned)
         for folder in folders { try folder.check() }
-        let found = try verify()
-        let (cluster, options) = try request.decide(planned, found.summary, isSalvaged: lost != nil)
-        try write(found, cluster, to: folders, options, isCancelled)
+        let (found, (cluster, options)) = try write(folders, isCancelled) { (summary) throws(SnapshotError) in
+            try request.decide(planned, summary, isSalvaged: lost != nil)
+        }
         return RestoredData(
             summary: found.summary, cluster: cluster, folders: folders, options: options,
             notes: RestoreNotes.of(found.summary, cluster, folders, options, request, self)
