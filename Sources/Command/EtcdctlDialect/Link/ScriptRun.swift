@@ -101,10 +101,15 @@ struct ScriptRun: Sendable {
         let plain = ScriptRun(command, typed)
         // What is wrong with the request itself is left to etcdctl, which has its own words for it.
         guard let reply = line.spelling.reply, case .change(let make)? = try? line.spelling.meaning(plain.line),
-            var step = try? make(), let before = try? await plain.ask({ try await reply.check(plain.line, $0) })
+            var step = try? make(), let before = try? await plain.ask({ try await plain.check(reply, on: $0) })
         else { return }
         if before.needsDowntime { step.add("allow-downtime", .truth(true)) }
         try await Gate(plain).judge(step)
+    }
+
+    /// A read that has failed says nothing about the request, so the change must still be judged.
+    private func check(_ reply: Reply, on cluster: DirectRead) async throws -> Reply.Prepared {
+        do { return try await reply.check(line, cluster) } catch is EtcdError { return Reply.Prepared() }
     }
 
     private func change(_ step: SingleStep) async throws {
