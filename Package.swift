@@ -145,7 +145,7 @@ let tests: KeyValuePairs<String, [String]> = [
         "EtcdClientLifecycle", "EtcdClientLogging", "EtcdClientMetrics", "EtcdClientTracing", "EtcdClient",
         "EtcdSandbox", "TestSupport", "ServiceLifecycle", "InMemoryLogging", "MetricsTestKit", "InMemoryTracing",
     ],
-    "EtcdConcurrencyTests": ["EtcdConcurrency", "EtcdClient", "EtcdSandbox", "TestSupport"],
+    "EtcdConcurrencyTests": ["EtcdConcurrency", "EtcdClient", "EtcdSandbox", "SystemTools", "TestSupport"],
     "EtcdRecipesTests": ["EtcdRecipes", "EtcdClient", "EtcdSandbox", "TestSupport"],
     "DocumentationTests": [
         "EtcdClient", "EtcdV2Client", "EtcdConcurrency", "EtcdRecipes", "EtcdClientYAML", "EtcdClientLifecycle",

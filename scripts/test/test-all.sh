@@ -23,7 +23,10 @@ run() {
         releases | ways | manual) scripts/test/suite.sh "$1" ;;
         diagnosis) scripts/test/suite.sh diagnosis calm starts ;;
         fuzz) scripts/test/fuzz.sh --brief ;;
-        long) scripts/setup/install-stores.sh && scripts/test.sh long ;;
+        long)
+            scripts/setup/install-dependencies.sh golang-go golang-etcd-server-dev &&
+                scripts/setup/install-stores.sh && scripts/test.sh long
+            ;;
         # It is 3.4 on Debian 12. Only this part has upgrades from 3.4 to 3.5, and mirrors between them.
         system-etcd) ETCD_PLAYBOOK_TEST_ETCD=$(command -v etcd || echo /usr/bin/etcd) scripts/test.sh servers ;;
         etcd-*) ETCD_PLAYBOOK_TEST_ETCD=${1#etcd-} scripts/test.sh servers ;;

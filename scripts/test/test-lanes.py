@@ -45,6 +45,7 @@ LONG = "|".join([
     r"CommandTests\.DistributionTests/\w*[aA]tLength",
     r"EtcdClientTests\.\w+/(Histories|Restarts)/",
     r"EtcdClientTests\.OnClusters/Watching/slowAmidAnswer",
+    r"EtcdConcurrencyTests\.OnClusters/Barriers/withGo",
     r"PlaybookActionsTests\.OnRealClusters/(Advice|GuardsAndTruth)/atLength",
     r"EtcdSnapshotTests\.DamagedFilesOnClusters/random",
 ])
@@ -61,7 +62,7 @@ SAMPLED = "|".join([
     r"EtcdSnapshotTests\.DataFoldersOnClusters/damageAnywhere",
     r"DiagnosisTests\.(RecordedLogTests/disguised|RandomLogTests/mangled)",
     r"EtcdClientTests\.GarbageAnswerTests/calls",
-    r"EtcdConcurrencyTests\.OnClusters/Outages/random",
+    r"EtcdConcurrencyTests\.OnClusters/(Outages|Barriers)/random",
     r"PlaybookActionsTests\.OnRealClusters/(CutOffMembers/|CutOffAuth/|Advice/briefly|GuardsAndTruth/certificates)",
     r"PlaybookHostTests\.SickMembersOnClusters/",
     r"PlaybookEngineTests\.ResumptionTests/everyLine",

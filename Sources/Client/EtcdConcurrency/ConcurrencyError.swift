@@ -1,4 +1,4 @@
-/// Why a lock, an election or a software transaction could not do what was asked.
+/// Why a lock, an election, a barrier or a software transaction could not do what was asked.
 ///
 /// What etcd itself answers is an `EtcdError`, and is thrown as it is.
 public struct ConcurrencyError: Error, Sendable, CustomStringConvertible {
@@ -15,6 +15,10 @@ public struct ConcurrencyError: Error, Sendable, CustomStringConvertible {
         public static let notLeader = Code(description: "not-leader")
         /// The election has no leader.
         public static let noLeader = Code(description: "no-leader")
+        /// The barrier is already held.
+        public static let barrierHeld = Code(description: "barrier-held")
+        /// The double barrier already has all its participants.
+        public static let barrierFull = Code(description: "barrier-full")
     }
 
     /// What went wrong, to decide by.

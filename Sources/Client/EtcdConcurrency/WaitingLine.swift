@@ -53,8 +53,8 @@ struct WaitingLine: Sendable {
     /// The pair that is served.
     var first: GetRequest { .first(of: .prefix(prefix), by: .createRevision) }
 
-    /// Joining twice is joining once.
-    private func repeatingUnknown(_ txn: Txn, _ hasLostRequest: inout Bool) async throws(EtcdError) -> TxnResponse {
+    /// Only for a transaction whose condition fails once it has been applied.
+    func repeatingUnknown(_ txn: Txn, _ hasLostRequest: inout Bool) async throws(EtcdError) -> TxnResponse {
         var tries = 0
         while true {
             do throws(EtcdError) { return try await session.client.txn(txn) } catch {
@@ -90,15 +90,26 @@ struct WaitingLine: Sendable {
 
     /// Waits until a key is deleted, or the revision is compacted.
     func waitForDeletion(_ before: (key: [UInt8], from: Int64)) async throws {
-        var request = WatchRequest(.key(before.key), startRevision: before.from, leavesOut: [.put])
-        // A deletion that is missed would be waited for until the session ends.
+        _ = try await session.client.nextChange(of: before.key, from: before.from, except: .put)
+    }
+}
+
+extension EtcdClient {
+    /// Waits for the first change of a key at this revision or later.
+    ///
+    /// - Returns: the revision of the change; nil after a compaction, when the caller must read the key again.
+    func nextChange(of key: [UInt8], from revision: Int64, except kind: WatchEvent.Kind) async throws -> Int64? {
+        var request = WatchRequest(.key(key), startRevision: revision, leavesOut: [kind])
+        // A change that is missed would be waited for until the session ends.
         request.checksContinuity = true
         do {
-            try await session.client.watch(request) { watch in
-                while try await watch.next().events.isEmpty {}
+            return try await watch(request) { watch in
+                while true {
+                    if let event = try await watch.next().events.first { return event.keyValue.modRevision }
+                }
             }
         } catch let error as EtcdError where error.code == .compacted {
-            // Whether it is still there is read again.
+            return nil
         }
     }
 }

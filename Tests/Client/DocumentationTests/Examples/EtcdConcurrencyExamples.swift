@@ -27,6 +27,30 @@ extension Examples {
         }
     }
 
+    @Test("Workers wait for a migration, and then for each other")
+    func barriers() async throws {
+        try await Self.onCluster { _, client in
+            try await client.withSession { session in
+                let barrier = EtcdBarrier(session, name: "barriers/migration")
+                try await barrier.hold()
+                try await client.put("schema/version", "2")
+                try await barrier.release()
+                try await EtcdBarrier(client, name: "barriers/migration").wait()
+                try await withThrowingDiscardingTaskGroup { group in
+                    for shard in 1...3 {
+                        group.addTask {
+                            try await EtcdDoubleBarrier(session, name: "barriers/reindex", count: 3).withBarrier {
+                                _ = try await client.put("reindexed/\(shard)", "done")
+                            }
+                            #expect(try await client.get(prefix: "reindexed/").count == 3)
+                        }
+                    }
+                }
+                #expect(try await client.get(prefix: "barriers/").count == 0)
+            }
+        }
+    }
+
     @Test("A lock outlives the session that has taken it")
     func orphans() async throws {
         try await Self.onCluster { _, client in
