@@ -34,6 +34,32 @@ struct DamagedFilesOnClusters {
         #expect(folder?.kind == .unreadable)
     }
 
+    @Test("A restore of a snapshot with a changed bit gives the error of its check, and leaves nothing behind")
+    func restored() async throws {
+        let (file, bytes) = try await Self.snapshot()
+        let cluster = try RestoredCluster(initialCluster: "a=http://a:2380,b=http://b:2380", token: "t")
+        let top = file.path + ".restored"
+        let folders = ["a", "b"].map { RestoredFolder(member: $0, data: "\(top)/data/\($0)", wal: "\(top)/wal/\($0)") }
+        var random = SeededGenerator(seed: 1)
+        for place in [bytes.count - 1] + (0..<20).map({ _ in random.number(8192...bytes.count - 1) }) {
+            var changed = bytes
+            changed[place] ^= 1 << UInt8(random.number(0...7))
+            try file.write(changed)
+            var expected = "\(file.path) is corrupt: it does not match the checksum at its end"
+            do { _ = try file.database.summarize() } catch let error as SnapshotError { expected = error.message }
+            var options = RestoreOptions()
+            // The damage is reported before any other problem of the restore.
+            options.bumpRevision = random.once(in: 4) ? -1 : 0
+            let error = #expect(throws: SnapshotError.self) {
+                try file.database.restore(cluster, to: folders, options: options)
+            }
+            #expect(error?.message == expected && !isFolder(top), "byte \(place)")
+        }
+        try file.write(bytes)
+        try file.database.restore(cluster, to: folders)
+        #expect(folders.allSatisfy { isFolder($0.data + "/member") })
+    }
+
     @Test("A copy that lacks a change in the middle is damaged, though every page is good")
     func tornCopy() async throws {
         let (file, bytes) = try await Self.snapshot()

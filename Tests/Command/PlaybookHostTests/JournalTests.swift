@@ -338,6 +338,24 @@ struct ResumableRunTests {
         }
     }
 
+    @Test("The ends of a long journal are found, however long its last line is", arguments: [1, 20_000, 200_000])
+    func longEnds(_ length: Int) async throws {
+        let last = JournalOutcome(StepPath(1), [String(repeating: "k", count: length): .done], seconds: 1)
+        try await run("20260101T000000Z", "long", nil, Array(repeating: Self.call, count: 100) + [.outcome(last)])
+        let path = state.path(of: "20260101T000000Z-long")
+        let ends = try ReadJournal.read(path, onlyEnds: true)
+        #expect(ends.records.count == 2 && !ends.isCut)
+        #expect(try ends.length == ReadJournal.read(path).length)
+    }
+
+    @Test("A filter for changes finds a run that was killed in its first step")
+    func changedRuns() async throws {
+        try await run("20260101T000000Z", "killed", nil, [Self.call, Self.outcome])
+        try await run("20260102T000000Z", "idle", .done)
+        let chosen = try state.list().compactMap { try JournalSummary($0, in: state, needsChange: true) { _ in true } }
+        #expect(chosen.map(\.playbook) == ["killed"] && chosen.first?.changes == 1)
+    }
+
     @Test("A journal with one line, or with a last line that cannot be read, is read as a whole")
     func wholeJournals() async throws {
         try await run("20260101T000000Z", "short", nil)

@@ -27,6 +27,9 @@ def remaining_alarm():
         assert "still active" not in warnings(cluster, *defragment)
         cluster.raise_alarm("NOSPACE", cluster.read("member", "list")["members"][0]["ID"])
         assert "NOSPACE alarm is still active" in warnings(cluster, *defragment)
+        remaining = json.loads(cluster.tool(*defragment, "--format", "json"))["remaining"]
+        assert json.loads(cluster.tool("history", "last", "--format", "json"))["remaining"] == remaining
+        cluster.tool("history", "last", says="NOSPACE alarm is still active")
         assert not takes_writes(cluster)
         assert "still active" not in warnings(cluster, "do", "delete", "key=a", "--yes")
         cluster.tool(*defragment, says="next: etcd-playbook do alarm-disarm alarm=NOSPACE")
