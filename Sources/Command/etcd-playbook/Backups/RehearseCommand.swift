@@ -28,6 +28,9 @@ struct RehearseCommand: ClusterCommand {
             set your own limit, check run.backup_age in the playbook. The rehearsal also fails if the backup has fewer \
             than half as many keys as the previous backup. For a playbook of version 1, these are warnings.
 
+            The keys of a continuous backup are compared with a snapshot that is at least a day older, or else with \
+            the first snapshot. The age of a single snapshot file is not checked.
+
             Exit codes: the same as for run, and 1 if the backup is too old, or if the copy differs from the snapshot \
             or cannot be started.
             """

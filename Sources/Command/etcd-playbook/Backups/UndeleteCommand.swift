@@ -31,6 +31,24 @@ struct UndeleteCommand: ClusterCommand {
             lease back if that lease still exists. The last lines \
             count the selected keys that are still deleted or overwritten.
 
+            A key is routine if it was overwritten at least four times, or lived about as briefly as three or more \
+            keys that came and went beside it. Other losses form one incident until a pause of a minute, or of 1,000 \
+            revisions where no times are known. An incident is also split at a pause that is much longer than the \
+            others, and around one request that deleted most of its keys. The list also offers the whole incident, \
+            and its parts in each directory.
+
+            The proposal counts as a guess if a larger incident happened just before it, if its keys were only \
+            created after another incident, or if the latest incident has already been undone. If only routine keys \
+            were overwritten, --overwrite proposes their last round of writes, which is a guess if it omits some of \
+            them. The proposal leaves a key with a lease alone, because it may be a heartbeat, unless the key rarely \
+            changes, has kept its lease, and was overwritten in one request with an ordinary key.
+
+            If you name up to eight keys, undelete searches the last million revisions. Otherwise, it searches the \
+            last 100,000 revisions, and needs permission to read every key. The search watches old revisions, which \
+            pauses other clients. If the history is long or the database is large, the tool therefore saves a \
+            snapshot in TMPDIR, and reads the history from that snapshot instead. It can do so only if your etcd user \
+            has permission to take snapshots.
+
             Exit codes: the same as for run, and 1 if a key that you specified was not restored. Listing keys exits \
             with 0.
             """

@@ -29,6 +29,9 @@ struct CheckUpgradeCommand: ClusterCommand {
             10,000 times, so that the members write a raft snapshot; "etcd-playbook explain check-upgrade" says why. \
             No data changes.
 
+            With a distribution that bundles its own etcd, the check still assumes the etcd version that kubeadm \
+            would install.
+
             Exit codes: 0 nothing prevents the upgrade, 1 something does, 69 no member responds, 77 access denied, 78 \
             invalid configuration.
             """

@@ -23,6 +23,20 @@ struct DiagnoseCommand: ReportingCommand, ClusterCommand {
             reads that member's log, and compares its flags, ports and data directory with the member list. With --log \
             alone, it reads those logs and contacts no cluster. "etcd-playbook explain causes" lists what it can find.
 
+            The report leaves out only a few messages that healthy members log, such as deprecations, rare handshakes \
+            without a certificate, and the connection errors around a start or a stop. etcd does not log a message \
+            when it recovers. The tool therefore considers a problem to be over only if the logs continue for another \
+            90 seconds, if they show that a member became reachable again, or if a later start got further. If only \
+            the peer port of a member has changed, and the member still serves clients, it is reported as no-link \
+            instead of address-changed.
+
+            Without --etcd-config, the tool looks in the default locations that Debian and the Kubernetes \
+            distributions use. When it reads a unit, it also reads the unit's drop-ins and environment files. If you \
+            pass an environment file that belongs to the host's etcd.service, the tool reads that unit too, because \
+            Debian sets the data directory in the unit. Depending on the configuration, the tool reads the log from \
+            the file named in etcd's --log-outputs flag, from the static pod's files in /var/log/pods, or from the \
+            last 24 hours of the unit's journal.
+
             Exit codes: 0 no problem was found, 1 one was, 69 no member responds, 77 access denied, 78 invalid \
             configuration.
             """

@@ -38,6 +38,14 @@ struct AuthBootstrap: Action, SetsPasswords {
 
         The no-lockout guard checks the resulting permissions. If Kubernetes stores its objects in the cluster, \
         declare a user with no-password: true and the role root for the common name of the API server's certificate.
+
+        The guard recognises the user names that kubeadm and k0s give the API server. On other distributions, every \
+        certificate user except root who can write the Kubernetes keys is a candidate for the API server. If the API \
+        servers use their own --etcd-prefix, as with Kamaji, every user who can read and write a prefix is a \
+        candidate. The guard refuses the change only if no candidate would be left afterwards. If the last candidate \
+        is an ordinary administrator, with the root role, a password, and a name that no distribution uses, the guard \
+        warns instead. When it allows a change that enables authentication or takes write access away from a \
+        candidate, it prints a warning that names the remaining candidates.
         """
     static let examples = [
         ActionExample(

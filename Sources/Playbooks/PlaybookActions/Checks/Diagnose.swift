@@ -15,6 +15,10 @@ struct Diagnose: Action {
     static let discussion = """
         The step changes no data, and makes the same checks as the diagnose command on a running cluster. Each finding \
         becomes a note of the step. A plan skips the observation.
+
+        The thresholds for disks come from etcd's FAQ. Two thresholds come from etcd's alerting rules: a database \
+        that will be full within four hours, and a round trip of 150 ms between members. The other thresholds come \
+        from experiments on a single machine.
         """
     static let examples = [
         ActionExample(

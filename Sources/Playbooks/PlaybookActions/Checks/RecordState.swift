@@ -18,6 +18,11 @@ struct RecordState: Action {
 
         Other parts that the user may not read are left out, with a warning. The step overwrites an existing file only \
         if it is a recorded state of the same context. A file holds up to 100,000 keys.
+
+        In a plan against the file, a step is marked as unknown if it depends on something that was not recorded, \
+        such as keys outside prefixes, values, passwords, certificates, buckets or other clusters. After such a step, \
+        the plan also lists the keys that later steps could write or delete as a result. A doubt about passwords, \
+        users or roles does not extend to keys.
         """
     static let examples = [
         ActionExample(

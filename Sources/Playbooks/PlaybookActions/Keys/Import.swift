@@ -36,6 +36,15 @@ struct Import: Action, ReadsFiles, ReadsKeys {
 
         existing: keep skips keys that exist. existing: fail writes nothing if a key exists with another value. \
         If there are more than 1,000 writes, the report shows only their range and number. The run lock is not written.
+
+        Write "" for an empty value. Duplicate keys, list values and keys without a value are errors. In a table, \
+        columns other than key and value are ignored. If every row has spaces around its separators, those spaces are \
+        removed.
+
+        If a .env or .properties file actually contains YAML or JSON, it is parsed as such. In a .env file, text in \
+        single quotes is taken literally. Double quotes support backslash escapes for n, r, t, the double quote and \
+        the backslash. Variables are never expanded. Lines that other parsers interpret in different ways are \
+        rejected, such as A=one # two or A=$HOME.
         """
     static let examples = [
         ActionExample(

@@ -37,6 +37,12 @@ struct Defragment: Action {
         If a member exceeds member-timeout, the step waits again for the same time, until the member serves \
         reads. If its file has shrunk by then, the member counts as done. Otherwise the step ends with an unknown \
         outcome and does not continue with other members.
+
+        The leader also transfers leadership if there are more than 1,000 leases, or if any lease or the run's lock \
+        could end if the leader took twice as long as the slowest follower. The step assumes that a holder renews \
+        when a third of the time is left. If no follower went first, any lease counts. Leadership is transferred, \
+        too, if a connection between followers is missing, if the leader still sends a snapshot, or if either cannot \
+        be checked.
         """
     static let examples = [
         ActionExample(

@@ -19,6 +19,23 @@ struct Restore: Action, ReadsFiles {
         of the playbook is not changed. The snapshot is checked first, and a failed restore leaves no files behind. If \
         several runs restore one member each, all of them need the same snapshot and the same arguments, except for \
         name and data-dir.
+
+        Given a directory, this action and the commands that read one backup take the newest. The age of a backup \
+        comes from the timestamp in its name, or else from its modification time. In a bucket, that is the time of \
+        the upload, unless rclone has copied the file. Backups in subdirectories count only if they belong to the \
+        same cluster as a backup in the top directory, or if the top directory has none. The search goes one level \
+        deep on local disks, two levels deep through rclone, and to any depth in a bucket.
+
+        The tool compares the newest backup with the previous backup, and warns if they belong to different clusters \
+        or if the revision went backwards. If another tool uploaded the files, they lack the metadata for this \
+        comparison, so the tool downloads both backups, and up to three more if several clusters share the directory.
+
+        The tool may skip a newer file, such as an archive, a backup in a subdirectory, or a backup with a lower \
+        revision. You get a warning if the skipped file is more than a minute newer than the chosen backup.
+
+        A restore of a continuous backup checks that each revision is applied exactly once, and that each change is \
+        consistent with the previous state of its key. Finally, it compares the number of keys with the count that \
+        etcd reported.
         """
     static let examples = [
         ActionExample(

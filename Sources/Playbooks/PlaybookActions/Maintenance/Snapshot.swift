@@ -45,6 +45,24 @@ struct Snapshot: Action {
         If the member that sends the snapshot fails, another healthy member is tried, unless from: specifies the member.
 
         A cluster without quorum or with alarms can be saved, too; the step only warns.
+
+        A mass deletion must remove at least ten keys, or three if none is left. To learn whether deleting snapshots \
+        makes enough room on a disk, the step downloads a compressed or remote snapshot an extra time, and measures \
+        it.
+
+        A backup whose name contains a timestamp from run.stamp records, unencrypted, the time of its snapshot and \
+        the number of keys just before it. The time shows that overlapping runs are no loss. A plain file has both in \
+        an extended attribute, which most copies and some file systems lack: its keys are then counted by reading the \
+        file, and an overlap counts as a fallen revision.
+
+        The cluster's keys are not counted without a quorum, under a CORRUPT alarm, with more than 10,000 leases, or \
+        if that takes over ten seconds. An encrypted or remote backup without a count is not compared.
+
+        The buffer in TMPDIR uses at most half of the free disk space, and always leaves 256 MiB free. If there is no \
+        room, or if TMPDIR is a tmpfs, the step streams the snapshot at the speed of the upload and monitors the \
+        member. When the member stops responding for three seconds, the step aborts the snapshot with a warning, \
+        waits for the member to recover, and starts again. After three aborted attempts, it lets the snapshot finish \
+        regardless.
         """
     static let examples = [
         ActionExample(

@@ -29,6 +29,18 @@ struct Rebuild: Action {
         The step refuses if the cluster serves, if a majority of the members runs or has intact data, or if a host does \
         not respond and is not listed in gone. It looks again after the confirmation, and when it is resumed. \
         A playbook with this step cannot make other changes to the cluster.
+
+        The new revision stays below 10^14, because the JSON library of APISIX and lua-resty-etcd keeps only 14 \
+        digits. There are two exceptions, which get the time in microseconds, with 16 digits: the data of Kubernetes, \
+        and a cluster that already has such a revision.
+
+        The new data gets the owner of the old data, unless the settings name a user other than root. If a member \
+        serves other data afterwards, for example because locate names the wrong directory, the run stops that member \
+        and fails. It never stops a slow member, but waits for member-timeout.
+
+        The kubeadm script finds etcd and the API server among the processes in the node's own network, by the \
+        addresses and the data directory in their manifests. It therefore needs neither crictl nor the name of the \
+        node.
         """
     static let examples = [
         ActionExample(
