@@ -81,7 +81,7 @@ struct EtcdctlTests {
         "The command line means what was typed, and the link is a gate", .needs(.v35),
         arguments: [
             "one_cluster", "inputs", "contexts", "silence", "handover", "risks", "wrapper_connections", "any_format",
-            "shims", "passwords", "lock_waits",
+            "shims", "failed_read", "passwords", "lock_waits",
         ])
     func commandLine(name: String) async throws { try await EtcdctlTrial.run(name) }
 

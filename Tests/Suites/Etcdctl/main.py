@@ -56,7 +56,7 @@ from twins import twins
 from verdicts import advice, backups, pods, runs
 from waiting import dead_cluster, late_cluster, writing_webhook
 from world import TOOL, Cluster
-from wrappers import any_format, shims, wrapper_connections, wrappers
+from wrappers import any_format, failed_read, shims, wrapper_connections, wrappers
 from year import year
 
 
@@ -273,7 +273,7 @@ TRIALS = {
         keys, empty, watch, members, shortcuts, single, unlocked, lease_errors, twins, scripts, access, certificates,
         room, year,
         runs, backups, advice, pods, other_causes, positions, one_cluster, inputs, contexts, silence, handover, risks,
-        wrappers, wrapper_connections, shims, any_format, passwords, lock_waits,
+        wrappers, wrapper_connections, shims, any_format, failed_read, passwords, lock_waits,
         careless, remaining_alarm, outlived_corruption, living_leases, pasting, retention, forgotten_peers,
         late_cluster, writing_webhook, overlaps, transfers, unread_leases, open_snapshot, running_compaction, one_pass,
         small_gain, urgent_snapshot, endless_snapshot, short_lease, unread_metrics,

@@ -2,11 +2,13 @@
 
 import json
 import os
+import random
 import subprocess
 import urllib.request
 
 from launcher import ETCD, ETCDCTL, eventually, free_port, kill
 from link import program
+from lost_writes import Relay
 from script_form import steady
 from twins import ROOT, Twins
 from world import ETCDCTL_35, Cluster
@@ -252,6 +254,31 @@ def shims():
                 host.variables["ETCDCTL_AUTH_JWT_TOKEN"] = json.load(answer)["token"]
             ended = host.run("etcdctl get k")
             assert ended.stdout == b"k\nv\n", ended
+
+
+class SilentAtFirst(Relay):
+    """Never responds on its first connection."""
+
+    is_first = True
+
+    def connect(self, near):
+        if not self.is_first:
+            super().connect(near)
+            return
+        self.is_first = False
+        with near:
+            while near.recv(65536):
+                pass
+
+
+def failed_read():
+    """A line in another format is judged although the first read has timed out."""
+    with Cluster() as cluster:
+        host = Host(cluster, has_link=True)
+        host.install(None, SilentAtFirst(cluster.urls, random.Random(0)).url)
+        cluster.raise_alarm("CORRUPT", cluster.read("member", "list")["members"][0]["ID"])
+        ended = host.run("etcdctl alarm disarm -w fields --dial-timeout=1h --command-timeout=5s")
+        assert b"ACCEPT_RISK=corruption" in ended.stderr and b"CORRUPT" in cluster.ctl("alarm", "list"), ended
 
 
 def any_format():

@@ -19,6 +19,7 @@ class Parts(Checkout):
             self.stand_in(f"scripts/test/{name}.sh")
         for path in "scripts/test.sh", "scripts/setup/install-stores.sh", "bin/make":
             self.stand_in(path)
+        self.stand_in("scripts/setup/install-dependencies.sh")
         (self.root / "bin/id").write_text("#!/bin/sh\necho 0\n")
         (self.root / "bin/id").chmod(0o755)
 
