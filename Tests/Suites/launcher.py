@@ -1,10 +1,16 @@
-"""Starts real etcd members on loopback, for the suites and the benchmarks. It shares no code with the tool."""
+"""Starts real etcd members on loopback, and calls their JSON gateway.
+
+The suites and the benchmarks build their clusters from these functions, which share no code with the tool.
+"""
 
 import base64
 import contextlib
 import http.client
+import json
 import os
+import signal
 import socket
+import ssl
 import subprocess
 import time
 
@@ -50,15 +56,61 @@ def member_flags(name, folder, client, peer, peers, state="new"):
     }
 
 
+def spawn(command, stop=signal.SIGKILL, **options):
+    """Starts a program that gets the signal `stop` when the calling thread ends. The options are those of Popen."""
+    return subprocess.Popen(["setpriv", "--pdeathsig", stop.name.removeprefix("SIG"), *command], **options)
+
+
 def launch(flags, *words, log=os.devnull, variables=None, program=ETCD):
     """Starts a member, which ends with the calling thread at the latest."""
     arguments = [f"--{name}={value}" for name, value in flags.items()]
-    command = ["setpriv", "--pdeathsig", "KILL", program, *arguments, *words]
+    command = [program, *arguments, *words]
     with open(log, "ab") as file:
-        return subprocess.Popen(command, env={"PATH": os.environ["PATH"]} | (variables or {}), stdout=file, stderr=file)
+        return spawn(command, env={"PATH": os.environ["PATH"]} | (variables or {}), stdout=file, stderr=file)
 
 
 def kill(process):
     if process:
         process.kill()
         process.wait()
+
+
+class Refused(OSError):
+    """etcd has answered a request with an error."""
+
+
+def client_tls(ca, certificate=None, key=None):
+    """The TLS settings of a client, from the paths of its files."""
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.load_verify_locations(ca)
+    if certificate:
+        context.load_cert_chain(certificate, key)
+    return context
+
+
+def connect(url, tls=None, timeout=None):
+    """A connection to the client URL of a member."""
+    scheme, address = url.split("://")
+    if scheme == "https":
+        return http.client.HTTPSConnection(address, timeout=timeout, context=tls)
+    return http.client.HTTPConnection(address, timeout=timeout)
+
+
+def call_gateway(url, path, request=None, token=None, tls=None, timeout=None):
+    """The response to one request, such as kv/put, on a new connection."""
+    with contextlib.closing(connect(url, tls, timeout)) as connection:
+        connection.request("POST", f"/v3/{path}", json.dumps(request or {}), {"Authorization": token} if token else {})
+        response = connection.getresponse()
+        if response.status != 200:
+            raise Refused(f"etcd refused {path}: {response.read().decode()}")
+        return json.load(response)
+
+
+def lead_first(urls, tls=None, timeout=None):
+    """Asks the leader to hand over to the first member. Returns whether all members already followed that member."""
+    statuses = {url: call_gateway(url, "maintenance/status", tls=tls, timeout=timeout) for url in urls}
+    first = statuses[urls[0]]["header"]["member_id"]
+    for url, status in statuses.items():
+        if status.get("leader") == status["header"]["member_id"] != first:
+            call_gateway(url, "maintenance/transfer-leadership", {"targetID": first}, tls=tls, timeout=timeout)
+    return all(status.get("leader") == first for status in statuses.values())

@@ -1,9 +1,9 @@
 """Certificates for the client ports."""
 
-import ssl
 import subprocess
 
 from Diagnosis.world import Cluster
+from launcher import client_tls
 
 
 def require_certificates(cluster: Cluster, issuer: str, trusted: str) -> list[str]:
@@ -26,9 +26,7 @@ def require_certificates(cluster: Cluster, issuer: str, trusted: str) -> list[st
         "-addext", "subjectAltName=IP:127.0.0.1", "-addext", "extendedKeyUsage=serverAuth,clientAuth")
     (folder / "both.pem").write_text((folder / "old.pem").read_text() + (folder / "new.pem").read_text())
     both, certificate, key = (str(folder / name) for name in ("both.pem", "member.pem", "member.key"))
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    context.load_verify_locations(both)
-    context.load_cert_chain(certificate, key)
+    context = client_tls(both, certificate, key)
     for member in cluster.members:
         member.use_tls(context)
         member.flags |= {"cert-file": certificate, "key-file": key, "client-cert-auth": "true"}

@@ -16,7 +16,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from launcher import ETCD, encoded, eventually, free_port, kill, launch, member_flags
+from launcher import ETCD, call_gateway, connect, encoded, eventually, free_port, kill, launch, member_flags
 
 TOOL = os.environ.get("ETCD_PLAYBOOK", ".build/quick/release/etcd-playbook")
 ENVIRONMENT = {"PATH": f"{Path(ETCD).parent}:{os.environ['PATH']}", "ETCD_PLAYBOOK_TEST_ROOT": "/nowhere", "HOME": "/"}
@@ -60,18 +60,11 @@ class Member:
 
     def connect(self, timeout: float = 20) -> http.client.HTTPConnection:
         """A connection to the client port."""
-        if self.tls:
-            return http.client.HTTPSConnection("127.0.0.1", self.port, timeout=timeout, context=self.tls)
-        return http.client.HTTPConnection("127.0.0.1", self.port, timeout=timeout)
+        return connect(self.url, self.tls, timeout)
 
     def call(self, path: str, request: dict[str, Any] | None = None, timeout: float = 20) -> dict[str, Any]:
         """One call of the JSON gateway."""
-        with contextlib.closing(self.connect(timeout)) as connection:
-            connection.request("POST", f"/v3/{path}", json.dumps(request or {}))
-            response = connection.getresponse()
-            if response.status != 200:
-                raise OSError(response.read().decode())
-            return json.load(response)
+        return call_gateway(self.url, path, request, tls=self.tls, timeout=timeout)
 
     def put(self, key: str, value: str = "v", lease: str = "0") -> bool:
         """Writes a key."""
@@ -124,8 +117,7 @@ class Cluster:
         """Starts a program that ends with the cluster."""
         options = {"stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL, "env": ENVIRONMENT} | options
         process = subprocess.Popen(command, **options)
-        self.exits.callback(process.wait)
-        self.exits.callback(process.kill)
+        self.exits.callback(kill, process)
         return process
 
     def delay_syncs(self, member: Member, milliseconds: int, *options: str) -> subprocess.Popen[bytes]:

@@ -11,7 +11,7 @@ import struct
 import threading
 import time
 
-from launcher import ETCDCTL, encoded, eventually, free_port, kill
+from launcher import ETCDCTL, call_gateway, encoded, eventually, free_port, kill
 from world import TOOL, Cluster
 
 KEYS = 20
@@ -20,12 +20,7 @@ LOST = 8
 
 def call(url, path, request):
     """One call of the JSON gateway, which is much cheaper than a start of etcdctl."""
-    with contextlib.closing(http.client.HTTPConnection(url.split("://")[1], timeout=10)) as server:
-        server.request("POST", f"/v3/{path}", json.dumps(request))
-        response = server.getresponse()
-        if response.status != 200:
-            raise OSError(response.read().decode())
-        return json.load(response)
+    return call_gateway(url, path, request, timeout=10)
 
 
 def write_keys(cluster):

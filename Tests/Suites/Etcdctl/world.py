@@ -1,14 +1,12 @@
 """A cluster on loopback, and the two programs that talk to it."""
 
-import http.client
 import json
 import os
-import ssl
 import subprocess
 import tempfile
 from pathlib import Path
 
-from launcher import ETCDCTL, eventually, free_port, kill, launch, member_flags
+from launcher import ETCDCTL, call_gateway, client_tls, eventually, free_port, kill, launch, member_flags
 
 TOOL = os.environ["ETCD_PLAYBOOK"]
 # The tool prints the lines of etcdctl 3.5, whichever version the servers have. Later versions add words and columns.
@@ -69,17 +67,11 @@ class Cluster:
 
     def raise_alarm(self, name, member_id):
         """etcdctl has no command for this."""
-        scheme, address = self.urls[0].split("://")
-        server = http.client.HTTPConnection(address)
-        if scheme == "https":
-            context = ssl.create_default_context(cafile=self.env["ETCDCTL_CACERT"])
-            context.verify_flags = ssl.VERIFY_DEFAULT
-            context.load_cert_chain(self.env["ETCDCTL_CERT"], self.env["ETCDCTL_KEY"])
-            server = http.client.HTTPSConnection(address, context=context)
+        tls = None
+        if self.urls[0].startswith("https"):
+            tls = client_tls(self.env["ETCDCTL_CACERT"], self.env["ETCDCTL_CERT"], self.env["ETCDCTL_KEY"])
         alarm = {"action": "ACTIVATE", "alarm": name, "memberID": str(member_id)}
-        server.request("POST", "/v3/maintenance/alarm", json.dumps(alarm))
-        assert server.getresponse().status == 200
-        server.close()
+        call_gateway(self.urls[0], "maintenance/alarm", alarm, tls=tls)
 
     def revision(self):
         return self.read("get", "x")["header"]["revision"]

@@ -9,13 +9,12 @@ import re
 import shutil
 import signal
 import socket
-import ssl
 import subprocess
 import tempfile
 import urllib.request
 from pathlib import Path
 
-from launcher import ETCD, encoded, eventually, free_port, kill, launch, member_flags
+from launcher import ETCD, client_tls, encoded, eventually, free_port, kill, launch, lead_first, member_flags, spawn
 from pages import REPOSITORY
 
 TOOL = os.path.abspath(os.environ["ETCD_PLAYBOOK"])
@@ -89,9 +88,8 @@ class Stage(contextlib.ExitStack):
 
     def spawn(self, name, *words, environment=None, stop=signal.SIGKILL):
         """Starts a process that ends with the stage. Its output is in `log(name)`."""
-        process = subprocess.Popen(
-            ["setpriv", "--pdeathsig", stop.name[3:], *words], cwd=self.home, stdin=subprocess.DEVNULL,
-            env=environment or {"PATH": self.environment["PATH"]},
+        process = spawn(
+            words, stop, cwd=self.home, stdin=subprocess.DEVNULL, env=environment or {"PATH": self.environment["PATH"]},
             stdout=self.enter_context(open(self.root / f"{name}.log", "a")), stderr=subprocess.STDOUT)
         self.callback(process.wait)
         self.callback(process.send_signal, stop)
@@ -134,22 +132,18 @@ class Stage(contextlib.ExitStack):
         def is_settled():
             if any(self.call(url, "/version")["etcdcluster"] in ("not_decided", "3.0.0") for url in urls):
                 return False
-            states = [self.call(url, "/v3/maintenance/status", {}) for url in urls]
-            ids = [state["header"]["member_id"] for state in states]
-            if (leader := states[0].get("leader")) in ids[1:]:
-                self.call(urls[ids.index(leader)], "/v3/maintenance/transfer-leadership", {"targetID": ids[0]})
-            return all(state.get("leader") == ids[0] for state in states)
+            return lead_first(urls, self.tls_for(urls[0]), timeout=120)
 
         eventually("the first member leads", is_settled)
 
+    def tls_for(self, url):
+        if not url.startswith("https"):
+            return None
+        return client_tls(self.tls / "ca.pem", self.tls / "client.pem", self.tls / "client.key")
+
     def open(self, url, path, request=None, token=None):
         """A request to etcd's JSON gateway, which is independent of the tool."""
-        handlers = [urllib.request.ProxyHandler({})]
-        if url.startswith("https"):
-            context = ssl.create_default_context(cafile=self.tls / "ca.pem")
-            context.verify_flags &= ~ssl.VERIFY_X509_STRICT
-            context.load_cert_chain(self.tls / "client.pem", self.tls / "client.key")
-            handlers.append(urllib.request.HTTPSHandler(context=context))
+        handlers = [urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=self.tls_for(url))]
         body = None if request is None else json.dumps(request).encode()
         message = urllib.request.Request(url + path, body, {"Authorization": token} if token else {})
         return urllib.request.build_opener(*handlers).open(message, timeout=120)

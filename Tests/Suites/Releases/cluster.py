@@ -1,16 +1,15 @@
 """Clusters of real etcd processes, each member on a loopback address of its own."""
 
 import base64
-import http.client
 import json
-import ssl
 import subprocess
 from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
 from typing import Any
 
-from launcher import encoded, eventually, kill, launch, member_flags
+from launcher import (
+    Refused, call_gateway, client_tls, connect, encoded, eventually, kill, launch, lead_first, member_flags)
 from releases import Problem
 
 CLIENT_PORT, PEER_PORT = 12379, 12380
@@ -28,6 +27,7 @@ class Cluster:
     def __init__(self, folder: Path, network: str, numbers: list[int], certificates: Path | None) -> None:
         self._folder, self._network, self._certificates = folder, network, certificates
         self._numbers = numbers
+        self._tls = client_tls(certificates / "ca.pem") if certificates else None
         self._processes: dict[int, subprocess.Popen[bytes]] = {}
 
     @property
@@ -41,7 +41,7 @@ class Cluster:
             self._launch(number, self._numbers, "new")
         for number in self._numbers:
             self._await(lambda: self._has_version(number), f"m{number} serves")
-        self._await(self._lead_first, "the first member leads")
+        self._await(lambda: lead_first(self.endpoints, self._tls, PATIENCE), "the first member leads")
 
     def fragment(self) -> None:
         """Leaves free space in each database. In a tiny one, chance decides whether a member is defragmented."""
@@ -86,7 +86,10 @@ class Cluster:
         status = self.call("maintenance/status")
         if "leader" not in status:
             return {"quorum": False}
-        token = self.call("auth/authenticate", {"name": "root", "password": ROOT_PASSWORD}, may_fail=True).get("token")
+        try:
+            token = self.call("auth/authenticate", {"name": "root", "password": ROOT_PASSWORD}).get("token")
+        except Refused:
+            token = None
 
         def ask(path: str, **request: Any) -> Any:
             return self.call(path, request, token=token)
@@ -112,30 +115,13 @@ class Cluster:
             "alarms": sorted(alarm["alarm"] for alarm in ask("maintenance/alarm").get("alarms", [])),
         }
 
-    def call(
-        self, path: str, request: Any = None, member: int = 0, token: str | None = None, may_fail: bool = False
-    ) -> Any:
+    def call(self, path: str, request: Any = None, member: int = 0, token: str | None = None) -> Any:
         """The response of etcd's JSON gateway, by default that of the first member."""
-        headers = {"Authorization": token} if token else {}
-        with closing(self._connection(member or self._numbers[0])) as connection:
-            connection.request("POST", f"/v3/{path}", json.dumps(request or {}), headers)
-            response = connection.getresponse()
-            body = response.read()
-        if response.status != 200 and not may_fail:
-            raise ConnectionError(f"etcd refused {path}: {body.decode()}")
-        return json.loads(body)
-
-    def _connection(self, number: int) -> http.client.HTTPConnection:
-        host = f"{self._network}.{number}"
-        if not self._certificates:
-            return http.client.HTTPConnection(host, CLIENT_PORT, timeout=PATIENCE)
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-        context.load_verify_locations(self._certificates / "ca.pem")
-        return http.client.HTTPSConnection(host, CLIENT_PORT, timeout=PATIENCE, context=context)
+        return call_gateway(self._client_url(member or self._numbers[0]), path, request, token, self._tls, PATIENCE)
 
     def _has_version(self, number: int) -> bool:
         """Whether the cluster has agreed on its version, which is the last write of its start."""
-        with closing(self._connection(number)) as connection:
+        with closing(connect(self._client_url(number), self._tls, PATIENCE)) as connection:
             connection.request("GET", "/version")
             versions = json.load(connection.getresponse())
         return versions["etcdcluster"].split(".")[:2] == versions["etcdserver"].split(".")[:2]
@@ -163,14 +149,6 @@ class Cluster:
             flags |= {"cert-file": self._certificates / "member.pem", "key-file": self._certificates / "member.key"}
         self._folder.mkdir(parents=True, exist_ok=True)
         self._processes[number] = launch(flags, log=self._folder / f"{name}.log", variables=GO_SETTINGS)
-
-    def _lead_first(self) -> bool:
-        statuses = {number: self.call("maintenance/status", member=number) for number in self._numbers}
-        first = statuses[self._numbers[0]]["header"]["member_id"]
-        for number, status in statuses.items():
-            if status.get("leader") == status["header"]["member_id"] != first:
-                self.call("maintenance/transfer-leadership", {"targetID": first}, member=number)
-        return all(status.get("leader") == first for status in statuses.values())
 
     def _has_free_space(self, number: int) -> bool:
         # A hash commits the database, and only commits release pages.

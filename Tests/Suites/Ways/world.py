@@ -11,7 +11,7 @@ import threading
 import time
 import urllib.request
 
-from launcher import ETCDCTL, eventually, free_port, launch, member_flags
+from launcher import ETCDCTL, eventually, free_port, kill, launch, member_flags, spawn
 
 TOOL = os.path.abspath(os.environ["ETCD_PLAYBOOK"])
 REPOSITORY = os.path.abspath(os.path.join(os.path.dirname(__file__), "../../.."))
@@ -100,11 +100,9 @@ class World(contextlib.ExitStack):
         self.ctl("move-leader", next(f"{one['ID']:x}" for one in self.listed() if one["name"] == member.name))
 
     def serve(self, port, *words):
-        process = subprocess.Popen(
-            ["setpriv", "--pdeathsig", "KILL", *words], cwd=self.folder, env={"PATH": PATH},
-            stdout=self.enter_context(open(f"{self.folder}/proxy.log", "a")), stderr=subprocess.DEVNULL)
-        self.callback(process.wait)
-        self.callback(process.kill)
+        log = self.enter_context(open(f"{self.folder}/proxy.log", "a"))
+        process = spawn(words, cwd=self.folder, env={"PATH": PATH}, stdout=log, stderr=subprocess.DEVNULL)
+        self.callback(kill, process)
         eventually(f"{words[0]} listens", lambda: listens(port))
         return process
 
