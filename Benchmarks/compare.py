@@ -5,6 +5,7 @@ Every figure is the median of several rounds in which the two sides take turns; 
 sides shared the machine. Nothing is a test: a slow machine fails nothing.
 """
 import argparse
+import functools
 import json
 import os
 import platform
@@ -15,14 +16,14 @@ import subprocess
 import tempfile
 import time
 
-from growth import bench_distance, bench_everyday, bench_growth, bench_plans, bench_retention, bench_sizes
+from growth import bench_distance, bench_everyday, bench_growth, bench_history, bench_plans, bench_retention, bench_sizes
 from harness import (
     Server, Table, certificate, measure, milliseconds, playbook, put_steps, rounds, with_processor)
 from incidents import bench_changes, bench_incident, bench_logs, bench_pauses, bench_remote
 from launcher import eventually, free_port, kill
 from operators import (
-    HEALTH, bench_backup, bench_contexts, bench_defragmentation, bench_forwarded, bench_large_defragmentation,
-    bench_rebuild, bench_writes)
+    HEALTH, bench_backup, bench_contexts, bench_defragmentation, bench_forwarded, bench_import,
+    bench_large_defragmentation, bench_rebuild, bench_tenants, bench_writes)
 
 
 def client_figures(program, server, count, in_flight, ca):
@@ -216,26 +217,53 @@ def bench_members(table, options, folder):
         server.stop()
 
 
-def bench_files(table, options, folder):
-    """Reads and restores a snapshot with large values, and one with millions of small keys."""
+# With these variables, OpenSSL and Go compute SHA-256 as on an x86 processor without SHA instructions.
+WITHOUT_SHA = {"OPENSSL_ia32cap": ":~0x20000000", "GODEBUG": "cpu.sha=off"}
+
+
+def has_sha_instructions():
+    with open("/proc/cpuinfo") as file:
+        return "sha_ni" in file.read().split()
+
+
+def compare_files(table, options, folder, content, fill):
+    """Reads and restores a snapshot. `fill` has the arguments with which a client writes its content."""
     path, target = f"{folder}/large.db", f"{folder}/restored"
+    server = Server(folder)
+    measure([options.client or options.go, server.endpoint] + fill)
+    measure(["etcdctl", "snapshot", "save", path], server.env)
+    server.stop()
+    size = f"{os.path.getsize(path) / 1e6:,.0f} MB with {content}"
 
-    def once(program, arguments):
+    def once(command, variables):
         shutil.rmtree(target, ignore_errors=True)
-        return with_processor([program, "snapshot"] + arguments)[:3]
+        return with_processor(command, os.environ | variables)[:3]
 
-    for content, fill in ("values of 16 KiB", ["65536", "64", str(16 << 10)]), ("2,000,000 keys", ["fill", "2000000"]):
-        server = Server(folder)
-        measure([options.client, server.endpoint] + fill)
-        measure(["etcdctl", "snapshot", "save", path], server.env)
-        server.stop()
-        status, restore = ["status", path], ["restore", path, "--data-dir", target]
-        # etcdutl has no verify; its status checks the structure, but not the digest.
-        for ours, other in (status, status), (["verify", path], status), (restore, restore):
-            left, right = rounds(
-                options.rounds, lambda: once(options.command, ours), lambda: once("etcdutl", other))
-            what = f"snapshot {ours[0]}, {os.path.getsize(path) / 1e6:,.0f} MB with {content}"
-            table.add(what, "s", left, right, theirs="etcdutl")
+    # etcdutl has no verify; its status checks the structure, but not the digest.
+    readers = {
+        "etcdutl": ["etcdutl", "snapshot", "status", path],
+        "etcdutl, then `openssl dgst -sha256`":
+            ["sh", "-c", 'etcdutl snapshot status "$0" && openssl dgst -sha256 "$0"', path],
+    }
+    restore = ["restore", path, "--data-dir", target]
+    restorers = {"etcdutl": ["etcdutl", "snapshot", *restore]}
+    settings = {"": {}}
+    if has_sha_instructions():
+        settings[", SHA instructions off"] = WITHOUT_SHA
+    for setting, variables in settings.items():
+        for words, peers in (["status", path], readers), (["verify", path], readers), (restore, restorers):
+            commands = [[options.command, "snapshot", *words], *peers.values()]
+            left, *others = rounds(options.rounds, *(functools.partial(once, command, variables) for command in commands))
+            for name, right in zip(peers, others):
+                table.add(f"snapshot {words[0]}, {size}{setting}", "s", left, right, theirs=name)
+
+
+def bench_files(table, options, folder, values=65_536):
+    compare_files(table, options, folder, "values of 16 KiB", [str(values), "64", str(16 << 10)])
+
+
+def bench_small_key_files(table, options, folder):
+    compare_files(table, options, folder, "2,000,000 keys", ["fill", "2000000"])
 
 
 PARTS = {
@@ -243,12 +271,14 @@ PARTS = {
     "distance": bench_distance, "plans": bench_plans, "pauses": bench_pauses,
     "backup": bench_backup, "incident": bench_incident, "changes": bench_changes, "remote": bench_remote,
     "defragmentation": bench_defragmentation, "large-defragmentation": bench_large_defragmentation,
-    "contexts": bench_contexts, "writes": bench_writes,
+    "contexts": bench_contexts, "writes": bench_writes, "import": bench_import, "tenants": bench_tenants,
     "forwarded": bench_forwarded, "logs": bench_logs, "rebuild": bench_rebuild, "failover": bench_failover,
     "client": bench_client, "streams": bench_streams, "playbook": bench_playbook, "members": bench_members,
     "snapshot": bench_snapshot, "keys": bench_keys, "files": bench_files, "growth": bench_growth, "sizes": bench_sizes,
-    "retention": bench_retention,
+    "retention": bench_retention, "small-key-files": bench_small_key_files, "history": bench_history,
 }
+# These parts can do without EtcdBenchmark, which takes long to build.
+WITHOUT_CLIENT = ["files", "history", "import", "tenants", "writes"]
 
 
 def machine():
@@ -262,13 +292,18 @@ def machine():
 def main():
     parser = argparse.ArgumentParser(description=__doc__.split("\n")[0])
     parser.add_argument("--command", required=True, help="the built etcd-playbook")
-    parser.add_argument("--client", required=True, help="the built EtcdBenchmark")
+    parser.add_argument("--client", help=f"the built EtcdBenchmark; optional for {', '.join(WITHOUT_CLIENT)}")
+    parser.add_argument("--earlier", type=os.path.abspath, help="an earlier etcd-playbook, for tenants and history")
     parser.add_argument("--go", help="the built clientv3 benchmark; without it those figures stand alone")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--pause-rounds", type=int, default=3, help="the rounds for the pauses of other clients")
     parser.add_argument("--follow-seconds", type=int, default=600, help="how long a distant remote is followed to")
     parser.add_argument("--only", choices=PARTS, nargs="+", default=PARTS)
     options = parser.parse_args()
+    if not options.client and (parts := [name for name in options.only if name not in WITHOUT_CLIENT]):
+        parser.error(f"--client is needed for {', '.join(parts)}")
+    if "files" in options.only and not (options.client or options.go):
+        parser.error("--client or --go is needed for files")
     options.command = os.path.abspath(options.command)
     folder = tempfile.mkdtemp(prefix="etcd-playbook-bench-")
     # The journals of the runs that are measured are nobody's history.

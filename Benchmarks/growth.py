@@ -8,7 +8,8 @@ import threading
 import time
 
 import stores
-from harness import Server, free_port, measure, milliseconds, playbook, put_steps, rounds, shell, with_processor
+from harness import (
+    Server, free_port, measure, milliseconds, playbook, put_steps, release_name, rounds, shell, with_processor)
 
 
 def bench_growth(table, options, folder):
@@ -81,6 +82,51 @@ def bench_sizes(table, options, folder):
             report = measure([options.command, "history", "last", "--report", f"{form}={place}/report"], server.env)
             table.add(f"{form} report of {count:,} steps, from the journal", "s", [report[:2]], None)
         server.stop()
+
+
+def copy_journal(journal, folder, count, has_steps):
+    """A new value for XDG_STATE_HOME, with copies of a journal: all its lines, or only the first and the last."""
+    with open(journal) as file:
+        lines = file.readlines()
+    text = "".join(lines if has_steps else [lines[0], lines[-1]])
+    original, state = os.path.basename(journal).removesuffix(".jsonl"), tempfile.mkdtemp(dir=folder)
+    os.makedirs(f"{state}/etcd-playbook/runs", 0o700)
+    for minutes in range(count):
+        run = time.strftime("%Y%m%dT%H%M%SZ-0000", time.gmtime(os.path.getmtime(journal) - 60 * minutes))
+        with open(f"{state}/etcd-playbook/runs/{run}.jsonl", "w") as file:
+            file.write(text.replace(original, run))
+        os.chmod(file.name, 0o600)
+    return state
+
+
+def bench_history(table, options, folder, journals=40, steps=100):
+    """A filter that no run matches. Each release reads journals that it has written itself."""
+    loop = f"  - action: put\n    for-each: {list(range(steps))}\n    with: {{key: '/keys/${{{{ item }}}}', value: x}}\n"
+    book = playbook(f"{folder}/keys.yaml", loop)
+
+    def side(command, has_steps):
+        if not command:
+            return None
+        server, state = Server(folder), tempfile.mkdtemp(dir=folder)
+        measure([command, "run", book, "--yes", "--progress", "none"], dict(server.env, XDG_STATE_HOME=state))
+        server.stop()
+        journal, = glob.glob(f"{state}/etcd-playbook/runs/*.jsonl")
+        env = dict(os.environ, XDG_STATE_HOME=copy_journal(journal, folder, journals, has_steps))
+
+        def once():
+            _, memory, seconds, _ = with_processor([command, "history", "--failed"], env)
+            return seconds * 1000, memory
+        return once
+
+    sides = [side(command, has_steps) for command in (options.command, options.earlier) for has_steps in (True, False)]
+    long, empty, earlier_long, earlier_empty = rounds(3 * options.rounds, *sides)
+    what, earlier = f"CPU time of `history --failed` over {journals} journals", release_name(options.earlier)
+    table.add(f"{what} of {steps} steps", "ms", long, earlier_long, theirs=earlier)
+    table.add(f"{what} without steps", "ms", empty, earlier_empty, theirs=earlier)
+    for name, results in ("ours", (long, empty)), (earlier, (earlier_long, earlier_empty)):
+        if name:
+            many, none = (statistics.median(figure for figure, _ in own) for own in results)
+            table.note(f"With {name}, the long journals take {many / none:.1f} times the CPU time of the empty ones.")
 
 
 def bench_retention(table, options, folder):

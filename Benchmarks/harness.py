@@ -37,14 +37,22 @@ def shell(script, env):
     return measure(["bash", "-eo", "pipefail", "-c", script], env)[:2]
 
 
-def rounds(count, ours, theirs):
-    """Lets the two sides take turns; each is a function that gives (figure, memory)."""
-    left, right = [], []
+def rounds(count, *sides):
+    """Lets the sides take turns, and returns the results of each.
+
+    A side is a function that gives (figure, memory). A side that is None has no results.
+    """
+    results = [[] for _ in sides]
     for _ in range(count):
-        left.append(ours())
-        if theirs:
-            right.append(theirs())
-    return left, right
+        for side, own in zip(sides, results):
+            if side:
+                own.append(side())
+    return results
+
+
+def release_name(command):
+    """What the table calls an earlier release, if there is one."""
+    return command and " ".join(measure([command, "--version"])[2].split()[:2])
 
 
 class Server:

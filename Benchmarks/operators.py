@@ -1,5 +1,6 @@
 """What operators wait for: backups, recoveries, and routine work, against the scripts that they would write."""
 import base64
+import contextlib
 import json
 import os
 import random
@@ -7,14 +8,16 @@ import shutil
 import statistics
 import subprocess
 import sys
+import tempfile
 import textwrap
 import time
 import urllib.request
 
 import stores
-from harness import Server, free_port, measure, playbook, rounds, shell, with_processor
+from harness import Server, free_port, measure, playbook, release_name, rounds, shell, with_processor
 
 PLAYBOOKS = os.path.abspath(os.path.join(os.path.dirname(__file__), "../playbooks"))
+TEAM = os.path.join(os.path.dirname(PLAYBOOKS), "examples/team")
 UNATTENDED = ["--yes", "--confirm", "benchmark", "--progress", "none"]
 OBJECTS = 36_000
 
@@ -254,23 +257,76 @@ def bench_writes(table, options, folder):
         theirs = [options.go, server.endpoint, "compared", str(count), "128" if batch else "1"]
         left, right = rounds(options.rounds, ours, options.go and (lambda: with_processor(theirs)[:3]))
         table.add(f"{count:,} puts in a loop" + (" with batch" if batch else ""), "s", left, right, theirs="clientv3 that reads and compares")
+    server.stop()
+
+
+def bench_import(table, options, folder, keys=100_000):
+    """Each side gives every key a new value."""
+    server = Server(folder)
     source = f"{folder}/keys.json"
     book = playbook(f"{folder}/import.yaml", f"  - action: import\n    with: {{from: {source}, parallel: true}}\n")
 
     def change(command):
         value = time.time()
         with open(source, "w") as file:
-            for i in range(100_000):
+            for i in range(keys):
                 file.write(("," if i else "[") + json.dumps({"key": f"keys/{i:07}", "value": f"{value} of {i}"}))
             file.write("]")
         return with_processor(command, server.env)[:2]
 
+    def peer(mode):
+        return options.go and (lambda: change([options.go, server.endpoint, mode, source]))
+
     ours = [options.command, "run", book, *UNATTENDED]
     change(ours)
-    left, right = rounds(
-        options.rounds, lambda: change(ours), options.go and (lambda: change([options.go, server.endpoint, "load", source])))
-    table.add("an import that changes 100,000 keys", "s", left, right, theirs="clientv3, plain transactions")
+    left, plain, comparing = rounds(options.rounds, lambda: change(ours), peer("load"), peer("load-compared"))
+    what = f"an import that changes {keys:,} keys"
+    table.add(what, "s", left, plain, theirs="clientv3, plain transactions")
+    if comparing:
+        table.add(what, "s", left, comparing, theirs="clientv3 that reads and compares, 8 in flight")
     server.stop()
+
+
+def team_repository(folder, endpoint, tenants):
+    """A copy of examples/team with so many tenants, their passwords, and the context `production`."""
+    copy = tempfile.mkdtemp(dir=folder)
+    for name in "config", "migrations", "playbooks":
+        shutil.copytree(f"{TEAM}/{name}", f"{copy}/{name}")
+    names, chance = [f"tenant-{number}" for number in range(tenants)], random.Random(55)
+    context = {"endpoints": [endpoint], "username": "root", "password": {"file": f"{copy}/secrets/production/root"}}
+    files = {f"secrets/production/{name}": chance.randbytes(16).hex() for name in ["root", *names]}
+    files["env/production.yaml"] = json.dumps({"tenants": [{"name": name} for name in names]})
+    files["etcd-playbook/contexts.yaml"] = json.dumps({"contexts": {"production": context}})
+    for name, text in files.items():
+        os.makedirs(os.path.dirname(f"{copy}/{name}"), exist_ok=True)
+        with open(f"{copy}/{name}", "w") as file:
+            file.write(text)
+        os.chmod(file.name, 0o600)
+    return copy
+
+
+def bench_tenants(table, options, folder, tenants=500):
+    """The jobs of examples/team, on a new member in each round. Passwords have etcd's default bcrypt cost."""
+    deploy = ["playbooks/deploy.yaml", "--context", "production", "--inputs", "env/production.yaml"]
+    run = ["run", *deploy, "--confirm", "deploy", "--progress", "none"]
+    # The drift check fails the benchmark if the deployments have left anything undone.
+    jobs = {"first deployment": run, "unchanged deployment": run, "drift check": ["plan", *deploy, "--detailed-exitcode"]}
+
+    def all_jobs(command):
+        server = Server(folder)
+        repository = team_repository(folder, server.endpoint, tenants)
+        env = dict(server.env, XDG_CONFIG_HOME=repository, XDG_STATE_HOME=repository)
+        del env["ETCDCTL_ENDPOINTS"]
+        with contextlib.chdir(repository):
+            figures = {job: with_processor([command, *words], env)[:3] for job, words in jobs.items()}
+        server.stop()
+        return figures
+
+    left, right = rounds(
+        options.rounds, lambda: all_jobs(options.command), options.earlier and (lambda: all_jobs(options.earlier)))
+    for job in jobs:
+        ours, earlier = [figures[job] for figures in left], [figures[job] for figures in right]
+        table.add(f"{job} of {tenants} tenants", "s", ours, earlier, theirs=release_name(options.earlier))
 
 
 # The three hosts work at the same time, as in a rebuild.

@@ -3,7 +3,7 @@
 //	clientv3 ENDPOINT COUNT IN-FLIGHT VALUE-BYTES [CA-FILE]
 //	clientv3 ENDPOINT watch WATCHERS EVENTS
 //	clientv3 ENDPOINT keep-alive | mirror | get COUNT
-//	clientv3 ENDPOINT load FILE
+//	clientv3 ENDPOINT load | load-compared FILE
 //	clientv3 ENDPOINT compared COUNT BATCH
 //	clientv3 ENDPOINT values KEY
 package main
@@ -37,12 +37,18 @@ func number(text string) int {
 	return n
 }
 
-// Writes the keys of a JSON file in transactions of 127 puts, without comparisons: the plainest form of an import.
-func load(client *clientv3.Client, path string) {
+type keyValue struct{ Key, Value string }
+
+func readPairs(path string) (pairs []keyValue) {
 	text, err := ioutil.ReadFile(path)
 	check(err)
-	var pairs []struct{ Key, Value string }
 	check(json.Unmarshal(text, &pairs))
+	return pairs
+}
+
+// Writes the keys of a JSON file in transactions of 127 puts, without comparisons: the plainest form of an import.
+func load(client *clientv3.Client, path string) {
+	pairs := readPairs(path)
 	var puts []clientv3.Op
 	for i, pair := range pairs {
 		puts = append(puts, clientv3.OpPut(pair.Key, pair.Value))
@@ -51,6 +57,44 @@ func load(client *clientv3.Client, path string) {
 			check(err)
 			puts = puts[:0]
 		}
+	}
+}
+
+// Does the work of the action import with parallel: true, which has eight transactions in flight.
+// The keys of the file must be sorted.
+func loadCompared(client *clientv3.Client, path string) {
+	const batch, inFlight = 127, 8
+	pairs := readPairs(path)
+	inWorkers(inFlight, (len(pairs)+batch-1)/batch, func(index int) {
+		some := pairs[index*batch:]
+		if len(some) > batch {
+			some = some[:batch]
+		}
+		writeDiffering(client, some)
+	})
+}
+
+// Reads the range of some sorted pairs, and writes those that differ, if their keys have not changed since.
+func writeDiffering(client *clientv3.Client, pairs []keyValue) {
+	read, err := client.Get(context.Background(), pairs[0].Key, clientv3.WithRange(pairs[len(pairs)-1].Key+"\x00"))
+	check(err)
+	values, revisions := map[string]string{}, map[string]int64{}
+	for _, found := range read.Kvs {
+		values[string(found.Key)] = string(found.Value)
+		revisions[string(found.Key)] = found.ModRevision
+	}
+	var unchanged []clientv3.Cmp
+	var puts []clientv3.Op
+	for _, pair := range pairs {
+		if value, exists := values[pair.Key]; !exists || value != pair.Value {
+			unchanged = append(unchanged, clientv3.Compare(clientv3.ModRevision(pair.Key), "=", revisions[pair.Key]))
+			puts = append(puts, clientv3.OpPut(pair.Key, pair.Value))
+		}
+	}
+	written, err := client.Txn(context.Background()).If(unchanged...).Then(puts...).Commit()
+	check(err)
+	if !written.Succeeded {
+		check(fmt.Errorf("a key has changed"))
 	}
 }
 
@@ -105,6 +149,10 @@ func main() {
 			defer client.Close()
 			if os.Args[2] == "load" {
 				load(client, os.Args[3])
+				return
+			}
+			if os.Args[2] == "load-compared" {
+				loadCompared(client, os.Args[3])
 				return
 			}
 			if os.Args[2] == "compared" {

@@ -17,12 +17,16 @@ var hundredBytes = strings.Repeat("x", 100)
 
 // Carries out count calls, 64 of them at a time.
 func inParallel(count int, call func(index int)) {
+	inWorkers(64, count, call)
+}
+
+func inWorkers(inFlight, count int, call func(index int)) {
 	var workers sync.WaitGroup
-	for worker := 0; worker < 64; worker++ {
+	for worker := 0; worker < inFlight; worker++ {
 		workers.Add(1)
 		go func(first int) {
 			defer workers.Done()
-			for i := first; i < count; i += 64 {
+			for i := first; i < count; i += inFlight {
 				call(i)
 			}
 		}(worker)
