@@ -8,6 +8,8 @@
 #
 # The build is in .build/quick. It compiles each module as a whole, without optimisation or debug information,
 # which is much faster than a debug build. After a change, it compiles the changed modules again.
+# The frontend flags -enable-single-module-llvm-emission and -disable-incremental-llvm-codegen would shorten a clean
+# build a little, but they nearly double the time of a rebuild after one edit.
 #
 # ETCD_PLAYBOOK_BUILD=debug uses the usual debug build instead, which compiles single files again and suits a debugger.
 # ETCD_PLAYBOOK_BUILD_FLAGS has further flags, with spaces between them, and ETCD_PLAYBOOK_BUILD_PATH another directory.
@@ -38,4 +40,6 @@ if [ "${1:-}" = --swift-test ]; then exec swift test "${flags[@]}" --skip-build 
 # --build-tests can also compile the tools of the dependencies after a build of one product:
 # protoc alone takes over 10 minutes.
 if [ "${1:-}" = --tests ]; then set -- --product etcd-playbookPackageTests; fi
+# The compiler needs less CPU time if its heap is in huge pages, which many hosts only provide on request.
+export GLIBC_TUNABLES=${GLIBC_TUNABLES:-glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864}
 exec swift build "${flags[@]}" "$@"
