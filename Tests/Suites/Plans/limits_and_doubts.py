@@ -148,9 +148,17 @@ def empty_defaults(scene):
     scene.expect(1, "plan", "main.yaml", "--set", "space=", says=[SLASH])
     scene.write("main", [deletion("${{ inputs.space }}/")], inputs={"space": {"type": "string", "default": ""}})
     scene.etcd.put("/orders/1", "open")
-    scene.expect(1, "run", "main.yaml", "--set", "space=", "--confirm", "main", says=[SLASH])
+    scene.expect(0, "plan", "main.yaml", "--set", "space=", says=[SLASH, "is a default"])
     scene.expect(0, "run", "main.yaml", "--confirm", "main", says=["is a default"])
     assert scene.etcd.keys() == {}
+    # An empty list of deletions deletes less, also in a transaction that cannot be predicted.
+    log = {"put": {"key": "/log/${{ steps.mark.outputs.revision }}", "value": "done"}}
+    retire = each("${{ inputs.retired }}", {"delete": {"prefix": "/t/${{ item }}/"}})
+    steps = [{"id": "mark", **step("put", key="/t/old/1", value="1")}, step("txn", then=[log, retire])]
+    scene.write("main", steps, inputs={"retired": {"type": "list", "of": "string", "default": []}})
+    (scene.folder / "given.yaml").write_text("retired: [old]\n")
+    scene.expect(0, "run", "main.yaml", "--inputs", "given.yaml", "--set", "retired=", "--confirm", "main")
+    assert "/t/old/1" in scene.etcd.keys()
 
 
 def doubts_of_a_recorded_state(scene):

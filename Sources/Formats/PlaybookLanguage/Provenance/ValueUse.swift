@@ -72,6 +72,10 @@ package struct ValueUse: Sendable, Hashable {
     package var decidesSkipping: Bool { keys == ["when"] || keys == ["needs"] }
     /// Whether it is in the `for-each` of the step, or of a repeated entry.
     package var isInForEach: Bool { keys.last == RepeatedEntry.key }
+    /// Whether it is the list over which an operation of a transaction is repeated, so that a shorter list does less.
+    package var repeatsOperation: Bool {
+        isInForEach && form == .whole && (keys.starts(with: ["with", "then"]) || keys.starts(with: ["with", "else"]))
+    }
     /// Whether it is in the URL of a `notify` step or section.
     package var isInWebhookURL: Bool { keys == ["with", "url"] || keys == ["notify", "url"] }
     /// Whether it is in the URL or the body of a webhook.

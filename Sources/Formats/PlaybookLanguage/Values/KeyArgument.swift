@@ -99,12 +99,12 @@ extension KeyArgument {
     }
 
     /// The problem with the start of a range to delete, overwrite or grant, if an empty value has left nothing but `/` of
-    /// it; nil if there is none. An empty default counts as meant in both versions of the language, and a plan warns.
+    /// it; nil if there is none. An empty default counts as meant in both versions of the language, also if the caller
+    /// repeats it, and a plan warns.
     ///
     /// - Parameter isPath: whether several slashes mean the same as one.
-    package func reducedToSlash(_ field: String, accepting accepted: EmptyCause, isPath: Bool = false) -> FieldProblem?
-    {
-        guard let onlySlashes, onlySlashes > accepted, isPath || bytes.count == 1 else { return nil }
+    package func reducedToSlash(_ field: String, isPath: Bool = false) -> FieldProblem? {
+        guard onlySlashes == .accident, isPath || bytes.count == 1 else { return nil }
         return FieldProblem(
             field, "an empty value leaves only \"/\" of \"\(field)\", which selects every key under /",
             help: "set the value; if all these keys are meant, write / without an empty value")
@@ -213,7 +213,7 @@ package struct KeyRangeArgument: ArgumentSet {
 
     /// The same for a range to delete or grant, of which an empty value must also leave more than `/`.
     package func widened(accepting accepted: EmptyCause) -> FieldProblem? {
-        shortened(accepting: accepted) ?? start.flatMap { $0.value.reducedToSlash($0.field, accepting: accepted) }
+        shortened(accepting: accepted) ?? start.flatMap { $0.value.reducedToSlash($0.field) }
     }
 
     /// Where a range of several keys starts; nil for one key and for every key.

@@ -86,10 +86,10 @@ struct Mirror: Action, HasMomentaryOutputs {
         let emptied = [
             prefix?.emptied("prefix", everything: "all-keys: true", accepting: meant),
             prefix?.shortened("prefix", accepting: meant),
-            prefix?.reducedToSlash("prefix", accepting: meant),
+            prefix?.reducedToSlash("prefix"),
             toPrefix?.emptied("to-prefix", everything: "to-prefix: \"\"", accepting: meant),
             toPrefix?.shortened("to-prefix", accepting: meant),
-            toPrefix?.reducedToSlash("to-prefix", accepting: meant),
+            toPrefix?.reducedToSlash("to-prefix"),
         ]
         if let problem = emptied.lazy.compactMap(\.self).first { return [problem] }
         if prefix == nil, !allKeys {

@@ -77,7 +77,7 @@ struct Rename: Action, ReadsKeys {
         if to.isEmpty { return [FieldProblem("to", "\"to\" must not be empty")] }
         let shortened = to.shortened("to") ?? (prefix == nil ? nil : source.shortened(field))
         if let shortened { return [shortened] }
-        if let problem = prefix?.reducedToSlash("prefix", accepting: .notSet) { return [problem] }
+        if let problem = prefix?.reducedToSlash("prefix") { return [problem] }
         if source.bytes == to.bytes {
             return [FieldProblem("to", with: [field], "the old and the new name are the same")]
         }

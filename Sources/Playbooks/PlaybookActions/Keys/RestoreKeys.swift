@@ -97,7 +97,7 @@ struct RestoreKeys: Action, ReadsFiles {
         if key?.isEmpty == true || keys.contains(where: \.bytes.isEmpty) {
             return [FieldProblem(key == nil ? "keys" : "key", "the key must not be empty")]
         }
-        if let problem = prefix?.reducedToSlash("prefix", accepting: .setToDefault) { return [problem] }
+        if let problem = prefix?.reducedToSlash("prefix") { return [problem] }
         return [prefix?.emptied("prefix", everything: "prefix: \"\""), prefix?.shortened("prefix")].compactMap(\.self)
     }
 

@@ -78,7 +78,7 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
     func validate() -> [FieldProblem] {
         if prefix.isEmpty { return [FieldProblem("prefix", "the prefix must not be empty")] }
         if let problem = prefix.shortened("prefix") { return [problem] }
-        if let problem = prefix.reducedToSlash("prefix", accepting: .notSet) { return [problem] }
+        if let problem = prefix.reducedToSlash("prefix") { return [problem] }
         return (from?.problems("from") ?? []) + (keys?.problems(below: prefix.bytes) ?? [])
     }
 

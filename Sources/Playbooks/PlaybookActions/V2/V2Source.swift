@@ -121,7 +121,7 @@ struct V2Scope: ArgumentSet {
 
     /// The same for a step that deletes keys.
     var widenedDeletion: FieldProblem? {
-        widened(accepting: .notSet) ?? path.reducedToSlash("path", accepting: .notSet, isPath: true)
+        widened(accepting: .notSet) ?? path.reducedToSlash("path", isPath: true)
     }
 
     private static func noPath(_ field: String, _ text: String) -> FieldProblem {

@@ -17,7 +17,7 @@ extension Plan {
             !RunConfiguration(setting).continuesRelease07
         else { return nil }
         for planned in steps where planned.unknown.mayDestroy && !planned.unknown.lacksCluster {
-            let used = planned.step.uses.filter { !$0.isFromItem }.compactMap(\.origin.input)
+            let used = planned.step.uses.filter { !$0.isFromItem && !$0.repeatsOperation }.compactMap(\.origin.input)
             guard let list = lists.first(where: { used.contains($0.input) }) else { continue }
             return .emptied([list], "\(planned.record.name) may then prune or delete")
         }
