@@ -244,6 +244,22 @@ package struct BackupSeries: Sendable {
         await FileThread.shared.run { StaleTemporaryFile.sweep(parentFolder(of: path), where: isOne) }
     }
 
+    /// Whether the place has room for so many bytes. A store shows that only by taking a file, which is then deleted.
+    package func hasRoom(for bytes: Int64, _ places: Places) async -> Bool {
+        let probe = address(of: ".\(prefix)room-probe")
+        // A store may compress what it gets.
+        let noise = (0..<min(bytes, 256 << 10)).map { _ in UInt8.random(in: 0 ... .max) }
+        do throws(BackupProblem) {
+            try await places.write(probe, replacing: true) { writer async throws(BackupProblem) in
+                for start in stride(from: 0, to: Int(bytes), by: noise.count) {
+                    try await writer.write(Array(noise.prefix(Int(bytes) - start)))
+                }
+            }
+            try await places.delete(probe)
+            return true
+        } catch { return false }
+    }
+
     private func isOne(_ name: String) -> Bool {
         name.hasPrefix(prefix) && name.hasSuffix(suffix)
             && Timestamp(stamp: name.dropFirst(prefix.count).dropLast(suffix.count)) != nil

@@ -65,12 +65,33 @@ struct SeriesLosses {
             + deletions.filter { $0.after?.path == new.path }
     }
 
-    /// The losses that should have a marker. In a series without any, as from an earlier release, these are all.
-    var deservingMarkers: [BackupLoss] {
-        all.contains { marked.contains($0.before) } ? all.filter(isConfirmed) : all
+    /// The losses that should have a marker.
+    var deservingMarkers: [BackupLoss] { all.filter(isConfirmed) }
+
+    /// In a series without any marker, as from an earlier release, every loss counts.
+    private func isConfirmed(_ loss: BackupLoss) -> Bool {
+        loss.isConfirmed(by: trusted, or: new) || !all.contains { marked.contains($0.before) }
     }
 
-    private func isConfirmed(_ loss: BackupLoss) -> Bool { loss.isConfirmed(by: trusted, or: new) }
+    /// Where a loss began. A deletion that was under way during a backup shows as two losses, and only the backup before
+    /// the first one is complete.
+    private func beginning(of loss: BackupLoss) -> BackupLoss {
+        guard loss.kind == .massDeletion,
+            let earlier = all.last(where: { $0.kind == .massDeletion && $0.after?.path == loss.before }),
+            areConsecutive(earlier.before, loss.before)
+        else { return loss }
+        return beginning(of: earlier)
+    }
+
+    /// Whether two backups are so close in time that the series had no other one between them.
+    private func areConsecutive(_ first: String, _ second: String) -> Bool {
+        func time(of path: String) -> Int64? { backups.first { $0.path == path }?.named }
+        let times = (backups + [new]).compactMap(\.named).sorted()
+        guard let start = time(of: first), let end = time(of: second),
+            let interval = zip(times.dropFirst(), times).map(-).min()
+        else { return false }
+        return start < end && end - start < 2 * interval
+    }
 
     /// A fall of the revision since the last backup, unless that backup's run has overlapped with this one.
     private static func drop(from last: BackupIdentity?, to new: BackupIdentity) -> [BackupLoss] {
@@ -90,7 +111,7 @@ struct SeriesLosses {
     ) -> [(path: String, reason: RetentionPlan.Reserve.Reason)] {
         let extra = backups.map(\.path).filter { !ordinary.contains($0) }
         var reserves = extra.filter(surplus.contains).map { ($0, RetentionPlan.Reserve.Reason.surplus) }
-        guard let newest = all.last(where: isConfirmed) ?? all.last else { return reserves }
+        guard let newest = all.last(where: isConfirmed).map(beginning) else { return reserves }
         let kept = Set(extra).subtracting(surplus).subtracting([newest.before])
         reserves += byLoss().filter(kept.contains).map { ($0, .loss) }
         let oldest = backups.first { expiring.contains($0.path) && $0.revision <= new.revision }

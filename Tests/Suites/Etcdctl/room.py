@@ -172,6 +172,38 @@ def unmarked_loss(cluster, volume):
     assert series.days() == [5, 12, 13, 14], series.days()
 
 
+def spanning_loss(cluster, volume):
+    """One deletion is under way during the second backup. A purge weeks later is a loss of its own."""
+    series = Series(cluster, volume, "span", "keep=2")
+    volume.hold(32 << 20)
+    for counts, remain in ({1: 120, 2: 40, 3: 5, 4: 5, 5: 5}, [1, 4, 5]), ({20: 40, 21: 40, 22: 5, 23: 5, 24: 5}, [21]):
+        for day, keys in counts.items():
+            cluster.ctl("del", "--prefix", "/jobs/")
+            fill(cluster, "/jobs/", keys)
+            series.save(day)
+            volume.hold(3.5 * space(series.path(day)))
+        assert series.days()[: len(remain)] == remain, series.days()
+
+
+def without_markers(cluster, volume):
+    """An earlier release has left an old fall of the revision and a newer purge, and the disk is full."""
+    volume.hold(32 << 20)
+    series, by_hand = Series(cluster, volume, "old", "keep=2"), Series(cluster, volume, "old")
+    by_hand.save(2, queue=True)
+    cluster.ctl("put", "/later", "1")
+    by_hand.save(1)
+    for day in 1, 2:
+        # A copy lacks the time of its snapshot, which would show the true order.
+        content = series.path(day).read_bytes()
+        series.path(day).unlink()
+        series.path(day).write_bytes(content)
+    for day in 5, 6, 7:
+        by_hand.save(day, queue=day == 5)
+    series.leave(0.5, like=7)
+    series.save(8)
+    assert 5 in series.days(), series.days()
+
+
 def bucket(cluster, _volume):
     """A store does not say how much room it has. With a quota of three and a half backups, each night has one."""
     store = Web("127.0.0.1", port=0)
@@ -186,7 +218,12 @@ def bucket(cluster, _volume):
         assert ended.returncode == 0, ended
         store.quota = 3.5 * len(store.objects[name].data)
         cluster.ctl("del", "--prefix", "/jobs/")
+    # Others have used up the quota, so no deletion would help.
+    store.quota = 0
+    full = "to=s3://backups/e-20200107T000000Z.db.zst"
+    assert cluster.run("env", *settings, TOOL, "do", "snapshot", full, "keep=2", "compress=true").returncode == 1
     store.stop()
+    assert not any("probe" in name for name in store.objects), list(store.objects)
     assert sorted(name[17] for name in store.objects if name.endswith(".zst")) == ["1", "5", "6"], list(store.objects)
 
 
@@ -223,7 +260,7 @@ def room():
         in_order(Series(cluster, volume, "small", "keep=2", "compress=true"), is_predicted=False)
         for scene in (
             left_over, only_if_enough, after_kill, periods, replaced_in_period, only_one, slow_decline,
-            unmarked_loss, bucket, turned_off, grown,
+            unmarked_loss, spanning_loss, without_markers, bucket, turned_off, grown,
         ):
             for path in volume.path.iterdir():
                 path.unlink()

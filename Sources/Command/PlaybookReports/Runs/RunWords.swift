@@ -250,6 +250,9 @@ enum RunSummary {
         if record.verdict.promisesNoChange || record.error?.kind == "refused", let files = savedFiles(record) {
             parts.append("\(files) was saved before")
         }
+        if record.verdict != .done, record.deletedFiles > 0 {
+            parts.append("deleted \(HumanValue.count(record.deletedFiles, "old backup"))")
+        }
         if let seconds = record.run.seconds { parts.append(HumanValue.duration(seconds)) }
         return (record.rehearsal == nil ? "Run: " : "Rehearsal: ") + parts.joined(separator: "; ") + "."
     }
@@ -285,7 +288,7 @@ enum RunSummary {
 enum Ending {
     /// A rejected attempt to resume a run changes nothing, but the run's earlier changes remain.
     static func words(_ record: RunRecord) -> String {
-        let isCluster = !record.savedFiles.isEmpty
+        let isCluster = !record.savedFiles.isEmpty || record.deletedFiles > 0
         let isOfBackup = record.steps.contains {
             $0.error?.kind == Verdict.unreachable.rawValue && $0.presentation.has(.usesObjectStorage)
         }
@@ -335,4 +338,9 @@ extension RunRecord {
 
     /// The local files that the run wrote.
     var savedFiles: [String] { kind == .run ? steps.flatMap(\.savedFiles) : [] }
+
+    /// How many files retention has deleted.
+    var deletedFiles: Int {
+        steps.lazy.flatMap(\.effects).count { $0.kind == .file && $0.outcome == .done && $0.after == nil }
+    }
 }

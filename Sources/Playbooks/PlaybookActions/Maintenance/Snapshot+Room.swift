@@ -105,6 +105,8 @@ extension Snapshot {
             guard clearing.mayDelete(reserves) else {
                 throw refusal(of: seen.size, beside: await freeBytes(seen.places) ?? 0, seen)
             }
+            // The only current backup must not give way to a snapshot that cannot be received.
+            if reserves.contains(where: { $0.reason == .displacedNewest }) { _ = try await measure(seen, performer) }
             try await clearing.delete(seen.room.deletions(seen.retention), isSaved: false)
         case .doubtful:
             let size = try await measure(seen, performer)
@@ -119,17 +121,24 @@ extension Snapshot {
         }
     }
 
-    /// A store does not say beforehand that it is full. Returns whether the snapshot is likely to fit now.
+    /// A store does not say beforehand that it is full. Returns whether the snapshot fits now.
     func makeRoomAfterFailure(
         _ seen: Observation, _ clearing: inout BackupClearing, _ performer: Performer
     ) async throws(StepFailure) -> Bool {
         guard case .unknown = seen.room, !seen.retention.reserves.isEmpty else { return false }
         let size = try await measure(seen, performer)
-        // A store is assumed to have a little room left. Otherwise a slight growth would stop the backups for good.
-        // The only current backup is not deleted on that guess.
-        let risksNewest = seen.retention.reserves.contains { $0.reason == .displacedNewest }
-        let free = await freeBytes(seen.places) ?? (risksNewest ? 0 : size.bytes / 10)
-        return try await giveWay(to: size.bytes - free, seen, &clearing, performer) != nil
+        if let free = await freeBytes(seen.places) {
+            return try await giveWay(to: size.bytes - free, seen, &clearing, performer) != nil
+        }
+        // Others may have used up a shared quota, so the store must first prove that it has the rest of the room. The
+        // smaller goal lets a database that has grown a little replace a single backup.
+        for goal in [size.bytes / 10 * 9, size.bytes] {
+            guard let reserves = await seen.retention.reserves(freeing: goal, seen.places) else { break }
+            let rest = max(size.bytes - reserves.map(\.bytes).reduce(0, +), 1)
+            guard await BackupSeries(address)?.hasRoom(for: rest, seen.places) == true else { continue }
+            return try await giveWay(to: goal, seen, &clearing, performer) != nil
+        }
+        return false
     }
 
     /// Ends a step whose destination stays full. It still deletes what retention would not keep even without the new

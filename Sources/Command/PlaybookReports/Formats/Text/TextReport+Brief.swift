@@ -125,6 +125,7 @@ extension TextReport {
     var changes: String {
         let isPlain = record.verdict.promisesNoChange || record.verdict == .failed
         guard record.kind == .plan || isPlain && !record.hasChanges else { return record.summary }
+        if record.deletedFiles > 0 { return record.summary }
         if let files = RunSummary.savedFiles(record) { return "The cluster is unchanged; the run only saved \(files)." }
         let hasRun =
             record.kind == .run && !record.verdict.promisesNoChange && record.steps.contains { $0.started != nil }
