@@ -23,16 +23,20 @@ extension EtcdctlLine {
     private func askAsEtcdctl(of user: String) throws -> String? {
         let console = Console(Redactor())
         guard self["interactive"] != "false" else {
-            let (word, endsAtSpace) = StandardInput.word()
-            if endsAtSpace { console.say("warning: as in etcdctl, the new password ends at the first space") }
-            return word
+            let password = StandardInput.line()
+            if password?.contains(where: \.isWhitespace) == true {
+                console.say("warning: the new password is the whole line; etcdctl would take only its first word")
+            }
+            return password
         }
         guard let password = TerminalQuestion.askAsEtcdctl("Password of \(user): ", console), !password.isEmpty else {
             return nil
         }
         let repeated = TerminalQuestion.askAsEtcdctl("Type password of \(user) again for confirmation: ", console)
-        // Released jobs pipe the password only once.
-        guard password == repeated || repeated == nil && !environment.inputIsTerminal else { throw Self.mismatch }
+        guard password != repeated else { return password }
+        guard !environment.inputIsTerminal else { throw Self.mismatch }
+        // Released jobs pipe the password only once, or an entry of a password store with further lines.
+        if repeated != nil { console.say("warning: the two lines of input differ; the first one is the new password") }
         return password
     }
 

@@ -48,16 +48,19 @@ def passwords():
             ("--interactive=true", "{0}\n{0}\n"),
             ("--interactive=true", "\t{0} \r\n{0}\n"),
             ("--interactive=false", "{0}\n"),
-            ("--interactive=false", "  {0} "),
         ):
             ends = []
             for start, new in (ETCDCTL_35, "Theirs7x"), (link, "Ours4k9z"):
                 given = form.format(new).encode() + PASSWORD + b"\nleft\n"
                 ends.append(cluster.run("sh", "-c", '"$@" && cat', "sh", start, *words, flag, given=given))
                 assert is_password(new), ends
-            assert ends[0].stdout == ends[1].stdout and ends[1].stdout.endswith(b"updated\nleft\n"), ends
-        assert b"ends at the first space" in ends[1].stderr, ends
-        cluster.tool("etcdctl", *words, given=b"Qz8one\nQz8two\n" + PASSWORD, code=128, says="differ")
+            # Released jobs parse the output after a piped login, which has no prompt.
+            assert ends[0].stdout.replace(b"Password: \n", b"") == ends[1].stdout, ends
+            assert ends[1].stdout.endswith(b"updated\nleft\n"), ends
+        cluster.tool("etcdctl", *words, "--interactive=false", given=b"Two words 5\n" + PASSWORD, says="whole line")
+        assert is_password("Two words 5")
+        cluster.tool("etcdctl", *words, given=b"Qz8one\nowner: ops\n" + PASSWORD, says="differ")
+        assert is_password("Qz8one")
 
         replies = [b"Typed3m8", b"Typed3m8", PASSWORD]
         expected = dialogue(cluster, [ETCDCTL_35, *words], replies)

@@ -191,7 +191,7 @@ def wrapper_connections():
             assert add_role(name, flags, b"left\n") == (True, False, f"Role {name} created\nleft\n".encode())
         host.install(SHIMS["shim"])
         given = f"{password}\nleft\n".encode()
-        assert add_role("g", "--user root", given) == (True, True, b"Password: \nRole g created\nleft\n")
+        assert add_role("g", "--user root", given) == (True, True, b"Role g created\nleft\n")
 
 
 def shims():
@@ -238,6 +238,13 @@ def shims():
         # etcdctl rejects that flag beside its variable.
         host.install(f"#!/bin/sh\nexport ETCDCTL_COMMAND_TIMEOUT=3s\n{EXEC}", ",".join(cluster.urls))
         assert is_guarded("role add patient")
+        # The status of the first two cannot be read, and the third reaches more members than the shell.
+        for text in f'exec {ETCDCTL_35} "$@" -w table\n', f'exec >>"$HOME/log"\n{EXEC}', f'. "$HOME/all"\n{EXEC}':
+            (cluster.folder / "all").write_text(f"export ETCDCTL_ENDPOINTS={','.join(cluster.urls[:2])}\n")
+            host.install(f"#!/bin/sh\n{text}")
+            ended = host.run("etcdctl defrag")
+            assert ended.returncode and b"ACCEPT_RISK=stall" in ended.stderr, ended
+        assert host.run("etcdctl snapshot save wider.db").returncode == 0
 
     with Cluster() as cluster:
         host = Host(cluster, has_link=True)

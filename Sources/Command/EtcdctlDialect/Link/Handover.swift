@@ -88,14 +88,30 @@ package struct Handover: Sendable {
                 try checkOwnLine(reach, behind: real)
                 return false
             }
+            // etcdctl takes no snapshot if it has several endpoints.
+            if reach == .wider, command.line.command == "snapshot" { return false }
             guard reach == .same else {
-                if isGuarded { warnOfWrapper(real) }
+                if isGuarded { try await guardWherePossible(script, reach, behind: real) }
                 return true
             }
         }
         guard !speaksV3 || !command.line.printsFormat else { return false }
         try await script.judge()
         return true
+    }
+
+    /// Judges a line on the tool's own connection, if that is probably the script's cluster.
+    private func guardWherePossible(_ script: ScriptRun, _ reach: ScriptReach.Result, behind real: RealEtcdctl)
+        async throws
+    {
+        // The script may have the password itself, and then takes none from standard input.
+        let connection = script.typed.connection
+        let lacksPassword = connection.asksForPassword(script.typed.environment) && connection.enteredPassword == nil
+        guard reach == .wider || reach == .similar, !lacksPassword else { return warnOfWrapper(real) }
+        warn(
+            "\(real.path) may use other endpoints than the link, and the guards check only the link's; set "
+                + "\(RealEtcdctl.variable) to the binary")
+        try await script.judge()
     }
 
     /// Replaces this process by the real etcdctl. Returns only if that cannot be executed.
@@ -106,6 +122,8 @@ package struct Handover: Sendable {
     package func perform(_ arguments: [UnsafeMutablePointer<CChar>?], password: String? = nil) {
         guard let real else { return }
         if isCertain, speaksV3 { warnOfMissingGuards(real) }
+        // Given the password, etcdctl leaves out the prompt that a script may count on.
+        if password != nil, !environment.inputIsTerminal { try? ScriptForm.write(["Password: "]) }
         real.execute(arguments, without: command == nil || !speaksV3 ? [] : shadowedVariables, password: password)
     }
 
@@ -192,6 +210,8 @@ package struct Handover: Sendable {
             warnOfWrapper(real)
         } else if isGuarded, command != nil, readsPipe {
             warn("only one program can read a certificate from a pipe, so no guard applies; put it in a file")
+        } else if spelling?.name == "snapshot save", let path = typed.words.last, Self.isReplaceableLink(path) {
+            warn("etcdctl replaces the symlink \(path) by the snapshot; to update the file behind it, name that file")
         } else if isGuarded, environment.errorIsTerminal {
             warn("etcd-playbook does not understand this line, so no guard applies")
         }

@@ -11,6 +11,11 @@ struct ScriptReach {
     enum Result {
         /// Both reach the same members with the same permissions, or neither reaches any.
         case same
+        /// The tool has one endpoint, and the script reaches that member and others, with the same permissions.
+        case wider
+        /// They share a member, or only the tool's status can be read, as behind a shim that reformats the output. The
+        /// tool must not act for the script, but a risk that it finds is probably the script's too.
+        case similar
         /// The tool cannot be sure that it would do what the script does.
         case unproven
         /// Both connect, and the clusters have different IDs.
@@ -70,17 +75,23 @@ struct ScriptReach {
         let after = await Self.answers(of: client, at: isComplete ? before.map(\.endpoint) : nil)
         guard !theirs.isEmpty else {
             if await dependsOnToken(connection, after) { return .same }
+            guard after.members.isEmpty else { return .similar }
             // Two rejections do not show that both came from the same cluster.
-            return after.members.isEmpty && (mayAskAgain || !after.isRejected) ? nil : .unproven
+            return mayAskAgain || !after.isRejected ? nil : .unproven
         }
         guard let client, !after.members.isEmpty else { return .unproven }
         guard Set(theirs.map(\.cluster)) == Set(after.members.map(\.cluster)) else { return .otherCluster }
+        var shared = 0
         for responder in theirs {
-            if await Self.isSameMember(responder, before, after.members, client) { continue }
-            guard await Self.isBehindBalancer(responder, before, after.members, client) else { return .unproven }
+            if await Self.isSameMember(responder, before, after.members, client) {
+                shared += 1
+            } else if await Self.isBehindBalancer(responder, before, after.members, client) {
+                shared += 1
+            }
         }
-        guard after.members.allSatisfy({ theirs.contains(where: $0.sharesPlace) }) else { return .unproven }
-        return await hasOtherLogin(client, after.members) ? .unproven : .same
+        guard shared > 0, !(await hasOtherLogin(client, after.members)) else { return .unproven }
+        guard shared == theirs.count else { return client.endpoints.count == 1 ? .wider : .similar }
+        return after.members.allSatisfy { theirs.contains(where: $0.sharesPlace) } ? .same : .similar
     }
 
     /// The members that give the script their status.

@@ -14,22 +14,6 @@ package enum StandardInput {
         return bytes.isEmpty ? nil : String(decoding: bytes, as: UTF8.self)
     }
 
-    /// The next word of the current line, as Go's `Scanf("%s")` reads it. The character after the word is consumed too.
-    ///
-    /// - Returns: the word, which is empty if the line has none, and whether a space or a tab has ended it.
-    package static func word() -> (text: String, endsAtSpace: Bool) {
-        var bytes: [UInt8] = []
-        while let byte = next(), byte != UInt8(ascii: "\n") {
-            bytes.append(byte)
-            guard let last = String(decoding: bytes.suffix(4), as: UTF8.self).unicodeScalars.last,
-                last.properties.isWhitespace
-            else { continue }
-            bytes.removeLast(last.utf8.count)
-            if !bytes.isEmpty { return (String(decoding: bytes, as: UTF8.self), last != "\r") }
-        }
-        return (String(decoding: bytes, as: UTF8.self), false)
-    }
-
     private static func next() -> UInt8? {
         var byte: UInt8 = 0
         while true {

@@ -97,9 +97,10 @@ package enum TerminalQuestion {
     /// Asks for a password as etcdctl does: on standard output, also without a terminal. Input that was typed ahead
     /// counts, and spaces around the password do not.
     ///
+    /// - Parameter prompt: nil to print nothing.
     /// - Returns: nil at the end of the input.
-    package static func askAsEtcdctl(_ prompt: String, _ console: Console) -> String? {
-        func show(_ text: String) { _ = try? console.write(data: Array(text.utf8)) }
+    package static func askAsEtcdctl(_ prompt: String?, _ console: Console) -> String? {
+        func show(_ text: String?) { if prompt != nil, let text { _ = try? console.write(data: Array(text.utf8)) } }
         let line: String?
         if isatty(STDIN_FILENO) == 1 {
             line = readSecretly(applying: TCSADRAIN, before: { show(prompt) }, after: { show("\n") })

@@ -171,7 +171,11 @@ package struct ConnectionChoice: Sendable {
 
     private func askPassword(of name: String, _ output: CommandOutput) -> String? {
         // At the end of the input, the empty password keeps a second connection from asking again.
-        if readsPasswordFromInput { return TerminalQuestion.askAsEtcdctl("Password: ", Console(Redactor())) ?? "" }
+        if readsPasswordFromInput {
+            // Scripts that pipe the password parse standard output, so they get no prompt.
+            let prompt = output.environment.inputIsTerminal ? "Password: " : nil
+            return TerminalQuestion.askAsEtcdctl(prompt, Console(Redactor())) ?? ""
+        }
         guard output.environment.inputIsTerminal else { return nil }
         return TerminalQuestion.askSecretly("Password of \(name):", output.console)
     }
