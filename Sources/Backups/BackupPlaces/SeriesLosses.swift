@@ -73,25 +73,21 @@ struct SeriesLosses {
         loss.isConfirmed(by: trusted, or: new) || !all.contains { marked.contains($0.before) }
     }
 
-    /// Where a loss began. A deletion that was under way during a backup shows as two losses, and only the backup before
-    /// the first one is complete.
-    private func beginning(of loss: BackupLoss) -> BackupLoss {
+    /// The backups before each stage of a loss, the oldest first. A deletion that was under way during a backup shows as
+    /// two losses, and only the backup before the first one is complete. If they were separate after all, preferring
+    /// that backup costs about a day's writes, while the other mistake costs most of the keys.
+    private func stages(of loss: BackupLoss) -> [String] {
+        func time(of path: String) -> Int64? { backups.first { $0.path == path }?.named }
         guard loss.kind == .massDeletion,
             let earlier = all.last(where: { $0.kind == .massDeletion && $0.after?.path == loss.before }),
-            areConsecutive(earlier.before, loss.before)
-        else { return loss }
-        return beginning(of: earlier)
+            let start = time(of: earlier.before), let end = time(of: loss.before),
+            (1...Self.longestStage).contains(end - start)
+        else { return [loss.before] }
+        return stages(of: earlier) + [loss.before]
     }
 
-    /// Whether two backups are so close in time that the series had no other one between them.
-    private func areConsecutive(_ first: String, _ second: String) -> Bool {
-        func time(of path: String) -> Int64? { backups.first { $0.path == path }?.named }
-        let times = (backups + [new]).compactMap(\.named).sorted()
-        guard let start = time(of: first), let end = time(of: second),
-            let interval = zip(times.dropFirst(), times).map(-).min()
-        else { return false }
-        return start < end && end - start < 2 * interval
-    }
+    /// In milliseconds: the time between two nightly backups, of which the second is late.
+    private static let longestStage: Int64 = 36 * 3_600_000
 
     /// A fall of the revision since the last backup, unless that backup's run has overlapped with this one.
     private static func drop(from last: BackupIdentity?, to new: BackupIdentity) -> [BackupLoss] {
@@ -111,14 +107,16 @@ struct SeriesLosses {
     ) -> [(path: String, reason: RetentionPlan.Reserve.Reason)] {
         let extra = backups.map(\.path).filter { !ordinary.contains($0) }
         var reserves = extra.filter(surplus.contains).map { ($0, RetentionPlan.Reserve.Reason.surplus) }
-        guard let newest = all.last(where: isConfirmed).map(beginning) else { return reserves }
-        let kept = Set(extra).subtracting(surplus).subtracting([newest.before])
-        reserves += byLoss().filter(kept.contains).map { ($0, .loss) }
-        let oldest = backups.first { expiring.contains($0.path) && $0.revision <= new.revision }
-        if let oldest, !ordinary.contains(newest.before) {
-            reserves.append((oldest.path, oldest.path == backups.last?.path ? .displacedNewest : .displaced))
-        }
-        return reserves
+        guard let newest = all.last(where: isConfirmed).map(stages) else { return reserves }
+        let kept = Set(extra).subtracting(surplus)
+        reserves += byLoss().filter { kept.contains($0) && !newest.contains($0) }.map { ($0, .loss) }
+        // The later stages outlast an ordinary backup, unless that is the only current one.
+        let laterStages = newest.dropFirst().filter(kept.contains).map { ($0, RetentionPlan.Reserve.Reason.loss) }
+        guard let oldest = backups.first(where: { expiring.contains($0.path) && $0.revision <= new.revision }),
+            !ordinary.contains(newest[0])
+        else { return reserves + laterStages }
+        if oldest.path == backups.last?.path { return reserves + laterStages + [(oldest.path, .displacedNewest)] }
+        return reserves + [(oldest.path, newest.contains(oldest.path) ? .loss : .displaced)] + laterStages
     }
 
     /// The backups, grouped by the loss that keeps them: the unconfirmed losses first, then the oldest. The backup from

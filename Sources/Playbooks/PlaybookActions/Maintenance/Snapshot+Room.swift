@@ -55,7 +55,7 @@ enum SnapshotRoom: Sendable {
         if !kept.isEmpty {
             notes.append(
                 "\(StepNote.warning)room is short, so retention deletes \(names(of: kept)), which it had kept because "
-                    + "of a loss of data. The last backup from before the newest loss stays")
+                    + "of a loss of data. The last backup from before the start of the newest loss stays")
         }
         for reserve in reserves where reserve.reason == .displaced {
             notes.append(
@@ -198,6 +198,6 @@ extension Snapshot {
     private static func keptFiles(_ retention: RetentionPlan) -> String {
         guard !retention.keptForLosses.isEmpty else { return "" }
         return "; retention keeps \(retention.keptForLosses.joined(separator: ", ")) because of a loss of data, and "
-            + "cannot make enough room"
+            + "deletes a file early only if that provably makes enough room"
     }
 }

@@ -33,8 +33,9 @@ struct Snapshot: Action {
         If room is short, the step deletes snapshots first, provided that this makes enough room: those that it would \
         not keep even without the new snapshot, and then the extra snapshots, beginning with the oldest loss. The last \
         snapshot from before the newest loss stays, and the oldest ordinary snapshot may go in its place. Mass \
-        deletions just before and just after one snapshot count as one loss. A store that does not report its free \
-        space must first accept a hidden test file of the size that would still be missing.
+        deletions just before and just after one snapshot count as one loss, if the previous snapshot is at most 36 \
+        hours older. A store that does not report its free space must first accept a hidden test file of the size that \
+        would still be missing.
 
         keep-daily: 7 also keeps the last snapshot of each of 7 days, in UTC. keep-weekly, keep-monthly and \
         keep-yearly work in the same way.
