@@ -75,19 +75,24 @@ struct SeriesLosses {
 
     /// The backups before each stage of a loss, the oldest first. A deletion that was under way during a backup shows as
     /// two losses, and only the backup before the first one is complete. If they were separate after all, preferring
-    /// that backup costs about a day's writes, while the other mistake costs most of the keys.
+    /// that backup costs the writes of one interval, while the other mistake costs most of the keys.
     private func stages(of loss: BackupLoss) -> [String] {
         func time(of path: String) -> Int64? { backups.first { $0.path == path }?.named }
         guard loss.kind == .massDeletion,
             let earlier = all.last(where: { $0.kind == .massDeletion && $0.after?.path == loss.before }),
             let start = time(of: earlier.before), let end = time(of: loss.before),
-            (1...Self.longestStage).contains(end - start)
+            (1...longestStage).contains(end - start)
         else { return [loss.before] }
         return stages(of: earlier) + [loss.before]
     }
 
-    /// In milliseconds: the time between two nightly backups, of which the second is late.
-    private static let longestStage: Int64 = 36 * 3_600_000
+    /// In milliseconds: one and a half intervals of the series. The interval counts as at least a day, because a backup
+    /// outside the schedule makes it look shorter.
+    private var longestStage: Int64 {
+        let times = (backups + [new]).compactMap(\.named).sorted()
+        let interval = zip(times.dropFirst(), times).map(-).min() ?? 0
+        return max(interval, 86_400_000) * 3 / 2
+    }
 
     /// A fall of the revision since the last backup, unless that backup's run has overlapped with this one.
     private static func drop(from last: BackupIdentity?, to new: BackupIdentity) -> [BackupLoss] {

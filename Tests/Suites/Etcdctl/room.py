@@ -174,15 +174,22 @@ def unmarked_loss(cluster, volume):
 
 def spanning_loss(cluster, volume):
     """One deletion is under way during the second backup. A purge weeks later is a loss of its own."""
-    series = Series(cluster, volume, "span", "keep=2")
-    volume.hold(32 << 20)
-    for counts, remain in ({1: 120, 2: 40, 3: 5, 4: 5, 5: 5}, [1, 4, 5]), ({20: 40, 21: 40, 22: 5, 23: 5, 24: 5}, [21]):
+
+    def play(name, counts):
+        series = Series(cluster, volume, name, "keep=2")
         for day, keys in counts.items():
             cluster.ctl("del", "--prefix", "/jobs/")
             fill(cluster, "/jobs/", keys)
             series.save(day)
             volume.hold(3.5 * space(series.path(day)))
-        assert series.days()[: len(remain)] == remain, series.days()
+        return series.days()
+
+    volume.hold(32 << 20)
+    assert play("nightly", {1: 120, 2: 40, 3: 5, 4: 5, 5: 5}) == [1, 4, 5]
+    assert play("nightly", {20: 40, 21: 40, 22: 5, 23: 5, 24: 5}) == [21, 23, 24]
+    for path in volume.path.iterdir():
+        path.unlink()
+    assert play("weekly", {1: 120, 8: 40, 15: 5, 22: 5, 29: 5}) == [1, 22, 29]
 
 
 def without_markers(cluster, volume):

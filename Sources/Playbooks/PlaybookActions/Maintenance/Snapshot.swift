@@ -34,8 +34,8 @@ struct Snapshot: Action {
         not keep even without the new snapshot, and then the extra snapshots, beginning with the oldest loss. The last \
         snapshot from before the newest loss stays, and the oldest ordinary snapshot may go in its place. Mass \
         deletions just before and just after one snapshot count as one loss, if the previous snapshot is at most 36 \
-        hours older. A store that does not report its free space must first accept a hidden test file of the size that \
-        would still be missing.
+        hours older, or one and a half times the shortest interval of the series. A store that does not report its \
+        free space must first accept a hidden test file of the size that would still be missing.
 
         keep-daily: 7 also keeps the last snapshot of each of 7 days, in UTC. keep-weekly, keep-monthly and \
         keep-yearly work in the same way.
