@@ -43,8 +43,12 @@ public struct EtcdBarrier: Sendable {
     /// - Throws: `sessionExpired` if the session is lost. The barrier then stays as it is, because another program may
     ///   hold it by now.
     public func release() async throws {
+        let hold = try await client.get(key)
         if let loss = await session?.findLoss() { throw ConcurrencyError.sessionExpired(loss) }
-        _ = try await client.delete(DeleteRequest(.key(key)))
+        guard let hold else { return }
+        // A request that arrives late must not release a later hold.
+        let isSame = Compare(.key(key), .equal, .createRevision(hold.createRevision))
+        _ = try await client.txn(Txn(if: [isSame], then: [.delete(DeleteRequest(.key(key)))]))
     }
 
     /// Waits until the barrier is released, even if it is held again a moment later. Returns immediately if it is not

@@ -5,9 +5,9 @@ import EtcdClient
 /// Each participant has a key under `NAME/waiters/` with the lease of its session, and the last one to arrive writes
 /// `NAME/ready`, like the `DoubleBarrier` of Go's recipes. One session can have several participants.
 ///
-/// A name serves one group at a time, whose participants must agree on the count. A group of Swift programs can use it
-/// for round after round. With Go programs, give each round its own name: they can mistake a participant of the next
-/// round for one that has not left.
+/// The barrier counts keys, and does not know who has written them. Whoever finds a free place joins the round that is
+/// under way. So give each round its own name, unless all participants are Swift programs and none goes on after an
+/// error. All participants must agree on the count.
 public struct EtcdDoubleBarrier: Sendable {
     fileprivate let session: EtcdSession
     private let name: String
@@ -28,6 +28,9 @@ public struct EtcdDoubleBarrier: Sendable {
     /// - Throws: `barrierFull` if no place is free, `sessionExpired` if the session ends, and `CancellationError` if the
     ///   task is cancelled.
     public func enter() async throws -> BarrierParticipant {
+        guard count > 0 else {
+            throw ConcurrencyError(.barrierFull, "the barrier \"\(name)\" has no places; use a count of at least 1")
+        }
         try session.expectAlive()
         do { return try await session.unlessLost { try await takePlace() } } catch {
             throw Task.isCancelled ? CancellationError() : error
