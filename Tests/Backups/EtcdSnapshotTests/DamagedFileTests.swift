@@ -103,6 +103,10 @@ struct DamagedFilesOnClusters {
         let all = try Self.keys(file.database)
         let pages = bytes.count / 4096
 
+        #expect(try EtcdDatabase.salvaged(path: file.path).lost == [])
+        try file.write(bytes.dropLast() + [bytes[bytes.count - 1] ^ 1])
+        #expect(try EtcdDatabase.salvaged(path: file.path).lost?.first?.contains("checksum") == true)
+
         // Without the first pages, the rest is found by its content.
         try file.write([UInt8](repeating: 0, count: 8192) + bytes.dropFirst(8192))
         #expect(try Self.keys(.salvaged(path: file.path)) == all)

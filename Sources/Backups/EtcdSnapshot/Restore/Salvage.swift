@@ -49,7 +49,13 @@ struct Salvage {
         let path = "\(UnnamedFile.folder)/etcd-playbook-\(UInt64.random(in: 0 ... .max))"
         defer { unlink(path) }
         let gap = try salvage.write(to: path)
-        return (try BoltFile(path, named: file.path), lost + gap)
+        return (try BoltFile(path, named: file.path), warnings(about: file) + lost + gap)
+    }
+
+    /// The damage that no page shows: values have no checksums of their own.
+    private static func warnings(about file: BoltFile) -> [String] {
+        guard (try? EtcdDatabase(file).readDigest()) == .bad else { return [] }
+        return ["WARNING: the file does not match its checksum, so restored keys and values can be wrong. Check them."]
     }
 
     private init(file: BoltFile, reached: NumberSet) { (self.file, self.reached) = (file, reached) }
@@ -134,8 +140,8 @@ struct Salvage {
         let high = gap.high?.withUnsafeBytes { RevisionBytes($0) }?.revision
         let range = [low.map { " from revision \($0)" }, high.map { " up to revision \($0)" }].compactMap(\.self)
         return """
-            Pages with changes of keys\(range.joined()) are corrupt. Older copies of these pages were found in the \
-            file and are included, so deleted keys can reappear.
+            Pages with changes of keys\(range.joined()) are corrupt, so any of these changes can be missing. Older \
+            copies of these pages are included if the file has them, so deleted keys can reappear.
             """
     }
 
