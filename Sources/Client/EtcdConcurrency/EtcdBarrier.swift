@@ -48,6 +48,9 @@ public struct EtcdBarrier: Sendable {
         guard let hold else { return }
         // A request that arrives late must not release a later hold.
         let isSame = Compare(.key(key), .equal, .createRevision(hold.createRevision))
+        // Up to 3.5, Go's waiters pass only after they have seen a write and then the deletion.
+        let touch = PutRequest(key: key, value: hold.value, lease: hold.lease)
+        guard try await client.txn(Txn(if: [isSame], then: [.put(touch)])).succeeded else { return }
         _ = try await client.txn(Txn(if: [isSame], then: [.delete(DeleteRequest(.key(key)))]))
     }
 

@@ -86,12 +86,15 @@ private struct Gathering: Sendable {
 
     func playSingle(go: String?, _ random: inout SeededGenerator) async throws {
         try await take(["hold", "held"], go: random.once(in: 2) ? go : nil)
+        // Go's waiters of 3.4 miss a release by Go.
+        let releaser = random.once(in: 3) ? go : nil
+        let waiter = releaser == nil ? go : nil
         try await withThrowingDiscardingTaskGroup { group in
             for id in 0..<count {
-                group.addTask { try await take(["waiting", "wait", "passed"], as: id, go: id % 2 == 0 ? nil : go) }
+                group.addTask { try await take(["waiting", "wait", "passed"], as: id, go: id % 2 == 0 ? nil : waiter) }
             }
             try await eventually("all have arrived") { try await revisions(of: "waiting").count == count }
-            try await take([random.pause(), "releasing", "release"], go: random.once(in: 2) ? go : nil)
+            try await take([random.pause(), "releasing", "release"], go: releaser)
         }
         try await expect(count, "passed", after: "releasing")
     }
