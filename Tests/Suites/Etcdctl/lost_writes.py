@@ -29,9 +29,9 @@ def write_keys(cluster):
         eventually("the key is written", lambda put=put: cluster.run(*put).returncode == 0)
 
 
-def count_keys(cluster, url):
+def count_keys(cluster, url, *flags):
     """How many of those keys this member serves."""
-    get = ETCDCTL, "get", "kept/", "--prefix", "--keys-only", "--endpoints", url
+    get = ETCDCTL, "get", "kept/", "--prefix", "--keys-only", "--endpoints", url, *flags
     ended = eventually("the member serves", lambda: (ended := cluster.run(*get)).returncode == 0 and ended)
     return len(ended.stdout.split())
 

@@ -131,7 +131,9 @@ def follow_advice(cluster, faults, words, victim):
         assert json.loads(cluster.tool("health", "--format=json"))["healthy"]
         for member in cluster.read("member", "list")["members"]:
             assert RIGHT in cluster.ctl("get", "a", "--consistency=s", "--endpoints", member["clientURLs"][0])
-            assert count_keys(cluster, member["clientURLs"][0]) == KEYS
+            # A learner serves no linearizable read.
+            consistency = "--consistency=s" if member.get("isLearner") else "--consistency=l"
+            assert count_keys(cluster, member["clientURLs"][0], consistency) == KEYS
     get = ETCDCTL, "get", "kept/", "--prefix", "--keys-only", "--endpoints"
     counts = [cluster.run(*get, url) for url in cluster.urls]
     assert {len(one.stdout.split()) for one in counts if one.returncode == 0} == {KEYS}, counts
