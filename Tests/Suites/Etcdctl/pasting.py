@@ -170,6 +170,8 @@ def member_with_lost_writes(chance):
         victim = chance.randrange(3)
         cluster.ctl("put", "a", RIGHT.decode())
         lose_writes(cluster, victim)
+        # The run takes its lock through this member, and checks it through another one, which has other revisions.
+        cluster.env["ETCDCTL_ENDPOINTS"] = ",".join(cluster.urls[victim:] + cluster.urls[:victim])
         if chance.random() < 0.5:
             leader = f"{member_id(cluster, f'm{victim}'):x}"
             eventually("it leads", lambda: cluster.run(ETCDCTL, "move-leader", leader).returncode == 0)

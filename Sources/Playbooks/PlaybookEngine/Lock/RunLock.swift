@@ -305,7 +305,8 @@ package final class RunLock: Sendable {
         if let loss { throw loss }
         guard let held = state.withLock({ $0.held }) else { return }
         let now = try await key.look(in: cluster)
-        guard now?.revision != held.revision else { return }
+        // A member that has lost writes has another revision for the same key, but the same lease.
+        guard now?.revision != held.revision, now?.lease != held.lease else { return }
         throw lose(now?.holder.map { "it is held by \($0.words)" } ?? "its key is gone")
     }
 
