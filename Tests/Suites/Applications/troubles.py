@@ -90,6 +90,10 @@ class Learner(Transfer):
         self.learner.bandwidth = dice.choice([30_000, 60_000])
         # The leader sends its database only if the beginning of its log is gone.
         self.set_flag("snapshot-count", 10)
+        self.last_started = cluster.members[0]
+
+    def member_started(self, member: Member) -> None:
+        self.last_started = member
 
     def prepare(self) -> None:
         # The database must be much larger than the buffers of the sockets.
@@ -108,7 +112,8 @@ class Learner(Transfer):
         if not any(learner.peer in one["peerURLs"] for one in model.call("cluster/member/list")["members"]):
             model.call("cluster/member/add", {"peerURLs": [learner.peer], "isLearner": True})
         # It gets the binary and the settings of a voter, but keeps its own name, directory and addresses.
-        learner.program = model.program
+        # With the old binary, it would keep the last check of an upgrade retrying for ten minutes.
+        learner.program = self.last_started.program
         learner.flags = model.flags | learner.flags
         learner.flags["initial-cluster"] = f"{model.flags['initial-cluster']},{learner.name}={learner.peer}"
         learner.flags["initial-cluster-state"] = "existing"
