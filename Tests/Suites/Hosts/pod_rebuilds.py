@@ -52,7 +52,9 @@ class Rebuilds:
             volume = on("m1", f"{KUBECTL} get pvc data-{pod} -o jsonpath={{.spec.volumeName}}")
             each(f"""for file in $(find /data/{volume} -path '*/member/snap/db' 2>/dev/null); do
                 yes | head -c 65536 >$file.new; chown --reference $file $file.new; mv $file.new $file; done""")
-        on("m1", f"{KUBECTL} delete pod etcd-1 etcd-2")
+        # kubectl's own wait can miss the deletion of a pod that comes back with the same name.
+        on("m1", f"{KUBECTL} delete pod etcd-1 etcd-2 --wait=false")
+        eventually("m1", f"! {KUBECTL} get pods -l app=etcd -o json | grep deletionTimestamp", 300)
         return block("helm.md", "do rebuild --statefulset").strip() + " --confirm rebuild"
 
     def repeatedly(self, times=3):
