@@ -24,13 +24,16 @@ private struct Gathering: Sendable {
     private func take(_ steps: [String], as id: Int, _ session: EtcdSession) async throws {
         let single = EtcdBarrier(client, name: name)
         var participant: BarrierParticipant?
-        for step in steps {
+        for (index, step) in steps.enumerated() {
             switch step {
             case "hold": try await single.hold()
             case "release": try await single.release()
             case "wait": try await single.wait()
             case "enter": participant = try await EtcdDoubleBarrier(session, name: name, count: count).enter()
-            case "leave": try await participant?.leave()
+            case "leave":
+                try await participant?.leave()
+                // One that has left too early would make the next round hang, before the marks are judged.
+                try #require(try await revisions(of: steps[index - 1]).count == count)
             case "die": return
             case _ where step.hasSuffix("ms"): try await Task.sleep(for: .milliseconds(Int(step.dropLast(2)) ?? 0))
             default: try await client.put("marks/\(name)/\(step)/\(id)", "")
