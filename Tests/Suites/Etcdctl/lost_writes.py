@@ -124,6 +124,9 @@ def minority_ahead():
         for number in 1, 2:
             cluster.start(number)
         write_keys(cluster)
+        # The leader can take the writes before the restarted members serve clients.
+        for number in 1, 2:
+            count_keys(cluster, cluster.urls[number])
         for line in "health", "do check-hash":
             cluster.tool(*line.split(), code=1, says="next: etcd-playbook snapshot save")
         finding = health(cluster)["divergence"]
