@@ -53,8 +53,11 @@ package struct StepFailure: Error, Sendable, Hashable {
 
     /// A failure that follows from another one, and has its advice.
     package init(_ kind: Kind, _ message: String, advisedAs other: StepFailure) {
-        self.init(kind, message, help: other.help, next: other.next)
-        (cause, remedy) = (other.cause, other.remedy)
+        // Swift 6.2 crashes if a delegating initialiser assigns to a wrapped property of `self`.
+        var failure = StepFailure(kind, message, help: other.help, next: other.next)
+        failure.cause = other.cause
+        failure.remedy = other.remedy
+        self = failure
     }
 
     /// The same failure, with the words that an operator reads.
