@@ -80,8 +80,8 @@ package struct RevisionDifference: Sendable {
         ]
         return Remedy(
             help: """
-                replace \(name). The run saves a snapshot of it first, and tells you when to start it with an empty data \
-                directory
+                replace \(name), and keep clients away from it until then, because their writes may reach only that \
+                member. The run saves a snapshot of it first, and tells you when to start it with an empty data directory
                 """, command: ["run", "replace-member"] + inputs.flatMap { ["--set", $0] })
     }
 

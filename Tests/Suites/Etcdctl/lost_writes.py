@@ -103,6 +103,13 @@ def lost_writes():
         cluster.tool("snapshot", "save", "named.db", f"from=m{victim}", says=says)
         assert keys_in(cluster, "named.db") < KEYS
 
+        # The run lock has another revision on the victim, which must not keep a write from the other members.
+        steps = "[{action: put, with: {key: new/a, value: a}}, {action: put, with: {key: new/b, value: b}}]"
+        (cluster.folder / "write.yaml").write_text(f"version: 2\nname: write\nsteps: {steps}\n")
+        cluster.tool("run", "write.yaml", "--endpoints", cluster.urls[victim])
+        for url in cluster.urls:
+            assert cluster.ctl("get", "new/", "--prefix", "--print-value-only", "--endpoints", url) == b"a\nb\n", url
+
         # Without the third member, no majority says which side is right.
         kill(cluster.members[other])
         assert health(cluster)["divergence"]["command"][:2] == ["snapshot", "save"]

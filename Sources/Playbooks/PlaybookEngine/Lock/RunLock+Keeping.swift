@@ -103,7 +103,7 @@ extension RunLock {
             guard answer.succeeded else {
                 // A step can exclude the key from the range that it deletes.
                 if case .get(let found)? = answer.responses.first,
-                    found.keyValues.first?.createRevision == held.revision
+                    found.keyValues.contains(where: { held.owns(HeldKey($0)) })
                 {
                     return
                 }

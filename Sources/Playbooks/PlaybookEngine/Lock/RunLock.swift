@@ -7,7 +7,7 @@ import Synchronization
 /// The lock that a run holds while it changes the cluster, so that only one run does so at a time.
 ///
 /// The lock is a key with a lease. The holder's process can be suspended until the lease expires, without noticing it.
-/// Key writes therefore compare that the key still has the same create revision (``fence``), and before any other
+/// Key writes therefore compare that the key still has this run's lease (``fence``), and before any other
 /// change the key is read again (``expectHeld(in:)``).
 package final class RunLock: Sendable {
     struct Held: Sendable {
@@ -18,6 +18,9 @@ package final class RunLock: Sendable {
         /// When the lock counts as lost unless the lease is renewed.
         var expires: ContinuousClock.Instant
         var renewing: Task<Void, Never>?
+
+        /// Whether the key is this run's. A member that has lost writes has another revision for it, but the same lease.
+        func owns(_ key: HeldKey) -> Bool { key.revision == revision || key.lease == lease }
     }
 
     struct State {
@@ -77,9 +80,13 @@ package final class RunLock: Sendable {
     }
 
     /// The comparison that makes a transaction fail if the lock is lost; nil if only a lock file is held.
+    ///
+    /// Each member evaluates it on its own data. With a revision, members that have diverged would disagree, and only
+    /// some would apply the write.
     var fence: Compare? {
-        state.withLock { $0.onlyCompares ? 0 : $0.held?.revision }.map {
-            Compare(.key(key.name), .equal, .createRevision($0))
+        state.withLock { state in
+            if state.onlyCompares { return Compare(.key(key.name), .equal, .createRevision(0)) }
+            return state.held.map { Compare(.key(key.name), .equal, .lease($0.lease)) }
         }
     }
 
@@ -305,8 +312,7 @@ package final class RunLock: Sendable {
         if let loss { throw loss }
         guard let held = state.withLock({ $0.held }) else { return }
         let now = try await key.look(in: cluster)
-        // A member that has lost writes has another revision for the same key, but the same lease.
-        guard now?.revision != held.revision, now?.lease != held.lease else { return }
+        if let now, held.owns(now) { return }
         throw lose(now?.holder.map { "it is held by \($0.words)" } ?? "its key is gone")
     }
 
