@@ -38,7 +38,7 @@ public struct EtcdBarrier: Sendable {
         throw ConcurrencyError(.barrierHeld, "the barrier \"\(name)\" is already held; wait until it is released")
     }
 
-    /// Opens the barrier, whoever holds it. Does nothing if it is not held.
+    /// Opens the barrier, even if another client holds it. Does nothing if it is not held.
     ///
     /// - Throws: `sessionExpired` if the session is lost. The barrier then stays as it is, because another program may
     ///   hold it by now.
@@ -50,7 +50,12 @@ public struct EtcdBarrier: Sendable {
         let isSame = Compare(.key(key), .equal, .createRevision(hold.createRevision))
         // Up to 3.5, Go's waiters pass only after they have seen a write and then the deletion.
         let touch = PutRequest(key: key, value: hold.value, lease: hold.lease)
-        guard try await client.txn(Txn(if: [isSame], then: [.put(touch)])).succeeded else { return }
+        do throws(EtcdError) {
+            guard try await client.txn(Txn(if: [isSame], then: [.put(touch)])).succeeded else { return }
+        } catch {
+            // A full database still accepts the deletion.
+            guard error.code == .noSpace else { throw error }
+        }
         _ = try await client.txn(Txn(if: [isSame], then: [.delete(DeleteRequest(.key(key)))]))
     }
 

@@ -5,7 +5,7 @@ import EtcdClient
 /// Each participant has a key under `NAME/waiters/` with the lease of its session, and the last one to arrive writes
 /// `NAME/ready`, like the `DoubleBarrier` of Go's recipes. One session can have several participants.
 ///
-/// The barrier counts keys, and does not know who has written them. Whoever finds a free place joins the round that is
+/// The barrier counts keys, and does not know who has written them. A client that finds a free place joins the round that is
 /// under way. So give each round its own name, unless all participants are Swift programs and none goes on after an
 /// error. All participants must agree on the count.
 public struct EtcdDoubleBarrier: Sendable {

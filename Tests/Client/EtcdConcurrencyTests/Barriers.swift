@@ -43,6 +43,21 @@ extension OnClusters {
             }
         }
 
+        @Test("A barrier can be released while the database is full", .needs(.v35))
+        func noSpace() async throws {
+            let options = ClusterOptions(
+                members: 1, etcd: EtcdRelease.v35.binary, quotaBackendBytes: 1 << 20, unsafeNoFsync: true)
+            try await withEtcdCluster(options) { cluster in
+                try await withEtcdClient(cluster.clientConfiguration) { client in
+                    let barrier = EtcdBarrier(client, name: name)
+                    try await barrier.hold()
+                    #expect(try await cluster.exhaustSpace().code == .noSpace)
+                    try await barrier.release()
+                    #expect(try await client.get(name) == nil)
+                }
+            }
+        }
+
         @Test("A surplus participant is refused, and a cancelled one does not hold the other")
         func surplus() async throws {
             try await Outage.with { outage in
