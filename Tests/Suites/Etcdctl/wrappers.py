@@ -15,6 +15,16 @@ from world import ETCDCTL_35, Cluster
 
 FORMATS = ["simple", "json", "table", "fields", "protobuf"]
 EXEC = f'exec {ETCDCTL_35} "$@"\n'
+# A binary that ignores ETCDCTL_API, as etcdctl 3.6 does.
+IGNORES_API = f"""
+#include <stdlib.h>
+#include <unistd.h>
+
+int main(int count, char **arguments) {{
+    unsetenv("ETCDCTL_API");
+    return execv("{ETCDCTL_35}", arguments);
+}}
+"""
 # With these, the shell's variables choose the cluster, so the guards apply.
 SHIMS = {
     "binary": None,
@@ -287,6 +297,18 @@ def failed_read():
         ended = host.run("etcdctl alarm disarm -w fields --dial-timeout=1h --command-timeout=5s")
         assert b"ACCEPT_RISK=corruption" in ended.stderr and b"CORRUPT" in cluster.ctl("alarm", "list"), ended
 
+    with Cluster(3) as cluster:
+        kill(cluster.members[2])
+        cluster.wait()
+        host = Host(cluster, has_link=True)
+        host.install(None, SilentAtFirst(cluster.urls[:1], random.Random(0)).url)
+        # With a script, the first connection would be the one that compares the clusters.
+        real = cluster.folder / "real/etcdctl"
+        real.unlink()
+        subprocess.run(["clang", "-xc", "-o", real, "-"], input=IGNORES_API, text=True, check=True)
+        ended = host.run("ETCDCTL_API=2 etcdctl defrag --dial-timeout=1h --command-timeout=5s")
+        assert ended.returncode and b"ACCEPT_RISK=stall" in ended.stderr, ended
+
 
 def any_format():
     """A line is judged whatever its format and ETCDCTL_API are, and then gets the output of etcdctl."""
@@ -310,6 +332,7 @@ def any_format():
         (cluster.folder / "new.db").symlink_to("old.db")
         ended = host.run("etcdctl snapshot save new.db && etcdctl snapshot status new.db -w fields")
         assert b'"Revision"' in ended.stdout and not (cluster.folder / "new.db").is_symlink(), ended
+        assert b"etcdctl replaces the symlink" in ended.stderr, ended
         # Since 3.6, etcdctl answers these commands with its help, and succeeds.
         host.install('#!/bin/sh\necho "API version: 3.6"\n')
         assert host.run("etcdctl snapshot status new.db -w fields").returncode == 128

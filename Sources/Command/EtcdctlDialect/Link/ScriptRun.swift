@@ -118,6 +118,7 @@ struct ScriptRun: Sendable {
             return
         }
         let before = try await ask { try await reply.check(line, $0) }
+        if let failure = before.totalFailure { throw failure }
         if step.action == "role-grant-permission", line.operands[0] == "root" { return try await grantToRoot() }
         var step = step
         if before.needsDowntime, !step.has("allow-downtime") { step.add("allow-downtime", .truth(true)) }

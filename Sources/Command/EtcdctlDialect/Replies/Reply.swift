@@ -15,6 +15,9 @@ struct Reply: Sendable {
         var failure: ScriptForm.Failure?
         /// Whether the cluster is too small to avoid an outage.
         var needsDowntime = false
+
+        /// The failure, if it leaves the step nothing to do.
+        var totalFailure: ScriptForm.Failure? { lines == [] ? failure : nil }
     }
 
     /// Runs before the step in the form for scripts. An action succeeds if nothing is left to do, so this fails where
@@ -104,7 +107,7 @@ struct Reply: Sendable {
                     prepared.failure = failedDefragmentation(of: target.name, error)
                 }
             }
-            if let failure = prepared.failure, prepared.lines == [] { throw failure }
+            guard prepared.totalFailure == nil else { return prepared }
             let members = try await cluster.client.memberList(linearizable: false).members
             prepared.needsDowntime = members.count { !$0.isLearner } < 3
             return prepared
