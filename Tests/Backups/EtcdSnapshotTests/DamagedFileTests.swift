@@ -114,6 +114,7 @@ struct DamagedFilesOnClusters {
         try file.write(Array(bytes.prefix(pages / 2 * 4096 + 100)))
         let half = try EtcdDatabase.salvaged(path: file.path)
         #expect(half.lost?.isEmpty == false && half.lost?.joined().contains("corrupt") == true)
+        #expect(half.lost?.first?.contains("truncated") == true)
         #expect(try Self.keys(half).isEmpty == false)
 
         var random = SeededGenerator(seed: 1)

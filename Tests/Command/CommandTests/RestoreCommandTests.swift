@@ -1,6 +1,7 @@
 import EtcdClient
 import EtcdSandbox
 import Foundation
+import SystemTools
 import TestSupport
 import Testing
 
@@ -19,6 +20,20 @@ extension Command.Snapshots {
         (try await folder.run("snapshot", "restore", "a.db", "--name", "m9", "--data-dir", "new")).expect(
             3, "m9 is not a member of the new cluster")
         (try await folder.run("snapshot", "restore", "a.db", "--data-dir", "new")).expect(3, "new is not empty")
+    }
+
+    @Test("A quiet salvage still says that the restored data can be wrong")
+    func quietSalvage() async throws {
+        try await save("a.db")
+        let salvage = ["snapshot", "restore", "a.db", "--salvage", "--quiet", "--data-dir"]
+        let sound = try await folder.run(salvage + ["sound"])
+        sound.expect(0)
+        #expect(sound.errors.isEmpty)
+        let path = folder.file("a.db")
+        try writeFile(path, Array(readBytes(path).dropLast()))
+        let truncated = try await folder.run(salvage + ["truncated"])
+        truncated.expect(0)
+        #expect(truncated.errors.contains("Check the restored keys"))
     }
 
     @Test("restore writes the folders of all members, and JSON that follows the schema")

@@ -212,6 +212,8 @@ package struct RestoredData: Sendable {
     package var options: RestoreOptions
     /// What the new cluster has from the old one, and what to do about it.
     package var notes: [String]
+    /// The notes that say what a salvage has lost.
+    package var losses: [String]
 
     /// The revision of the restored data.
     package var revision: Int64 { summary.revision + options.bumpRevision }
@@ -243,7 +245,8 @@ extension EtcdDatabase {
         return RestoredData(
             summary: found.summary, cluster: cluster, folders: folders, options: options,
             notes: RestoreNotes.of(found.summary, cluster, folders, options, request, self)
-                + RestoreNotes.earlierBump(found.summary.revision, options, request))
+                + RestoreNotes.earlierBump(found.summary.revision, options, request),
+            losses: lost ?? [])
     }
 }
 

@@ -54,8 +54,14 @@ struct Salvage {
 
     /// The damage that no page shows: values have no checksums of their own.
     private static func warnings(about file: BoltFile) -> [String] {
-        guard (try? EtcdDatabase(file).readDigest()) == .bad else { return [] }
-        return ["WARNING: the file does not match its checksum, so restored keys and values can be wrong. Check them."]
+        let cause: String
+        switch try? EtcdDatabase(file).readDigest() {
+        case .good: return []
+        case .bad: cause = "the file does not match its checksum"
+        case .absent: cause = "the file is truncated or was copied from a data directory, so it has no checksum"
+        case nil: cause = "the file cannot be read completely, so its checksum cannot be verified"
+        }
+        return ["Check the restored keys and values, because they can be wrong or missing: \(cause)."]
     }
 
     private init(file: BoltFile, reached: NumberSet) { (self.file, self.reached) = (file, reached) }

@@ -76,11 +76,13 @@ struct SnapshotRestoreCommand: Subcommand {
                 throw SessionFailure(
                     .refused, "nothing was restored", help: "etcd-playbook snapshot list \(file) shows what is stored")
             }
-            var record = try await output.untilStopped { () async throws(SessionFailure) in
+            let restored = try await output.untilStopped { () async throws(SessionFailure) in
                 try await SessionFailure.wrapping { () async throws(BackupProblem) in
-                    RestoreRecord(file, try await backup.restore(request, salvages: flags.salvage))
+                    try await backup.restore(request, salvages: flags.salvage)
                 }
             }
+            if output.isQuiet { restored.losses.forEach(output.warnEvenIfQuiet) }
+            var record = RestoreRecord(file, restored)
             record.chosen = backup.choice?.record
             if let objection = objection(to: record, on: output.environment) {
                 record.notes.insert(objection, at: 0)

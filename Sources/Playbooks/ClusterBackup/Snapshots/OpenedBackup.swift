@@ -106,7 +106,7 @@ package final class OpenedBackup: Sendable {
         }
     }
 
-    /// Writes data folders, which appear only after the whole file was checked.
+    /// Writes data directories, which appear only after the whole file was checked.
     ///
     /// - Parameter salvages: whether to restore what is left of a damaged file.
     package func restore(_ request: RestoreRequest, salvages: Bool = false) async throws(BackupProblem) -> RestoredData
