@@ -80,7 +80,8 @@ package struct BackupProblem: Error, Sendable, Equatable {
             case .exists, .failed: .place
             }
         self.init(kind, error.message, advice: error.advice)
-        (isTemporary, isFull) = (error.isTemporary, error.kind == .full)
+        isTemporary = error.isTemporary
+        isFull = error.kind == .full || error.isOverQuota
     }
 
     /// Whether it concerns one file, so that another backup may still be read.

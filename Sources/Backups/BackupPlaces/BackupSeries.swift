@@ -105,7 +105,8 @@ package struct BackupSeries: Sendable {
         // A member that was wiped has its old id. What it has lost is kept as if no backup had been taken since.
         let ahead = own.filter { $0.revision > new.revision }.sorted { $0.path > $1.path }
         let notAhead = asked.subtracting(retention.kept(ahead.map { Self.time(in: $0.path) }).map { ahead[$0].path })
-        let markers = mayDelete ? try await markers(places) : []
+        let hidden = mayDelete ? try await hiddenNames(places) : []
+        let markers = markers(among: hidden)
         let losses = await SeriesLosses(
             among: inOrder, and: identity(new), unwanted: notAhead, keep: retention.newest,
             detectsMassDeletions: retention.detectsMassDeletions,
@@ -116,11 +117,12 @@ package struct BackupSeries: Sendable {
         plan.reported = losses.reported
         noteMarkers(markers, of: losses.deservingMarkers, among: alike, in: &plan)
         guard mayDelete else { return plan }
+        if hidden.contains(probeName) { plan.leftovers.append(address(of: probeName)) }
         if !retention.detectsMassDeletions {
             let unused = markers.filter {
                 $0.kind == .massDeletion && losses.surplus.contains("\(address(of: $0.backup))")
             }
-            plan.staleMarkers += unused.map { address(of: $0.kind.marker(of: $0.backup)) }
+            plan.leftovers += unused.map { address(of: $0.kind.marker(of: $0.backup)) }
         }
         let needed = kept(own, retention, countingNew: false)
         let unread = found.count(where: \.members.isEmpty)
@@ -155,6 +157,8 @@ package struct BackupSeries: Sendable {
         plan.reserves = losses.reserves(beside: ordinary, expiring: expiring).compactMap { path, reason in
             sizes[path].map { RetentionPlan.Reserve(address: address(of: $0.name), bytes: $0.bytes, reason: reason) }
         }
+        // A store may count freed space late or never, so the only current backup is not risked there.
+        if places.path(of: newest) == nil { plan.reserves.removeAll { $0.reason == .displacedNewest } }
         plan.keptForLosses = inOrder.map(\.path).filter { !ordinary.contains($0) && !losses.surplus.contains($0) }
         plan.lastBytes = inOrder.last.flatMap { sizes[$0.path]?.bytes }
         return plan
@@ -166,14 +170,16 @@ package struct BackupSeries: Sendable {
         var kind: BackupLoss.Kind
     }
 
-    private func markers(_ places: Places) async throws(BackupProblem) -> [Marker] {
-        let names: [String]
-        do throws(BackupProblem) { names = try await files(places, startingWith: "." + prefix).map(\.name) } catch {
-            // A policy can allow only the names of the backups. Then no marker was written either.
+    private func hiddenNames(_ places: Places) async throws(BackupProblem) -> [String] {
+        do throws(BackupProblem) { return try await files(places, startingWith: "." + prefix).map(\.name) } catch {
+            // A policy can allow only the names of the backups. Then no hidden file was written either.
             guard error.kind == .denied else { throw error }
             return []
         }
-        return BackupLoss.Kind.allCases.flatMap { kind in
+    }
+
+    private func markers(among names: [String]) -> [Marker] {
+        BackupLoss.Kind.allCases.flatMap { kind in
             names.compactMap(kind.backup).filter { isOne($0) && $0 < ownName }.map { Marker(backup: $0, kind: kind) }
         }
     }
@@ -190,7 +196,7 @@ package struct BackupSeries: Sendable {
             plan.unmarked.append((loss, address(of: loss.kind.marker(of: name))))
         }
         let stale = markers.filter { names["\(address(of: $0.backup))"] == nil }
-        plan.staleMarkers = stale.map { address(of: $0.kind.marker(of: $0.backup)) }
+        plan.leftovers = stale.map { address(of: $0.kind.marker(of: $0.backup)) }
     }
 
     private func identity(_ new: BackupNotes) -> BackupIdentity {
@@ -245,8 +251,11 @@ package struct BackupSeries: Sendable {
     }
 
     /// Whether the place has room for so many bytes. A store shows that only by taking a file, which is then deleted.
-    package func hasRoom(for bytes: Int64, _ places: Places) async -> Bool {
-        let probe = address(of: ".\(prefix)room-probe")
+    ///
+    /// - Throws: if the upload fails for another reason than a lack of room, or if the file cannot be deleted. The next
+    ///   backup deletes a file that stays.
+    package func hasRoom(for bytes: Int64, _ places: Places) async throws(BackupProblem) -> Bool {
+        let probe = address(of: probeName)
         // A store may compress what it gets.
         let noise = (0..<min(bytes, 256 << 10)).map { _ in UInt8.random(in: 0 ... .max) }
         do throws(BackupProblem) {
@@ -255,10 +264,15 @@ package struct BackupSeries: Sendable {
                     try await writer.write(Array(noise.prefix(Int(bytes) - start)))
                 }
             }
-            try await places.delete(probe)
-            return true
-        } catch { return false }
+        } catch {
+            guard error.isFull else { throw error }
+            return false
+        }
+        try await places.delete(probe)
+        return true
     }
+
+    private var probeName: String { ".\(prefix)room-probe" }
 
     private func isOne(_ name: String) -> Bool {
         name.hasPrefix(prefix) && name.hasSuffix(suffix)

@@ -37,8 +37,8 @@ package struct RetentionPlan: Sendable {
     var reported: [BackupLoss] = []
     /// The losses that have no marker yet.
     var unmarked: [(loss: BackupLoss, marker: BackupAddress)] = []
-    /// The markers whose backups have gone, or are deleted now because their rule is off.
-    var staleMarkers: [BackupAddress] = []
+    /// The markers whose backups have gone, or are deleted now because their rule is off, and an earlier test upload.
+    var leftovers: [BackupAddress] = []
 
     /// A plan that deletes nothing.
     package init(remarks: [String] = []) { self.remarks = remarks }
@@ -75,16 +75,16 @@ package struct RetentionPlan: Sendable {
         if let path = places.path(of: reserve.address) {
             return await FileThread.shared.run { FileFacts(path)?.ownSpace ?? 0 }
         }
-        let facts = try? await places.facts(of: reserve.address)
-        return facts?.isLocked == false ? reserve.bytes : 0
+        guard let facts = try? await places.facts(of: reserve.address) else { return 0 }
+        return facts.isLocked || facts.isVersioned ? 0 : reserve.bytes
     }
 
-    /// Writes the missing markers of losses, and deletes those that are stale.
+    /// Writes the missing markers of losses, and deletes the hidden files that are no longer needed.
     ///
     /// - Returns: why a marker could not be written, by the path of the file that is now the only sign of its loss.
     package func markLosses(_ places: Places) async -> [String: BackupProblem] {
         // The next backup tries again.
-        for marker in staleMarkers { try? await places.delete(marker) }
+        for file in leftovers { try? await places.delete(file) }
         var problems: [String: BackupProblem] = [:]
         for (loss, marker) in unmarked {
             do throws(BackupProblem) { try await places.write([], to: marker) } catch {

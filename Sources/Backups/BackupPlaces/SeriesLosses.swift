@@ -75,23 +75,28 @@ struct SeriesLosses {
 
     /// The backups before each stage of a loss, the oldest first. A deletion that was under way during a backup shows as
     /// two losses, and only the backup before the first one is complete. If they were separate after all, preferring
-    /// that backup costs the writes of one interval, while the other mistake costs most of the keys.
+    /// that backup costs the writes of up to one and a half intervals for each stage, while the other mistake costs most of the
+    /// keys.
     private func stages(of loss: BackupLoss) -> [String] {
         func time(of path: String) -> Int64? { backups.first { $0.path == path }?.named }
         guard loss.kind == .massDeletion,
             let earlier = all.last(where: { $0.kind == .massDeletion && $0.after?.path == loss.before }),
             let start = time(of: earlier.before), let end = time(of: loss.before),
-            (1...longestStage).contains(end - start)
+            (1...longestStage(endingAt: end)).contains(end - start)
         else { return [loss.before] }
         return stages(of: earlier) + [loss.before]
     }
 
-    /// In milliseconds: one and a half intervals of the series. The interval counts as at least a day, because a backup
-    /// outside the schedule makes it look shorter.
-    private var longestStage: Int64 {
+    /// In milliseconds: one and a half intervals of the series.
+    ///
+    /// A backup outside the schedule makes the shortest interval too short, so a day and the interval after the stage
+    /// count too. The latter counts only up to a week, because retention may have deleted backups in it.
+    private func longestStage(endingAt end: Int64) -> Int64 {
+        let day: Int64 = 86_400_000
         let times = (backups + [new]).compactMap(\.named).sorted()
-        let interval = zip(times.dropFirst(), times).map(-).min() ?? 0
-        return max(interval, 86_400_000) * 3 / 2
+        let shortest = zip(times.dropFirst(), times).map(-).min() ?? 0
+        let following = (times.first { $0 > end } ?? end) - end
+        return max(shortest, day, min(following, 7 * day)) * 3 / 2
     }
 
     /// A fall of the revision since the last backup, unless that backup's run has overlapped with this one.

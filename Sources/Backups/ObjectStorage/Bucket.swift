@@ -26,6 +26,8 @@ package final class Bucket: Sendable {
         package var modified: Int?
         /// Whether the store still refuses to delete its data.
         package var isLocked: Bool
+        /// Whether the store keeps its data after a deletion, as a noncurrent version.
+        package var isVersioned: Bool
     }
 
     package let settings: BucketSettings
@@ -92,7 +94,8 @@ package final class Bucket: Sendable {
         return Facts(
             bytes: total.flatMap { Int64($0) } ?? Int64(response.body.count), metadata: response.fields.metadata,
             modified: response.value(of: "last-modified").flatMap(StoreResponse.seconds),
-            isLocked: response.isLocked(now: time(nil)))
+            isLocked: response.isLocked(now: time(nil)),
+            isVersioned: ![nil, "", "null"].contains(response.value(of: "x-amz-version-id")))
     }
 
     /// The first bytes of an object.

@@ -29,6 +29,8 @@ package struct StoreError: Error, Sendable, Equatable {
     package private(set) var isTemporary = false
     /// Whether the store knows the keys, and does not allow them this request.
     package private(set) var isOfPolicy = false
+    /// Whether MinIO reports a full quota. Its kind is `failed`, because the kind decides the exit code.
+    package private(set) var isOverQuota = false
     /// The status of the response; nil if there was none.
     private(set) var status: Int?
 
@@ -90,6 +92,10 @@ extension StoreError {
         case "XMinioStorageFull", "InsufficientStorage", "QuotaExceeded", "ServiceQuotaExceeded",
             _ where response.status == 507:
             self.init(.full, "\(what): \(place) has no space left", advice: "free space there, or use another bucket")
+        case "XMinioAdminBucketQuotaExceeded":
+            self.init(
+                .failed, "\(what): \(place) has reached its quota", advice: "free space there, or raise the quota")
+            isOverQuota = true
         case "InvalidObjectState":
             self.init(
                 .configuration, "\(what): the object is archived in \(place), and cannot be read immediately",

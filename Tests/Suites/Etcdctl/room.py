@@ -1,9 +1,13 @@
 """Which backups give way to a new one on a full disk."""
 
+import contextlib
 import json
 import os
+import random
 import shutil
+import socket
 
+from lost_writes import Relay
 from Releases.web import Web
 from retention import RECIPIENT, fill
 from volume import Volume, add_ballast, mounting, space
@@ -132,13 +136,28 @@ def replaced_in_period(cluster, volume):
     assert series.days() == [1, 12, 14], series.days()
 
 
+class CutsDownloads(Relay):
+    """Ends each connection that has carried more than a part of a snapshot."""
+
+    def copy(self, source, target):
+        carried = 0
+        with contextlib.suppress(OSError):
+            while carried < 100_000 and (data := source.recv(16384)):
+                target.sendall(data)
+                carried += len(data)
+            target.shutdown(socket.SHUT_RDWR)
+
+
 def only_one(cluster, volume):
-    """With keep=1, the newest backup gives way, and the run warns of that."""
+    """With keep=1, the newest backup gives way if a snapshot can be received, and the run warns of that."""
     series = Series(cluster, volume, "one", "keep=1")
     volume.hold(32 << 20)
     for day in 1, 2:
         series.save(day, queue=day == 1)
     series.leave(0.5, like=2)
+    relay = CutsDownloads(cluster.urls, random.Random(0))
+    ended = cluster.run(TOOL, "do", "snapshot", f"to={series.path(3)}", "keep=1", "--endpoints", relay.url)
+    assert ended.returncode == 69 and series.days() == [1, 2], ended
     warning = warnings(series.save(3))
     assert "the newest backup" in warning and series.path(2).name in warning and series.days() == [1, 3], warning
 
@@ -190,6 +209,10 @@ def spanning_loss(cluster, volume):
     for path in volume.path.iterdir():
         path.unlink()
     assert play("weekly", {1: 120, 8: 40, 15: 5, 22: 5, 29: 5}) == [1, 22, 29]
+    for path in volume.path.iterdir():
+        path.unlink()
+    # The backup of day 16 is outside the schedule.
+    assert play("extra", {1: 120, 8: 40, 15: 5, 16: 5, 22: 5}) == [1, 16, 22]
 
 
 def without_markers(cluster, volume):
@@ -211,27 +234,82 @@ def without_markers(cluster, volume):
     assert 5 in series.days(), series.days()
 
 
+class Bucket:
+    """A store does not say how much room it has. This one has a quota of three and a half backups."""
+
+    def __init__(self, cluster):
+        self.cluster = cluster
+        self.store = Web("127.0.0.1", port=0)
+
+    def days(self):
+        return sorted(int(name[17]) for name in self.store.objects if name.endswith(".zst"))
+
+    def save(self, day, keep=2, code=0):
+        """Returns the output, on one line."""
+        settings = (
+            f"AWS_ENDPOINT_URL=http://127.0.0.1:{self.store.server_address[1]}", "AWS_REGION=us-east-1",
+            "AWS_ACCESS_KEY_ID=mockid", "AWS_SECRET_ACCESS_KEY=mocksecret", "AWS_EC2_METADATA_DISABLED=true",
+        )
+        name = f"backups/e-2020010{day}T000000Z.db.zst"
+        words = "do", "snapshot", f"to=s3://{name}", f"keep={keep}", "compress=true"
+        ended = self.cluster.run("env", *settings, TOOL, *words)
+        assert ended.returncode == code, ended
+        if code == 0:
+            self.store.quota = 3.5 * len(self.store.objects[name].data)
+        return " ".join((ended.stdout + ended.stderr).decode().split())
+
+
 def bucket(cluster, _volume):
-    """A store does not say how much room it has. With a quota of three and a half backups, each night has one."""
-    store = Web("127.0.0.1", port=0)
-    settings = (
-        f"AWS_ENDPOINT_URL=http://127.0.0.1:{store.server_address[1]}", "AWS_REGION=us-east-1",
-        "AWS_ACCESS_KEY_ID=mockid", "AWS_SECRET_ACCESS_KEY=mocksecret", "AWS_EC2_METADATA_DISABLED=true",
-    )
+    """After a purge, each night still has its backup. No file goes unless the test upload has succeeded."""
+    series, probe = Bucket(cluster), "backups/.e-room-probe"
+    store = series.store
     fill(cluster, "/jobs/", 40)
     for day in range(1, 7):
-        name = f"backups/e-2020010{day}T000000Z.db.zst"
-        ended = cluster.run("env", *settings, TOOL, "do", "snapshot", f"to=s3://{name}", "keep=2", "compress=true")
-        assert ended.returncode == 0, ended
-        store.quota = 3.5 * len(store.objects[name].data)
+        series.save(day)
         cluster.ctl("del", "--prefix", "/jobs/")
     # Others have used up the quota, so no deletion would help.
+    usual, store.quota = store.quota, 0
+    series.save(7, code=1)
+    assert series.days() == [1, 5, 6] and probe not in store.objects, list(store.objects)
+
+    store.quota = usual
+    store.undeletable = {probe}
+    said = series.save(7, code=1)
+    assert "the test for free space has failed" in said and ".e-room-probe" in said, said
+    assert series.days() == [1, 5, 6] and probe in store.objects, list(store.objects)
+    store.quota = float("inf")
+    store.undeletable = set()
+    series.save(7)
+    # With enough room, a backup from after the loss stays too.
+    assert series.days() == [1, 5, 6, 7] and probe not in store.objects, list(store.objects)
+
     store.quota = 0
-    full = "to=s3://backups/e-20200107T000000Z.db.zst"
-    assert cluster.run("env", *settings, TOOL, "do", "snapshot", full, "keep=2", "compress=true").returncode == 1
+    said = series.save(8, keep=1, code=1)
+    assert "deleted 1 old backup" in said and series.days() == [1, 5, 7], said
     store.stop()
-    assert not any("probe" in name for name in store.objects), list(store.objects)
-    assert sorted(name[17] for name in store.objects if name.endswith(".zst")) == ["1", "5", "6"], list(store.objects)
+
+
+def minio_quota(cluster, _volume):
+    """MinIO has its own error. Deleting a versioned object frees nothing, and the only current backup never goes."""
+    series = Bucket(cluster)
+    store = series.store
+    store.quota_error = 400, b"<Error><Code>XMinioAdminBucketQuotaExceeded</Code></Error>"
+    fill(cluster, "/jobs/", 40)
+    for day in range(1, 6):
+        series.save(day, keep=1)
+        cluster.ctl("del", "--prefix", "/jobs/")
+    assert series.days() == [1, 4, 5], series.days()
+
+    for stored in store.objects.values():
+        stored.metadata["x-amz-version-id"] = "3HL4kqtJ"
+    assert "quota" in series.save(6, keep=1, code=1) and series.days() == [1, 4, 5], series.days()
+
+    for stored in store.objects.values():
+        stored.metadata["x-amz-version-id"] = "null"
+    store.quota -= len(store.objects.pop("backups/e-20200104T000000Z.db.zst").data)
+    series.save(6, keep=1, code=1)
+    assert series.days() == [1, 5], series.days()
+    store.stop()
 
 
 def turned_off(cluster, volume):
@@ -267,7 +345,7 @@ def room():
         in_order(Series(cluster, volume, "small", "keep=2", "compress=true"), is_predicted=False)
         for scene in (
             left_over, only_if_enough, after_kill, periods, replaced_in_period, only_one, slow_decline,
-            unmarked_loss, spanning_loss, without_markers, bucket, turned_off, grown,
+            unmarked_loss, spanning_loss, without_markers, bucket, minio_quota, turned_off, grown,
         ):
             for path in volume.path.iterdir():
                 path.unlink()

@@ -33,6 +33,8 @@ class Web(ThreadingHTTPServer):
     def __init__(self, host: str, port: int = WEB_PORT) -> None:
         super().__init__((host, port), _Handler)
         self.quota = float("inf")
+        self.quota_error = (403, b"<Error><Code>QuotaExceeded</Code></Error>")
+        self.undeletable: set[str] = set()
         self.messages: list[tuple[str, str]] = []
         self.objects: dict[str, StoredObject] = {}
         threading.Thread(target=self.serve_forever, args=(0.02,), daemon=True).start()
@@ -65,11 +67,13 @@ class _Handler(BaseHTTPRequestHandler):
         if self.headers["If-None-Match"] and self._name in self.server.objects:
             return self._respond(412, b"<Error><Code>PreconditionFailed</Code></Error>")
         if sum(len(one.data) for one in [stored, *self.server.objects.values()]) > self.server.quota:
-            return self._respond(403, b"<Error><Code>QuotaExceeded</Code></Error>")
+            return self._respond(*self.server.quota_error)
         self.server.objects[self._name] = stored
         self._respond(200, headers={"ETag": stored.tag})
 
     def do_DELETE(self) -> None:
+        if self._name in self.server.undeletable:
+            return self._respond(403, b"<Error><Code>AccessDenied</Code></Error>")
         self.server.objects.pop(self._name, None)
         self._respond(204)
 

@@ -37,6 +37,7 @@ final class BucketPlace: Place {
                 var facts = StoredFacts(
                     bytes: found.bytes, modified: [found.modified, copied].compactMap(\.self).min())
                 (facts.metadata, facts.isLocked) = (found.metadata, found.isLocked)
+                facts.isVersioned = found.isVersioned
                 return facts
             } catch {
                 guard error.kind == .missing else { throw error }

@@ -80,6 +80,8 @@ package struct StoredFacts: Sendable {
     package var metadata: [String: String] = [:]
     /// Whether the place does not let it be deleted yet.
     package var isLocked = false
+    /// Whether the place keeps its data after a deletion, which then frees no space.
+    package var isVersioned = false
 
     /// - Parameter modified: in seconds since 1970.
     package init(bytes: Int64, modified: Int?) {

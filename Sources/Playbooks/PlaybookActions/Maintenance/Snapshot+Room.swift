@@ -135,7 +135,13 @@ extension Snapshot {
         for goal in [size.bytes / 10 * 9, size.bytes] {
             guard let reserves = await seen.retention.reserves(freeing: goal, seen.places) else { break }
             let rest = max(size.bytes - reserves.map(\.bytes).reduce(0, +), 1)
-            guard await BackupSeries(address)?.hasRoom(for: rest, seen.places) == true else { continue }
+            do throws(BackupProblem) {
+                guard try await BackupSeries(address)?.hasRoom(for: rest, seen.places) == true else { continue }
+            } catch {
+                guard error.kind != .cancelled else { throw .stopped }
+                performer.note("\(StepNote.warning)the test for free space has failed: \(error.message)")
+                return false
+            }
             return try await giveWay(to: goal, seen, &clearing, performer) != nil
         }
         return false
@@ -153,7 +159,9 @@ extension Snapshot {
         try? await clearing.delete(spare.map { Effect(deleting: $0.address, bytes: $0.bytes) }, isSaved: false)
         if clearing.count > 0 {
             let deleted = HumanValue.count(clearing.count, "old snapshot")
-            failure.help = "the retention policy has now deleted \(deleted); run the step again"
+            let isLocal = seen.places.path(of: address) != nil
+            let when = isLocal ? "" : " in a few minutes, when the store has counted the freed space"
+            failure.help = "the retention policy has now deleted \(deleted); run the step again\(when)"
         }
         return failure
     }

@@ -33,9 +33,11 @@ struct Snapshot: Action {
         If room is short, the step deletes snapshots first, provided that this makes enough room: those that it would \
         not keep even without the new snapshot, and then the extra snapshots, beginning with the oldest loss. The last \
         snapshot from before the newest loss stays, and the oldest ordinary snapshot may go in its place. Mass \
-        deletions just before and just after one snapshot count as one loss, if the previous snapshot is at most 36 \
-        hours older, or one and a half times the shortest interval of the series. A store that does not report its \
-        free space must first accept a hidden test file of the size that would still be missing.
+        deletions just before and just after one snapshot count as one loss, if the previous snapshot is at most one \
+        and a half intervals older. That interval is the longest of these: a day, the shortest interval of the series, \
+        and the time until the next snapshot, up to a week. A store that does not report its free space must first \
+        accept a hidden test file of the size that would still be missing. There, neither the newest snapshot nor a \
+        versioned object is deleted for room.
 
         keep-daily: 7 also keeps the last snapshot of each of 7 days, in UTC. keep-weekly, keep-monthly and \
         keep-yearly work in the same way.
@@ -53,7 +55,7 @@ struct Snapshot: Action {
         it.
 
         A backup whose name contains a timestamp from run.stamp records, unencrypted, the time of its snapshot and \
-        the number of keys just before it. The time shows that overlapping runs are no loss. A plain file has both in \
+        the number of keys just before it. The time shows that overlapping runs lost no data. A plain file has both in \
         an extended attribute, which most copies and some file systems lack: its keys are then counted by reading the \
         file, and an overlap counts as a fallen revision.
 
@@ -263,6 +265,7 @@ struct Snapshot: Action {
                 return try await write(seen, performer)
             }
         } catch {
+            guard error.kind != .cancelled else { throw error }
             guard seen.places.wasFull else { throw await explained(error, seen, performer.reader) }
             throw await givingUp(after: error, seen, &clearing)
         }
