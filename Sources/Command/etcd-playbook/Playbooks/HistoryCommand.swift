@@ -89,7 +89,7 @@ struct HistoryCommand: Subcommand {
                 with a run ID or --prune
                 """)
         }
-        if last ?? 1 < 1 { throw ValidationError("--last must be 1 or greater") }
+        if last ?? 1 < 1 { throw ValidationError("--limit (or --last) must be 1 or greater") }
         let given = [keep, olderThan].compactMap { $0 }
         if given.contains(where: { $0 < 0 }) {
             throw ValidationError("--keep and --older-than must be 0 or greater")
