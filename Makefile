@@ -156,7 +156,7 @@ check-generated:
 
 # What the build needs. `sudo make install` has another PATH, and finds swift by the file.
 libraries:
-	@command -v swift >/dev/null || { echo 'Swift 6.3 or newer is needed: https://www.swift.org/install/linux' >&2; exit 1; }
+	@command -v swift >/dev/null || { echo 'Swift 6.2 or newer is needed: https://www.swift.org/install/linux' >&2; exit 1; }
 	@mkdir -p .build && dirname "$$(command -v swift)" >.build/swift-folder
 	@scripts/setup/install-dependencies.sh
 
