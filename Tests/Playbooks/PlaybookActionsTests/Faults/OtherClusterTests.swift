@@ -144,7 +144,7 @@ extension OnRealClusters {
 }
 
 /// A journal behind whose first intent the address of a cluster leads to another that has the run's lock too, with the
-/// same revision, as one has that was restored from a snapshot of the first.
+/// same revision and lease, as one has that was restored from a snapshot of the first.
 private final class CopyingJournal: Journal {
     let lines = DyingJournal()
     private let lockKey: String
@@ -174,7 +174,9 @@ private final class CopyingJournal: Journal {
             while revision < lock.createRevision - 1 {
                 revision = try await client.put(PutRequest(key: "copied/filler", value: "")).header.revision
             }
-            let copy = try await client.put(PutRequest(key: lock.key, value: lock.value)).header.revision
+            _ = try await client.leaseGrant(ttl: .seconds(3600), id: lock.lease)
+            let put = PutRequest(key: lock.key, value: lock.value, lease: lock.lease)
+            let copy = try await client.put(put).header.revision
             #expect(copy == lock.createRevision)
         }
     }
