@@ -48,6 +48,8 @@ package struct BackupSeries: Sendable {
         package var bytes: Int64
         /// Whether the store does not let it be deleted yet.
         package var isLocked: Bool
+        /// Whether the store keeps its data after a deletion.
+        package var isVersioned: Bool
         /// Whether it is not needed even without the new backup, as after `keep` was lowered.
         package var isSpare: Bool
     }
@@ -107,10 +109,12 @@ package struct BackupSeries: Sendable {
         let notAhead = asked.subtracting(retention.kept(ahead.map { Self.time(in: $0.path) }).map { ahead[$0].path })
         let hidden = mayDelete ? try await hiddenNames(places) : []
         let markers = markers(among: hidden)
+        let marked = markers.map {
+            (BackupLoss(kind: $0.kind, before: "\(address(of: $0.backup))"), address(of: $0.kind.marker(of: $0.backup)))
+        }
         let losses = await SeriesLosses(
             among: inOrder, and: identity(new), unwanted: notAhead, keep: retention.newest,
-            detectsMassDeletions: retention.detectsMassDeletions,
-            marked: markers.map { BackupLoss(kind: $0.kind, before: "\(address(of: $0.backup))") }, places)
+            detectsMassDeletions: retention.detectsMassDeletions, markers: marked, places)
 
         var plan = RetentionPlan(remarks: Self.notes(others))
         plan.new = "\(newest)"
@@ -144,10 +148,11 @@ package struct BackupSeries: Sendable {
         let sizes = Dictionary(alike.map { ("\(address(of: $0.name))", $0) }) { first, _ in first }
         for file in losses.surplus.sorted().compactMap({ sizes[$0] }) {
             let address = address(of: file.name)
-            let isLocked = try await places.facts(of: address)?.isLocked ?? false
+            let facts = try await places.facts(of: address)
             plan.files.append(
                 Surplus(
-                    address: address, bytes: file.bytes, isLocked: isLocked, isSpare: !needed.contains("\(address)")))
+                    address: address, bytes: file.bytes, isLocked: facts?.isLocked ?? false,
+                    isVersioned: facts?.isVersioned ?? false, isSpare: !needed.contains("\(address)")))
         }
         let ordinary = keptByName(own, retention, countingNew: false)
         var periods = retention

@@ -1,4 +1,5 @@
 import EtcdSnapshot
+import PlaybookRecord
 
 /// The losses of data that the backups of one cluster show, and the backups that are kept for them.
 struct SeriesLosses {
@@ -12,6 +13,8 @@ struct SeriesLosses {
     private let marked: Set<String>
     /// The paths of the backups after which a loss needs no further confirmation.
     private let trusted: Set<String>
+    /// The paths of the backups whose mass deletion had a marker long before the backup that now follows them.
+    private let seenEarlier: Set<String>
     /// The oldest first.
     private let backups: [BackupIdentity]
     private let new: BackupIdentity
@@ -20,11 +23,12 @@ struct SeriesLosses {
     ///   - backups: the earlier backups, the oldest first.
     ///   - unwanted: the paths of those that are deleted unless a loss keeps them. Only their keys are counted.
     ///   - keep: so many of the newest backups have no gaps between them.
-    ///   - marked: the losses that have a marker.
+    ///   - markers: the losses that have a marker, each with that file.
     init(
         among backups: [BackupIdentity], and new: BackupIdentity, unwanted: Set<String>, keep: Int,
-        detectsMassDeletions: Bool, marked: [BackupLoss], _ places: Places
+        detectsMassDeletions: Bool, markers: [(loss: BackupLoss, marker: BackupAddress)], _ places: Places
     ) async {
+        let marked = markers.map(\.loss)
         let position = Dictionary(backups.enumerated().map { ($1.path, $0) }) { first, _ in first }
         var seen: Set<String> = []
         /// Gives each backup one loss, and sorts the losses from the oldest to the newest.
@@ -55,6 +59,7 @@ struct SeriesLosses {
         self.surplus = surplus
         self.marked = markedPaths
         self.trusted = trusted
+        seenEarlier = await Self.seenEarlier(deletions, markers, among: backups, places)
         self.backups = backups
         self.new = new
         all = (drops + latestDrop + deletions).filter { !surplus.contains($0.before) }
@@ -64,6 +69,28 @@ struct SeriesLosses {
             + keeping.reversed().filter { $0.after?.path != new.path }
             + deletions.filter { $0.after?.path == new.path }
     }
+
+    /// Finds the mass deletions that only seem to border on the next one, because retention has deleted the backups
+    /// between them. A marker that cannot be read, or that was copied later, proves nothing.
+    private static func seenEarlier(
+        _ deletions: [BackupLoss], _ markers: [(loss: BackupLoss, marker: BackupAddress)],
+        among backups: [BackupIdentity], _ places: Places
+    ) async -> Set<String> {
+        var found: Set<String> = []
+        for (loss, next) in zip(deletions, deletions.dropFirst()) where loss.after?.path == next.before {
+            guard let marker = markers.first(where: { $0.loss.before == loss.before })?.marker,
+                let marked = try? await places.facts(of: marker)?.modified,
+                let written = try? await places.facts(of: BackupAddress(next.before))?.modified
+            else { continue }
+            // The file's date is too late after a copy, and the time in its name if the host's clock was ahead.
+            let named = backups.first { $0.path == next.before }?.named ?? .max
+            if marked.milliseconds + longestRun < min(written.milliseconds, named) { found.insert(loss.before) }
+        }
+        return found
+    }
+
+    /// How many milliseconds one run can take from writing a marker to the end of its own backup.
+    private static let longestRun: Int64 = 6 * 3_600_000
 
     /// The losses that should have a marker.
     var deservingMarkers: [BackupLoss] { all.filter(isConfirmed) }
@@ -75,13 +102,14 @@ struct SeriesLosses {
 
     /// The backups before each stage of a loss, the oldest first. A deletion that was under way during a backup shows as
     /// two losses, and only the backup before the first one is complete. If they were separate after all, preferring
-    /// that backup costs the writes of up to one and a half intervals for each stage, while the other mistake costs most of the
-    /// keys.
+    /// that backup costs the writes of up to one and a half intervals for each stage, while the other mistake costs
+    /// most of the keys.
     private func stages(of loss: BackupLoss) -> [String] {
         func time(of path: String) -> Int64? { backups.first { $0.path == path }?.named }
         guard loss.kind == .massDeletion,
             let earlier = all.last(where: { $0.kind == .massDeletion && $0.after?.path == loss.before }),
-            let start = time(of: earlier.before), let end = time(of: loss.before),
+            !seenEarlier.contains(earlier.before), let start = time(of: earlier.before),
+            let end = time(of: loss.before),
             (1...longestStage(endingAt: end)).contains(end - start)
         else { return [loss.before] }
         return stages(of: earlier) + [loss.before]

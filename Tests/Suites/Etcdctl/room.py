@@ -6,6 +6,7 @@ import os
 import random
 import shutil
 import socket
+from datetime import datetime, timezone
 
 from lost_writes import Relay
 from Releases.web import Web
@@ -194,13 +195,17 @@ def unmarked_loss(cluster, volume):
 def spanning_loss(cluster, volume):
     """One deletion is under way during the second backup. A purge weeks later is a loss of its own."""
 
-    def play(name, counts):
+    def play(name, counts, room=3.5):
         series = Series(cluster, volume, name, "keep=2")
         for day, keys in counts.items():
             cluster.ctl("del", "--prefix", "/jobs/")
             fill(cluster, "/jobs/", keys)
+            older = set(volume.path.iterdir())
             series.save(day)
-            volume.hold(3.5 * space(series.path(day)))
+            moment = datetime(2020, 1, day, tzinfo=timezone.utc).timestamp()
+            for path in set(volume.path.iterdir()) - older:
+                os.utime(path, (moment, moment))
+            volume.hold(room * space(series.path(day)))
         return series.days()
 
     volume.hold(32 << 20)
@@ -213,6 +218,12 @@ def spanning_loss(cluster, volume):
         path.unlink()
     # The backup of day 16 is outside the schedule.
     assert play("extra", {1: 120, 8: 40, 15: 5, 16: 5, 22: 5}) == [1, 16, 22]
+    for path in volume.path.iterdir():
+        path.unlink()
+    # A purge on Monday and another in the weekend become neighbours when the backups between them have gone.
+    # The older loss gives way first.
+    weekdays = {6: 120, 7: 50, 8: 50, 9: 50, 10: 50, 13: 5, 14: 5, 15: 5}
+    assert play("weekdays", weekdays, room=4.5) == [10, 13, 14, 15]
 
 
 def without_markers(cluster, volume):
@@ -312,6 +323,28 @@ def minio_quota(cluster, _volume):
     store.stop()
 
 
+def late_count(cluster, _volume):
+    """MinIO counts freed space late. The run that has deleted a backup waits for that, and takes its own."""
+    series = Bucket(cluster)
+    series.store.quota_error = 400, b"<Error><Code>XMinioAdminBucketQuotaExceeded</Code></Error>"
+    fill(cluster, "/jobs/", 40)
+    for day in range(1, 5):
+        # The tool sends a rejected upload again without its condition.
+        series.store.late_uploads = 2 if day == 4 else 0
+        series.save(day)
+        cluster.ctl("del", "--prefix", "/jobs/")
+    assert series.days() == [1, 3, 4], series.days()
+
+    # A lower keep makes the backup of day 4 surplus, but deleting a versioned object frees nothing.
+    series.store.quota = float("inf")
+    series.save(5)
+    for stored in series.store.objects.values():
+        stored.metadata["x-amz-version-id"] = "3HL4kqtJ"
+    series.store.quota = 0
+    assert "noncurrent versions" in series.save(6, keep=1, code=1)
+    series.store.stop()
+
+
 def turned_off(cluster, volume):
     series = Series(cluster, volume, "queue", "keep=1")
     volume.hold(32 << 20)
@@ -345,7 +378,7 @@ def room():
         in_order(Series(cluster, volume, "small", "keep=2", "compress=true"), is_predicted=False)
         for scene in (
             left_over, only_if_enough, after_kill, periods, replaced_in_period, only_one, slow_decline,
-            unmarked_loss, spanning_loss, without_markers, bucket, minio_quota, turned_off, grown,
+            unmarked_loss, spanning_loss, without_markers, bucket, minio_quota, late_count, turned_off, grown,
         ):
             for path in volume.path.iterdir():
                 path.unlink()

@@ -35,6 +35,9 @@ class Web(ThreadingHTTPServer):
         self.quota = float("inf")
         self.quota_error = (403, b"<Error><Code>QuotaExceeded</Code></Error>")
         self.undeletable: set[str] = set()
+        # After the deletion of a backup, so many uploads still count its bytes.
+        self.late_uploads = 0
+        self.uncounted: list[int] = []
         self.messages: list[tuple[str, str]] = []
         self.objects: dict[str, StoredObject] = {}
         threading.Thread(target=self.serve_forever, args=(0.02,), daemon=True).start()
@@ -66,7 +69,8 @@ class _Handler(BaseHTTPRequestHandler):
         stored = StoredObject(self._body(), metadata, datetime.now(timezone.utc))
         if self.headers["If-None-Match"] and self._name in self.server.objects:
             return self._respond(412, b"<Error><Code>PreconditionFailed</Code></Error>")
-        if sum(len(one.data) for one in [stored, *self.server.objects.values()]) > self.server.quota:
+        stale = self.server.uncounted.pop() if self.server.uncounted else 0
+        if stale + sum(len(one.data) for one in [stored, *self.server.objects.values()]) > self.server.quota:
             return self._respond(*self.server.quota_error)
         self.server.objects[self._name] = stored
         self._respond(200, headers={"ETag": stored.tag})
@@ -74,7 +78,8 @@ class _Handler(BaseHTTPRequestHandler):
     def do_DELETE(self) -> None:
         if self._name in self.server.undeletable:
             return self._respond(403, b"<Error><Code>AccessDenied</Code></Error>")
-        self.server.objects.pop(self._name, None)
+        if (deleted := self.server.objects.pop(self._name, None)) and "/." not in self._name:
+            self.server.uncounted = [len(deleted.data)] * self.server.late_uploads
         self._respond(204)
 
     def do_GET(self) -> None:

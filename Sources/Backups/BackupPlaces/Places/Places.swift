@@ -8,7 +8,7 @@ package final class Places: Sendable {
     private let opened = Mutex<[BackupAddress: any Place]>([:])
     private let warnings: SaidOnce
     private let gaps: SaidOnce
-    private let full = Atomic(false)
+    private let full = Atomic(0)
 
     /// - Parameters:
     ///   - environment: the variables that the AWS tools and rclone read.
@@ -58,8 +58,11 @@ package final class Places: Sendable {
     /// Says that backups may be left out, once.
     package func noteGap(_ message: String) { gaps.say(message) }
 
-    /// Whether a file could not be written because its place had no space left.
-    package var wasFull: Bool { full.load(ordering: .relaxed) }
+    /// How many files could not be written because their place had no space left.
+    package var timesFull: Int { full.load(ordering: .relaxed) }
+
+    /// Whether that has happened at all.
+    package var wasFull: Bool { timesFull > 0 }
 
     /// The path with which this host opens a file; nil if it must be fetched.
     package func path(of address: BackupAddress) -> String? { of(address).path(of: address.name) }
@@ -109,7 +112,7 @@ package final class Places: Sendable {
                     address, in: of(address), replacing: replacing, encoding, notes,
                     spools: spools && path(of: address) == nil)
             } catch {
-                if error.isFull { full.store(true, ordering: .relaxed) }
+                if error.isFull { full.add(1, ordering: .relaxed) }
                 throw error
             }
         }
@@ -123,7 +126,7 @@ package final class Places: Sendable {
             }
             return (value, bytes)
         } catch {
-            if await writer.failure?.isFull == true { full.store(true, ordering: .relaxed) }
+            if await writer.failure?.isFull == true { full.add(1, ordering: .relaxed) }
             await writer.discard()
             throw error
         }

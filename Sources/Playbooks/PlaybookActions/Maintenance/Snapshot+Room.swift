@@ -1,5 +1,6 @@
 import BackupPlaces
 import ClusterBackup
+import ClusterObservation
 import ClusterReading
 import PlaybookEngine
 import PlaybookLanguage
@@ -147,6 +148,26 @@ extension Snapshot {
         return false
     }
 
+    /// Writes the file after others were deleted for it. MinIO counts freed space only in its next scan, which comes
+    /// about once a minute, and a run that began before that scan would delete another backup.
+    func writeIntoFreedSpace(
+        _ seen: Observation, _ performer: Performer
+    ) async throws(StepFailure) -> (MemberView, SavedSnapshot) {
+        let cluster = performer.reader
+        var pauses: [Duration] = seen.places.path(of: address) == nil ? [5, 20, 50, 100].map { .seconds($0) } : []
+        while true {
+            let timesFull = seen.places.timesFull
+            do throws(StepFailure) { return try await write(seen, performer) } catch {
+                guard seen.places.timesFull > timesFull, !pauses.isEmpty else { throw error }
+                let pause = pauses.removeFirst()
+                guard [cluster.timeLeft, cluster.runTimeLeft].allSatisfy({ $0.map { pause < $0 / 2 } ?? true })
+                else { throw error }
+                cluster.wait(for: "the store to count the freed space")
+                try await cluster.sleep(pause)
+            }
+        }
+    }
+
     /// Ends a step whose destination stays full. It still deletes what retention would not keep even without the new
     /// snapshot, because a store may be far above its quota.
     func givingUp(after failure: StepFailure, _ seen: Observation, _ clearing: inout BackupClearing) async
@@ -159,9 +180,15 @@ extension Snapshot {
         try? await clearing.delete(spare.map { Effect(deleting: $0.address, bytes: $0.bytes) }, isSaved: false)
         if clearing.count > 0 {
             let deleted = HumanValue.count(clearing.count, "old snapshot")
-            let isLocal = seen.places.path(of: address) != nil
-            let when = isLocal ? "" : " in a few minutes, when the store has counted the freed space"
-            failure.help = "the retention policy has now deleted \(deleted); run the step again\(when)"
+            let next =
+                if spare.contains(where: \.isVersioned) {
+                    "the bucket is versioned, so delete their noncurrent versions, and then run the step again"
+                } else if seen.places.path(of: address) == nil {
+                    "run the step again when the store's usage shows that, because an earlier run can delete more"
+                } else {
+                    "run the step again"
+                }
+            failure.help = "the retention policy has now deleted \(deleted); \(next)"
         }
         return failure
     }

@@ -35,9 +35,11 @@ struct Snapshot: Action {
         snapshot from before the newest loss stays, and the oldest ordinary snapshot may go in its place. Mass \
         deletions just before and just after one snapshot count as one loss, if the previous snapshot is at most one \
         and a half intervals older. That interval is the longest of these: a day, the shortest interval of the series, \
-        and the time until the next snapshot, up to a week. A store that does not report its free space must first \
+        and the time until the next snapshot, up to a week. They stay separate if a run had noticed the first deletion \
+        over six hours before that snapshot. A store that does not report its free space must first \
         accept a hidden test file of the size that would still be missing. There, neither the newest snapshot nor a \
-        versioned object is deleted for room.
+        versioned object is deleted for room, and the step waits up to three minutes for the store to count the freed \
+        space.
 
         keep-daily: 7 also keeps the last snapshot of each of 7 days, in UTC. keep-weekly, keep-monthly and \
         keep-yearly work in the same way.
@@ -262,7 +264,7 @@ struct Snapshot: Action {
                 guard seen.places.wasFull, try await makeRoomAfterFailure(seen, &clearing, performer) else {
                     throw error
                 }
-                return try await write(seen, performer)
+                return try await writeIntoFreedSpace(seen, performer)
             }
         } catch {
             guard error.kind != .cancelled else { throw error }
@@ -271,7 +273,7 @@ struct Snapshot: Action {
         }
     }
 
-    private func write(
+    func write(
         _ seen: Observation, _ performer: Performer
     ) async throws(StepFailure) -> (MemberView, SavedSnapshot) {
         let replaces = replaces(performer.reader)
