@@ -44,6 +44,15 @@ import Testing
         #expect(document.contains("do alarm-disarm") && !document.contains("etcd-playbook do"))
     }
 
+    @Test("A command in the stored help of an earlier run keeps its arguments")
+    func storedArguments() {
+        let remedy = Remedy(help: "clear the alarm", command: RepairCommand.disarmAlarm.words + ["alarm=NOSPACE"])
+        var record = SampleRecords.run([SampleRecords.defragmented])
+        record.remaining = FailureRecord(kind: "unhealthy", message: "the alarm is active", help: remedy.sentence)
+        let text = TextReport.render(record, style: style([["--context", "prod"]]))
+        #expect(commands(in: text) == ["etcd-playbook do alarm-disarm alarm=NOSPACE --context prod"], "\(text)")
+    }
+
     @Test("Among several clusters, a command gets the context of its own cluster")
     func severalClusters() {
         var failed = ClustersRecord.Cluster(context: "b", exitCode: 1)

@@ -47,9 +47,10 @@ extension RepairCommand {
     fileprivate func extract(from sentence: inout String) -> [[String]] {
         var commands: [[String]] = []
         while let found = sentence.firstRange(of: description) {
-            let member = sentence[found.upperBound...].prefixMatch(of: /\ (member=[\w:.-]*\w)/)
-            let arguments = member.map { [String($0.1)] } ?? []
-            let end = member?.range.upperBound ?? found.upperBound
+            // Without its arguments, a command can do more: alarm-disarm would clear every alarm.
+            let given = sentence[found.upperBound...].prefixMatch(of: /(?:\ [a-z-]+=[\w:.-]*\w)+/)
+            let arguments = given?.output.split(separator: " ").map(String.init) ?? []
+            let end = given?.range.upperBound ?? found.upperBound
             sentence.replaceSubrange(found.lowerBound..<end, with: "\"\((words + arguments).joined(separator: " "))\"")
             // The run that holds the lock is known only when the command is typed.
             commands.append(words + arguments + (self == .breakLock ? ["RUN_ID"] : []))
