@@ -345,6 +345,25 @@ def late_count(cluster, _volume):
     series.store.stop()
 
 
+def purge_while_waiting(cluster, _volume):
+    """A backup from after a purge must not pass for the last one before it."""
+    series = Bucket(cluster)
+    fill(cluster, "/jobs/", 40)
+    series.save(1)
+    cluster.ctl("del", "--prefix", "/jobs/")
+    series.save(2)
+    fill(cluster, "/jobs/", 40)
+    series.save(3)
+    series.store.late_uploads = 1
+    series.store.after_deletion = lambda: cluster.ctl("del", "--prefix", "/jobs/")
+    assert "usage has dropped" in series.save(4, code=1) and series.days() == [1, 3], series.days()
+    series.store.late_uploads = 0
+    for day in range(5, 8):
+        series.save(day)
+    assert series.days() == [3, 6, 7], series.days()
+    series.store.stop()
+
+
 def turned_off(cluster, volume):
     series = Series(cluster, volume, "queue", "keep=1")
     volume.hold(32 << 20)
@@ -378,7 +397,8 @@ def room():
         in_order(Series(cluster, volume, "small", "keep=2", "compress=true"), is_predicted=False)
         for scene in (
             left_over, only_if_enough, after_kill, periods, replaced_in_period, only_one, slow_decline,
-            unmarked_loss, spanning_loss, without_markers, bucket, minio_quota, late_count, turned_off, grown,
+            unmarked_loss, spanning_loss, without_markers, bucket, minio_quota, late_count, purge_while_waiting,
+            turned_off, grown,
         ):
             for path in volume.path.iterdir():
                 path.unlink()

@@ -2,6 +2,7 @@
 
 import hashlib
 import threading
+from collections.abc import Callable
 from dataclasses import dataclass
 from datetime import datetime, timezone
 from email.utils import format_datetime
@@ -38,6 +39,7 @@ class Web(ThreadingHTTPServer):
         # After the deletion of a backup, so many uploads still count its bytes.
         self.late_uploads = 0
         self.uncounted: list[int] = []
+        self.after_deletion: Callable[[], object] = lambda: None
         self.messages: list[tuple[str, str]] = []
         self.objects: dict[str, StoredObject] = {}
         threading.Thread(target=self.serve_forever, args=(0.02,), daemon=True).start()
@@ -80,6 +82,7 @@ class _Handler(BaseHTTPRequestHandler):
             return self._respond(403, b"<Error><Code>AccessDenied</Code></Error>")
         if (deleted := self.server.objects.pop(self._name, None)) and "/." not in self._name:
             self.server.uncounted = [len(deleted.data)] * self.server.late_uploads
+            self.server.after_deletion()
         self._respond(204)
 
     def do_GET(self) -> None:

@@ -164,8 +164,19 @@ extension Snapshot {
                 else { throw error }
                 cluster.wait(for: "the store to count the freed space")
                 try await cluster.sleep(pause)
+                guard await hasKeptItsKeys(cluster, since: seen) else { throw Task.isCancelled ? .stopped : error }
             }
         }
+    }
+
+    /// Whether a mass deletion since the observation is ruled out. Otherwise the new file would have the earlier count
+    /// of keys, and retention would take it for the last backup from before that loss.
+    private func hasKeptItsKeys(_ cluster: ClusterReader, since seen: Observation) async -> Bool {
+        guard let before = seen.notes.permanentKeys else { return true }
+        guard let view = try? await cluster.view(), let now = await cluster.permanentKeys(in: view) else {
+            return false
+        }
+        return now * 2 >= before
     }
 
     /// Ends a step whose destination stays full. It still deletes what retention would not keep even without the new
@@ -174,6 +185,7 @@ extension Snapshot {
         -> StepFailure
     {
         var failure = failure
+        let helpForOtherCause = failure.kind == .file ? nil : failure.help
         if clearing.count == 0 { failure.message += Self.keptFiles(seen.retention) }
         if failure.help == nil { failure.help = "free space there, or write to another disk" }
         let spare = seen.retention.files.filter { $0.isSpare && !$0.isLocked }
@@ -184,11 +196,12 @@ extension Snapshot {
                 if spare.contains(where: \.isVersioned) {
                     "the bucket is versioned, so delete their noncurrent versions, and then run the step again"
                 } else if seen.places.path(of: address) == nil {
-                    "run the step again when the store's usage shows that, because an earlier run can delete more"
+                    "wait until the store's usage has dropped, or the next run deletes another backup"
                 } else {
                     "run the step again"
                 }
-            failure.help = "the retention policy has now deleted \(deleted); \(next)"
+            let help = "the retention policy has now deleted \(deleted); \(next)"
+            failure.help = helpForOtherCause.map { "\($0). Also, \(help)" } ?? help
         }
         return failure
     }
