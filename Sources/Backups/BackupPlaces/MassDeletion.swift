@@ -13,10 +13,15 @@ package struct MassDeletion: Sendable {
     /// Both backups with their numbers of keys.
     package let words: String
 
-    /// Nil unless more than half of the keys are gone: at least ten, or three if none is left.
+    /// Whether more than half of the keys are gone: at least ten, or three if none is left.
+    package static func isOne(from before: Int64, to after: Int64) -> Bool {
+        let lost = before - after
+        return lost > after && lost >= (after == 0 ? 3 : 10)
+    }
+
+    /// Nil unless the numbers of keys show a mass deletion.
     package init?(from before: (path: String, keys: Int64), to after: (path: String, keys: Int64)) {
-        let lost = before.keys - after.keys
-        guard lost > after.keys, lost >= (after.keys == 0 ? 3 : 10) else { return nil }
+        guard Self.isOne(from: before.keys, to: after.keys) else { return nil }
         self.before = before.path
         self.after = after.path
         words =

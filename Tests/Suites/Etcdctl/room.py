@@ -356,7 +356,8 @@ def purge_while_waiting(cluster, _volume):
     series.save(3)
     series.store.late_uploads = 1
     series.store.after_deletion = lambda: cluster.ctl("del", "--prefix", "/jobs/")
-    assert "usage has dropped" in series.save(4, code=1) and series.days() == [1, 3], series.days()
+    said = series.save(4, code=1)
+    assert "has fallen from" in said and "usage has dropped" in said and series.days() == [1, 3], said
     series.store.late_uploads = 0
     for day in range(5, 8):
         series.save(day)

@@ -153,30 +153,42 @@ extension Snapshot {
     func writeIntoFreedSpace(
         _ seen: Observation, _ performer: Performer
     ) async throws(StepFailure) -> (MemberView, SavedSnapshot) {
-        let cluster = performer.reader
         var pauses: [Duration] = seen.places.path(of: address) == nil ? [5, 20, 50, 100].map { .seconds($0) } : []
         while true {
             let timesFull = seen.places.timesFull
             do throws(StepFailure) { return try await write(seen, performer) } catch {
-                guard seen.places.timesFull > timesFull, !pauses.isEmpty else { throw error }
-                let pause = pauses.removeFirst()
-                guard [cluster.timeLeft, cluster.runTimeLeft].allSatisfy({ $0.map { pause < $0 / 2 } ?? true })
-                else { throw error }
-                cluster.wait(for: "the store to count the freed space")
-                try await cluster.sleep(pause)
-                guard await hasKeptItsKeys(cluster, since: seen) else { throw Task.isCancelled ? .stopped : error }
+                guard seen.places.timesFull > timesFull else { throw error }
+                try await waitForStore(&pauses, after: error, seen, performer.reader)
             }
         }
     }
 
-    /// Whether a mass deletion since the observation is ruled out. Otherwise the new file would have the earlier count
-    /// of keys, and retention would take it for the last backup from before that loss.
-    private func hasKeptItsKeys(_ cluster: ClusterReader, since seen: Observation) async -> Bool {
-        guard let before = seen.notes.permanentKeys else { return true }
-        guard let view = try? await cluster.view(), let now = await cluster.permanentKeys(in: view) else {
-            return false
+    /// Pauses until the next write, or throws `failure` if the pauses are used up.
+    ///
+    /// It also gives up after a mass deletion during the pause. The new file would have the earlier count of keys, and
+    /// retention would take it for the last backup from before that loss.
+    private func waitForStore(
+        _ pauses: inout [Duration], after failure: StepFailure, _ seen: Observation, _ cluster: ClusterReader
+    ) async throws(StepFailure) {
+        var obstacle: String?
+        while !pauses.isEmpty {
+            let pause = pauses.removeFirst()
+            if let left = [cluster.timeLeft, cluster.runTimeLeft].compactMap(\.self).min(), pause > left / 2 { break }
+            cluster.wait(for: "the store to count the freed space")
+            try await cluster.sleep(pause)
+            guard kept.detectMassDeletion, let before = seen.notes.permanentKeys else { return }
+            guard let view = try? await cluster.view(), let now = await cluster.permanentKeys(in: view) else {
+                obstacle = "the cluster's keys could not be counted again"
+                continue
+            }
+            guard MassDeletion.isOne(from: before, to: now) else { return }
+            obstacle = "the number of keys without a lease has fallen from \(before) to \(now) in the meantime"
+            break
         }
-        return now * 2 >= before
+        guard !Task.isCancelled else { throw .stopped }
+        var failure = failure
+        if let obstacle { failure.message += "; the step has stopped waiting for the store, because \(obstacle)" }
+        throw failure
     }
 
     /// Ends a step whose destination stays full. It still deletes what retention would not keep even without the new
