@@ -60,25 +60,30 @@ extension BackupLoss {
     /// What a report says about its files.
     ///
     /// - Parameter new: the path of the backup that is being taken.
-    func note(beside new: String) -> String {
+    func note(beside new: String) -> StepNote {
         let repair =
             "If that was a mistake, restore the keys with undelete --prefix PREFIX --from \(CommandWords.quoted(before))"
         switch (kind, after) {
         case (.revisionDrop, let after?):
-            return "retention keeps \(before) and \(after.path), because \(after.words) between them, as after a loss "
-                + "of data or a restore; if you do not need the first file, delete it yourself"
+            return StepNote(
+                "retention keeps \(before) and \(after.path), because \(after.words) between them, as after a loss "
+                    + "of data or a restore; if you do not need the first file, delete it yourself")
         case (.revisionDrop, nil):
-            return "retention keeps \(before), because the revision fell after it, as after a loss of data or a "
-                + "restore; if you do not need the file, delete it yourself"
+            return StepNote(
+                "retention keeps \(before), because the revision fell after it, as after a loss of data or a "
+                    + "restore; if you do not need the file, delete it yourself")
         case (.massDeletion, let after?) where after.path == new:
-            return "\(StepNote.warning)most keys were deleted since the last backup: \(after.words). Retention keeps "
-                + "both files. \(repair). For a cluster that holds a queue, set detect-mass-deletion to false"
+            return .warning(
+                "most keys were deleted since the last backup: \(after.words). Retention keeps "
+                    + "both files. \(repair). For a cluster that holds a queue, set detect-mass-deletion to false")
         case (.massDeletion, let after?):
-            return "retention keeps two files because of a mass deletion: \(after.words). \(repair). Otherwise, you "
-                + "can delete the first file"
+            return StepNote(
+                "retention keeps two files because of a mass deletion: \(after.words). \(repair). Otherwise, you "
+                    + "can delete the first file")
         case (.massDeletion, nil):
-            return "retention keeps \(before), the last backup before a mass deletion. \(repair). Otherwise, you can "
-                + "delete the file"
+            return StepNote(
+                "retention keeps \(before), the last backup before a mass deletion. \(repair). Otherwise, you can "
+                    + "delete the file")
         }
     }
 }

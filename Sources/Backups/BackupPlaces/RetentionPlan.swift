@@ -1,3 +1,4 @@
+package import PlaybookRecord
 import SystemTools
 
 /// What retention does with the earlier backups of a series when a new backup is taken.
@@ -44,17 +45,17 @@ package struct RetentionPlan: Sendable {
     package init(remarks: [String] = []) { self.remarks = remarks }
 
     /// What remains although retention does not ask for it, and why.
-    package var notes: [String] { notes(without: []) }
+    package var notes: [StepNote] { notes(without: []) }
 
     /// The same if these backups give way.
-    package func notes(without deleted: [Reserve]) -> [String] {
+    package func notes(without deleted: [Reserve]) -> [StepNote] {
         let gone = Set(deleted.map { "\($0.address)" })
         let losses = reported.filter { !gone.contains($0.before) }.map { loss in
             var loss = loss
             if let after = loss.after, gone.contains(after.path) { loss.after = nil }
             return loss
         }
-        return remarks + losses.map { $0.note(beside: new) }
+        return remarks.asNotes + losses.map { $0.note(beside: new) }
     }
 
     /// The first reserves that together free so many bytes; nil if all of them are not enough.

@@ -90,7 +90,7 @@ package struct EtcdctlCommand: Sendable {
             ["user add", "lease revoke", "defrag"].contains(spelling.name),
             record.madeChanges.isEmpty
         {
-            for note in record.steps.flatMap(\.notes) where !StepNote.isWarning(note) { output.warnEvenIfQuiet(note) }
+            for note in record.steps.flatMap(\.notes) where !note.isWarning { output.warnEvenIfQuiet(note.text) }
         }
         do throws(SessionFailure) {
             if printsLines, let lines = spelling.reply?.lines(line, record) {

@@ -34,7 +34,7 @@ package struct StepRecord: Sendable {
     package var outputs: [RecordedOutput]
     package var guards: [GuardVerdict]
     /// Notes, such as why something stays unchanged, what to expect, or how the outcome differs from the plan.
-    package var notes: [String]
+    package var notes: [StepNote]
     /// Only in a plan: why a step with the status `may` may differ.
     package var doubt: String?
     /// Why the step was skipped, cannot be planned, or failed.
@@ -47,7 +47,7 @@ package struct StepRecord: Sendable {
         number: Int, id: String?, title: String, action: String, place: SourcePosition, status: Status = .notReached,
         changed: Bool = false, effects: [EffectRecord] = [], outputs: [RecordedOutput] = [],
         guards: [GuardVerdict] = [],
-        notes: [String] = [], error: FailureRecord? = nil
+        notes: [StepNote] = [], error: FailureRecord? = nil
     ) {
         self.number = number
         self.id = id
@@ -236,7 +236,7 @@ extension StepRecord: Codable {
                 : try object.decode([String: RecordedValue].self, forKey: .outputs)
                     .map { RecordedOutput(name: $0.key, value: $0.value) }.sorted { $0.name < $1.name },
             guards: try object.decode([GuardVerdict].self, forKey: .guards),
-            notes: try object.decode([String].self, forKey: .notes),
+            notes: try object.decode([StepNote].self, forKey: .notes),
             error: try object.decodeIfPresent(FailureRecord.self, forKey: .error))
         if decoder.userInfo.isCopy {
             presentation = try object.decode(ActionPresentation.self, forKey: .presentation)

@@ -3,10 +3,6 @@
 /// Journals and JSON reports keep notes, warnings and states as plain text, so a record that is read back has no field
 /// for these facts. If a phrase is reworded, reports no longer recognise it in the files of earlier releases.
 package enum StoredPhrase {
-    /// The note of a loop that has nothing to do.
-    package static let emptyLoop = "for-each has no items"
-    /// Begins the note that lists a step's references to secrets.
-    package static let readsSecrets = "reads secrets from "
     /// Begins a guard's warning that lists the alarms.
     package static let raisedAlarms = "alarms are raised"
     /// Begins the moment of a quorum margin at which no change is under way.

@@ -13,7 +13,7 @@ struct RetentionYearTests {
         var keys: Int64 = 500
         /// The file with the newest data.
         var newest = ""
-        var notes: [String] = []
+        var notes: [StepNote] = []
 
         /// A run that began at `start`, and takes its snapshot now.
         mutating func backUp(start: Timestamp, now: Timestamp) async throws {
@@ -78,7 +78,7 @@ struct RetentionYearTests {
             let precious = beforeWipes + beforePurges.suffix(3) + [year.newest]
             try #require(Set(precious).isSubset(of: files), "day \(day)")
             guard !overlaps, day >= year.keep else { continue }
-            if isLoss, year.revision > 100 { #expect(year.notes.contains(where: StepNote.isWarning), "day \(day)") }
+            if isLoss, year.revision > 100 { #expect(year.notes.contains { $0.isWarning }, "day \(day)") }
             if beforeWipes.isEmpty {
                 try #require(files.count <= year.keep + 2 * min(beforePurges.count, 3), "day \(day)")
             }

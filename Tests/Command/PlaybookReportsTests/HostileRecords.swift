@@ -24,7 +24,7 @@ enum HostileRecords {
                 RecordedOutput(name: "plain", value: .text(text)),
                 RecordedOutput(name: "rows", value: .list([.record(["name": .text(text), "value": .text(text)])])),
             ],
-            guards: [GuardVerdict("g", .refuses, text), GuardVerdict("h", .warns, text)], notes: [text],
+            guards: [GuardVerdict("g", .refuses, text), GuardVerdict("h", .warns, text)], notes: [StepNote(text)],
             error: failure)
         step.started = Timestamp(milliseconds: 1)
         step.seconds = 1

@@ -2,6 +2,7 @@ import ClusterObservation
 import ClusterReading
 import PlaybookEngine
 import PlaybookRecord
+import TestSupport
 import Testing
 
 @testable import PlaybookActions

@@ -28,7 +28,7 @@ extension OnRealClusters {
                     var notes: [String] = []
                     try await eventually("the members have written their data") {
                         let plan = try await session.plan("- {action: defragment, with: {min-reclaim: 0B}}").record
-                        notes = plan.steps.flatMap(\.notes)
+                        notes = plan.steps.flatMap(\.notes).texts
                         return notes.contains { $0.contains("free disk for a second copy") }
                             && plan.cluster?.members.allSatisfy { $0.dbSizeInUse ?? 0 > 31_000_000 } == true
                     }

@@ -234,7 +234,7 @@ extension RunRecord {
     fileprivate var hasWarningsOfSteps: Bool {
         steps.count > 1 && !warnings.isEmpty
             || steps.contains {
-                $0.notes.contains(where: StepNote.isWarning) || $0.guards.contains { $0.ruling == .warns }
+                $0.notes.contains(where: \.isWarning) || $0.guards.contains { $0.ruling == .warns }
             }
     }
 }

@@ -47,7 +47,7 @@ private struct Iteration {
         guard steps.allSatisfy(\.mayBeFolded) else { return nil }
         return steps.map { shown in
             let outputs = shown.mainOutputs(isAlone: false, isVerbose: false).map { "\($0.title) \($0.content)" }
-            let remarks = shown.notes + [shown.doubt, shown.error?.message].compactMap(\.self)
+            let remarks = shown.notes.map(\.description) + [shown.doubt, shown.error?.message].compactMap(\.self)
             let place = [
                 "\(shown.step.number)", shown.step.status.rawValue, shown.ownItem == item ? "" : shown.ownItem,
             ]
@@ -61,7 +61,7 @@ private struct Iteration {
         for index in shown.indices {
             let times = all.compactMap { $0.steps[index].step.seconds }
             shown[index].step.seconds = times.isEmpty ? nil : times.reduce(0, +)
-            shown[index].step.notes = shown[index].step.notes.map(generalised)
+            shown[index].step.notes = shown[index].step.notes.map { StepNote(generalised($0.text), kind: $0.kind) }
         }
         shown[0].folded = FoldedIterations(items: all.map(\.item))
         return shown
@@ -76,7 +76,7 @@ extension ShownStep {
     /// Whether it is known to change nothing, and has neither failed nor warned.
     fileprivate var mayBeFolded: Bool {
         guard [.planned, .may, .succeeded, .skipped].contains(step.status) else { return false }
-        let hasWarning = step.notes.contains(where: StepNote.isWarning) || step.guards.contains { $0.ruling != .holds }
+        let hasWarning = step.notes.contains(where: \.isWarning) || step.guards.contains { $0.ruling != .holds }
         return !step.changed && step.effects.isEmpty && !hasWarning
     }
 }

@@ -306,6 +306,8 @@ package struct JournalStep: Sendable, Codable {
     /// Its outputs are stored separately.
     package var record: StepRecord
     package var outputs: [String: JournalValue]
+    /// The notes of the record with their kinds and entries; nil if all are plain, and up to version 9.
+    private var notes: [StepNote.Whole]?
     /// True if the step failed and the run continued because of `on-failure`.
     package var goesOn: Bool?
     /// No write of the step to a range of keys is newer. Nil without a saved plan, and in journals of earlier releases.
@@ -319,11 +321,13 @@ package struct JournalStep: Sendable, Codable {
         self.outputs = outputs
         self.goesOn = goesOn ? true : nil
         self.record.outputs = []
+        if record.notes.contains(where: { $0 != StepNote($0.text) }) { notes = record.notes.map(StepNote.Whole.init) }
     }
 
-    /// The record with its outputs.
+    /// The record with its outputs and its whole notes.
     package var whole: StepRecord {
         var record = record
+        if let notes { record.notes = notes.map(\.note) }
         record.outputs = outputs.sorted { $0.key < $1.key }
             .map { RecordedOutput(name: $0.key, value: $0.value.recorded) }
         return record

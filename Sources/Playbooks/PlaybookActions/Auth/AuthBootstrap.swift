@@ -120,7 +120,7 @@ struct AuthBootstrap: Action, SetsPasswords {
         try expectRolesExist(seen)
         let difference = AuthDifference(declared: self, seen: seen)
         let changes = difference.changes
-        var notes = changes.filter(\.endsSessions).compactMap(\.subject).map {
+        var notes: [StepNote] = changes.filter(\.endsSessions).compactMap(\.subject).map {
             "the existing sessions of \($0) are invalidated"
         }
         notes += difference.permissions.flatMap(\.notes)
@@ -229,8 +229,8 @@ struct AuthBootstrap: Action, SetsPasswords {
         help: "declare {name: root, password: {env: NAME}, roles: [root]}, with no-password: true if root has a client "
             + "certificate. To skip enabling authentication, set enable to false")
     private static let onlyCertificates =
-        "\(StepNote.warning)root gets no password, so the members must run with --client-cert-auth"
-    private static let passwordsUnread =
+        StepNote.warning("root gets no password, so the members must run with --client-cert-auth")
+    private static let passwordsUnread: StepNote =
         """
         authentication is off, so existing passwords cannot be checked; the step sets the declared passwords \
         regardless

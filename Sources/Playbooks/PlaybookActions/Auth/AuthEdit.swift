@@ -18,7 +18,7 @@ protocol AuthEdit: Action where Observation == AuthSeen, Outputs == AuthEditOutp
     /// What a removal does not find, if it has no changes; nil for other actions.
     func missing(in seen: AuthSeen) -> String?
     /// What the plan says about these changes.
-    func notes(on changes: [AuthChange], _ seen: AuthSeen) -> [String]
+    func notes(on changes: [AuthChange], _ seen: AuthSeen) -> [StepNote]
 }
 
 /// The outputs of an action on one user or role.
@@ -69,11 +69,11 @@ extension AuthEdit {
         let lockouts = try LockoutGuard(seen: seen, override: lockout ?? LockoutOverride(), keepsUnusedLogin: true)
             .judge(changes)
         var notes = notes(on: changes, seen) + lockouts
-        if changes.isEmpty, let missing = missing(in: seen) { notes.append(StepNote.warning + missing) }
+        if changes.isEmpty, let missing = missing(in: seen) { notes.append(.warning(missing)) }
         return Prediction(changes, seen, outputs: outputs, notes: notes)
     }
 
-    func notes(on changes: [AuthChange], _ seen: AuthSeen) -> [String] {
+    func notes(on changes: [AuthChange], _ seen: AuthSeen) -> [StepNote] {
         changes.filter(\.endsSessions).compactMap(\.subject).map { "the sessions of \($0) end" }
     }
 

@@ -89,7 +89,7 @@ struct AuthSeen: Sendable {
 
 extension Prediction {
     /// The prediction of a step that makes these changes.
-    init(_ changes: [AuthChange], _ seen: AuthSeen, outputs: Outputs, notes: [String] = []) {
+    init(_ changes: [AuthChange], _ seen: AuthSeen, outputs: Outputs, notes: [StepNote] = []) {
         let rules = seen.rules
         self.init(
             effects: changes.map { $0.effect(on: rules) }, outputs: outputs, notes: notes,

@@ -16,7 +16,7 @@ struct PermissionChanges {
     private(set) var narrowings: [AuthChange] = []
     /// Revocations of bridges and unwanted ranges. They come last.
     private(set) var removals: [AuthChange] = []
-    private(set) var notes: [String] = []
+    private(set) var notes: [StepNote] = []
 
     var all: [AuthChange] { additions + turns + narrowings + removals }
 
@@ -62,13 +62,15 @@ struct PermissionChanges {
             let needed = new.bridge.filter { !untouched.allow($0) }
             if new.bridge.isEmpty || needed.contains(where: { (wanted + kept).permission(on: $0.range) != nil }) {
                 notes.append(
-                    "\(StepNote.warning)role \(role) has no access to \(new.keys) for a moment, because etcd can "
-                        + "only revoke that permission and grant it again")
+                    StepNote.warning(
+                        "role \(role) has no access to \(new.keys) for a moment, because etcd can "
+                            + "only revoke that permission and grant it again"))
             } else if !needed.isEmpty {
                 bridges += needed
                 notes.append(
-                    "etcd cannot change the permission of role \(role) on \(new.keys) in one call, so temporary "
-                        + "permissions for the same keys keep the access meanwhile")
+                    StepNote(
+                        "etcd cannot change the permission of role \(role) on \(new.keys) in one call, so temporary "
+                            + "permissions for the same keys keep the access meanwhile"))
             }
         }
         let temporary = (others.filter { !kept.contains($0) } + bridges).merged

@@ -2,6 +2,7 @@ import ClusterObservation
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
+import PlaybookRecord
 
 /// `role-delete`.
 struct RoleDelete: AuthEdit {
@@ -26,7 +27,7 @@ struct RoleDelete: AuthEdit {
 
     func validate() -> [FieldProblem] { FieldProblem.ofRole(role) }
 
-    func notes(on changes: [AuthChange], _ seen: AuthSeen) -> [String] {
+    func notes(on changes: [AuthChange], _ seen: AuthSeen) -> [StepNote] {
         let holders = seen.users.filter { $0.value.contains(role) }.keys.sorted()
         return changes.isEmpty || holders.isEmpty ? [] : ["\(holders.joined(separator: ", ")) will lose the role"]
     }

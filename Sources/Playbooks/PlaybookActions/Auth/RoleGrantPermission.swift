@@ -3,6 +3,7 @@ import ClusterReading
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
+import PlaybookRecord
 
 /// `role-grant-permission`.
 struct RoleGrantPermission: AuthEdit {
@@ -41,7 +42,7 @@ struct RoleGrantPermission: AuthEdit {
         return calls(seen).all
     }
 
-    func notes(on changes: [AuthChange], _ seen: AuthSeen) -> [String] { calls(seen).notes }
+    func notes(on changes: [AuthChange], _ seen: AuthSeen) -> [StepNote] { calls(seen).notes }
 
     private func calls(_ seen: AuthSeen) -> PermissionChanges {
         PermissionChanges(

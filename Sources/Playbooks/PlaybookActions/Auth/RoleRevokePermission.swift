@@ -3,6 +3,7 @@ import ClusterReading
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
+import PlaybookRecord
 
 /// `role-revoke-permission`.
 struct RoleRevokePermission: AuthEdit {
@@ -43,18 +44,19 @@ struct RoleRevokePermission: AuthEdit {
     }
 
     /// The ways in which the keys can be accessed after the revocation.
-    func notes(on changes: [AuthChange], _ seen: AuthSeen) -> [String] {
+    func notes(on changes: [AuthChange], _ seen: AuthSeen) -> [StepNote] {
         let revoked = range.range
         let own = (seen.permissions[role] ?? []).filter { $0.range != revoked && $0.range.overlaps(revoked) }
-        var notes = own.map { "role \(role) keeps \($0.words), which \($0.range.words(on: revoked))" }
+        var notes: [StepNote] = own.map { "role \(role) keeps \($0.words), which \($0.range.words(on: revoked))" }
         for (other, permissions) in seen.permissions.sorted(by: { $0.key < $1.key }) where other != role {
             let users = seen.users.filter { $0.value.contains(role) && $0.value.contains(other) }.keys.sorted()
             guard !users.isEmpty, let permission = permissions.first(where: { $0.range.overlaps(revoked) }) else {
                 continue
             }
             notes.append(
-                "\(users.joined(separator: ", ")) still has \(permission.words) through role \(other), which "
-                    + permission.range.words(on: revoked))
+                StepNote(
+                    "\(users.joined(separator: ", ")) still has \(permission.words) through role \(other), which "
+                        + permission.range.words(on: revoked)))
         }
         return notes
     }

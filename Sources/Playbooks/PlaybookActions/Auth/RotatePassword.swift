@@ -104,7 +104,7 @@ struct RotatePassword: Action, SetsPasswords {
         outputs.changed = true
         outputs.user = other
         guard seen.withCurrent.count == 1 else { throw .bothAreInUse(users) }
-        let note = "the sessions of \(inUse) stay valid; any sessions of \(other) are invalidated"
+        let note: StepNote = "the sessions of \(inUse) stay valid; any sessions of \(other) are invalidated"
         return Prediction(
             effects: [change(of: other).effect], outputs: outputs, notes: [note],
             edits: ModelEdits([.access(change(of: other))]))

@@ -2,6 +2,7 @@ import ClusterObservation
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
+import PlaybookRecord
 
 /// `user-add`.
 struct UserAdd: AuthEdit {
@@ -51,7 +52,7 @@ struct UserAdd: AuthEdit {
         seen.users[user] == nil ? [.addUser(user, password: password)] : []
     }
 
-    func notes(on changes: [AuthChange], _ seen: AuthSeen) -> [String] {
+    func notes(on changes: [AuthChange], _ seen: AuthSeen) -> [StepNote] {
         guard changes.isEmpty, password != nil else { return [] }
         return ["user \(user) exists already, and keeps its password; user-passwd changes it"]
     }

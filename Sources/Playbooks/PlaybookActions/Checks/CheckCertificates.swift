@@ -141,7 +141,7 @@ struct CheckCertificates: Action, ReadsFiles {
             }
         }
         let warnings = seen.view.certificateGaps + seen.view.gatewayWarnings
-        var notes = try warnings.map { "\(StepNote.warning)\($0)" } + checkAccepted(seen)
+        var notes = try warnings.map { StepNote.warning($0) } + checkAccepted(seen)
         notes += try checkPeers(seen, validFor: peerValidFor ?? validFor)
         if all.isEmpty { notes.append("clients connect without TLS, so only the peer certificates were checked") }
         var outputs = Outputs()
@@ -162,7 +162,7 @@ struct CheckCertificates: Action, ReadsFiles {
     private static let backdating = Duration.seconds(300)
 
     /// - Returns: the notes about the peer certificates.
-    private func checkPeers(_ seen: Observation, validFor limit: PlaybookDuration) throws(StepFailure) -> [String] {
+    private func checkPeers(_ seen: Observation, validFor limit: PlaybookDuration) throws(StepFailure) -> [StepNote] {
         let end = seen.now.milliseconds + limit.nanoseconds / 1_000_000
         var problems: [String] = []
         var shortLived: [String] = []
@@ -181,29 +181,31 @@ struct CheckCertificates: Action, ReadsFiles {
                 problems.append(expiry)
             }
         }
-        var notes = seen.peers.notes
+        var notes = seen.peers.notes.asNotes
         if let member = seen.peers.skipped {
             notes.append(
-                "the peer certificate of \(member.shortName) was not checked, because it is the only member; "
-                    + "set peer-valid-for to check it")
+                StepNote(
+                    "the peer certificate of \(member.shortName) was not checked, because it is the only member; "
+                        + "set peer-valid-for to check it"))
         }
         if !shortLived.isEmpty {
             notes.append(
-                StepNote.warning + HumanValue.merged(shortLived).joined(separator: "; ")
-                    + ". Such a certificate is issued for no more than the limit of \(limit), so it does not fail the "
-                    + "check; to be alerted when its renewal is overdue, set peer-valid-for to a shorter time")
+                .warning(
+                    HumanValue.merged(shortLived).joined(separator: "; ")
+                        + ". Such a certificate is issued for no more than the limit of \(limit), so it does not fail the "
+                        + "check; to be alerted when its renewal is overdue, set peer-valid-for to a shorter time"))
         }
         guard !problems.isEmpty else { return notes }
         let message =
             HumanValue.merged(problems).joined(separator: "; ")
             + ". Without valid peer certificates, a member that restarts cannot rejoin"
-        guard seen.onlyChecks else { return notes + ["\(StepNote.warning)\(message); \(PeerCertificates.renewal)"] }
+        guard seen.onlyChecks else { return notes + [StepNote.warning("\(message); \(PeerCertificates.renewal)")] }
         throw StepFailure(.failed, message, help: PeerCertificates.renewal)
     }
 
     /// - Returns: what could not be checked.
-    private func checkAccepted(_ seen: Observation) throws(StepFailure) -> [String] {
-        var notes: [String] = []
+    private func checkAccepted(_ seen: Observation) throws(StepFailure) -> [StepNote] {
+        var notes: [StepNote] = []
         // As long as their certificates are in use, the old authorities are needed, too.
         let used = acceptedOnly ? [] : seen.view.authorities.filter { seen.view.hasIssued($0) }
         let required = seen.required + used.filter { !seen.required.contains($0) }

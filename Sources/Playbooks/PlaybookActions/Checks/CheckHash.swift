@@ -83,10 +83,10 @@ struct CheckHash: Action, HasMomentaryOutputs {
             ? "To clear the alarm, use \(RepairCommand.disarmAlarm)"
             : "Read in the leader's log why it has accused \(names). Then either replace \(names), or run "
                 + "alarm-disarm with allow-corrupt"
-        return [
-            "\(StepNote.warning)the voters have equal keys, but the CORRUPT alarm is still active, so the cluster "
-                + "rejects writes. \(advice)"
-        ]
+        cluster.warn(
+            "the voters have equal keys, but the CORRUPT alarm is still active, so the cluster rejects writes. \(advice)"
+        )
+        return []
     }
 
     private func hashes(_ cluster: ClusterReader) async throws(StepFailure) -> [MemberHash] {

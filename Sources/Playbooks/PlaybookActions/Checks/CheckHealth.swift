@@ -64,7 +64,7 @@ struct CheckHealth: Action {
         var prediction = try health(of: seen.view)
         guard let difference = seen.difference else { return prediction }
         guard !seen.onlyChecks else { throw StepFailure(difference) }
-        prediction.notes.append("\(StepNote.warning)\(difference.warning)")
+        prediction.notes.append(StepNote.warning("\(difference.warning)"))
         return prediction
     }
 
@@ -83,12 +83,14 @@ struct CheckHealth: Action {
         let remote = seen.members.filter(seen.worksOutOfReach).map {
             seen.isConfinedToItsHost($0)
                 ? "\($0.reference) sends raft messages to this member; for a full check, run this on its own host"
-                : """
-                \(StepNote.warning)\($0.reference) sends raft messages to the other members, but could not be \
-                checked directly: \($0.healthProblem)
-                """
+                : StepNote.warning(
+                    """
+                    \($0.reference) sends raft messages to the other members, but could not be \
+                    checked directly: \($0.healthProblem)
+                    """)
         }
-        return Prediction(outputs: outputs, notes: [seen.fullest].compactMap { $0 } + remote + seen.warnings())
+        let fullest = [seen.fullest].compactMap(\.self)
+        return Prediction(outputs: outputs, notes: fullest.asNotes + remote + seen.warnings().asNotes)
     }
 
     private func complaints(_ view: ClusterView) -> [String] {

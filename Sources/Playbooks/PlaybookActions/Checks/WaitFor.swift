@@ -1,6 +1,7 @@
 import ClusterReading
 import PlaybookEngine
 import PlaybookLanguage
+import PlaybookRecord
 
 /// `wait-for`: waits until a condition holds.
 struct WaitFor: Action {

@@ -27,27 +27,29 @@ extension MemberCommand {
     }
 
     /// Warnings for the plan.
-    var notes: [String] {
+    var notes: [StepNote] {
         strayPlaceholders.map {
-            """
-            \(StepNote.warning)\($0) is not substituted in the command; the supported placeholders are {name}, {host} \
-            and {id}
-            """
+            StepNote.warning(
+                """
+                \($0) is not substituted in the command; the supported placeholders are {name}, {host} \
+                and {id}
+                """)
         }
     }
 
     /// The warning for a command that lets a package restart etcd, and then reboots while the new process serves.
-    var notesOnReboot: [String] {
+    var notesOnReboot: [StepNote] {
         let line = words.joined(separator: " ")
         guard let patch = line.firstRange(of: /\b(apt|apt-get|dnf|yum|zypper)\b/),
             let reboot = line[patch.upperBound...].firstRange(of: /\b(reboot|shutdown)\b/),
             !line[patch.upperBound..<reboot.lowerBound].contains("stop")
         else { return [] }
         return [
-            """
-            \(StepNote.warning)a package upgrade can restart etcd before the reboot, and the run must not move on to \
-            the next host at that point; write \"sudo systemctl stop etcd\" before the reboot
-            """
+            StepNote.warning(
+                """
+                a package upgrade can restart etcd before the reboot, and the run must not move on to \
+                the next host at that point; write \"sudo systemctl stop etcd\" before the reboot
+                """)
         ]
     }
 }

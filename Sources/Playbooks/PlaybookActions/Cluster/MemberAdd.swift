@@ -66,7 +66,7 @@ struct MemberAdd: Action {
         var view: ClusterView
         /// The start of the member; nil if the step has no command for it.
         var start: Effect?
-        var notes: [String] = []
+        var notes: [StepNote] = []
     }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
@@ -103,12 +103,13 @@ struct MemberAdd: Action {
     }
 
     /// A scheme that no member uses is usually a typing error, but it may also begin a migration to TLS.
-    private func warningsOnScheme(in view: ClusterView) -> [String] {
+    private func warningsOnScheme(in view: ClusterView) -> [StepNote] {
         let used = Set(MemberURL.all(view.members.flatMap(\.peerURLs)).map(\.scheme))
         guard used.count == 1, let usual = used.first else { return [] }
         return peerUrls.filter { !$0.hasPrefix("\(usual):") }.map {
-            "\(StepNote.warning)the other members use \(usual) for their peer URLs, but \($0) does not. The new "
-                + "member can join only if its --listen-peer-urls has the same scheme as this URL"
+            StepNote.warning(
+                "the other members use \(usual) for their peer URLs, but \($0) does not. The new "
+                    + "member can join only if its --listen-peer-urls has the same scheme as this URL")
         }
     }
 

@@ -76,10 +76,11 @@ struct MemberUpdate: Action {
             contents: .init(terms: target.peerURLs.map { "peer-url=\($0)" }, facts: target.peerURLs.sorted()))
         let warning =
             danger(in: seen).map {
-                ["\(StepNote.warning)\($0.message); a playbook with version: 2 refuses this change"]
+                [StepNote.warning("\($0.message); a playbook with version: 2 refuses this change")]
             } ?? []
         return Prediction(
-            effects: [effect], outputs: outputs, notes: warning + [Self.restart(target, peerUrls)], restsOn: [])
+            effects: [effect], outputs: outputs, notes: warning + [StepNote(Self.restart(target, peerUrls))],
+            restsOn: [])
     }
 
     private static func restart(_ member: MemberView, _ urls: [String]) -> String {

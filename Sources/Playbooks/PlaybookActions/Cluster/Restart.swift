@@ -93,7 +93,7 @@ struct Restart: Action {
         var targets: [MemberView] = []
         /// The members that were restarted before the run was interrupted.
         var finished: [MemberView] = []
-        var notes: [String] = []
+        var notes: [StepNote] = []
         /// The words of each target's command, by its id.
         var commands: [UInt64: [String]] = [:]
         /// Whether the user may transfer leadership.
@@ -247,11 +247,11 @@ struct Restart: Action {
     /// - Returns: the warnings about restarts that may be the repair, and what is unknown.
     private func expectToRejoin(
         _ targets: [MemberView], _ view: ClusterView, _ cluster: ClusterReader
-    ) async throws(StepFailure) -> [String] {
+    ) async throws(StepFailure) -> [StepNote] {
         let working = targets.filter(\.isWorking)
         guard !working.isEmpty else { return [] }
         let peers = await cluster.peerCertificates(in: view)
-        var warnings: [String] = []
+        var warnings: [StepNote] = []
         for member in working {
             let obstacle = peers.obstacle(for: member, in: view)
             let causes = [peers.problem(of: member), obstacle].compactMap(\.self)
@@ -264,9 +264,9 @@ struct Restart: Action {
                 throw StepFailure(.refused, message, help: PeerCertificates.renewal, restsOn: [.members])
                     .offering(.init("renews-certificate", to: "go on because the restart installs a new certificate"))
             }
-            warnings.append("\(StepNote.warning)unless the certificate is renewed, \(message)")
+            warnings.append(StepNote.warning("unless the certificate is renewed, \(message)"))
         }
-        return warnings + peers.notes
+        return warnings + peers.notes.asNotes
     }
 
     /// Refuses if nothing would show that the member was restarted.

@@ -158,7 +158,7 @@ struct Compact: Action, AcceptsStandIns {
             effect.after = "the last \(keepRevisions) revisions remain"
         }
         // More revisions than the plan knows of leave only more to discard.
-        return Prediction(effects: [effect], outputs: outputs, notes: notes, restsOn: [])
+        return Prediction(effects: [effect], outputs: outputs, notes: notes.asNotes, restsOn: [])
     }
 
     func possibleEffects(_ seen: Observation, after earlier: EarlierSteps) -> [Effect] {
@@ -225,7 +225,7 @@ struct Compact: Action, AcceptsStandIns {
         var outputs = Outputs()
         outputs.changed = false
         outputs.revision = revision
-        return Prediction(outputs: outputs, notes: [note])
+        return Prediction(outputs: outputs, notes: [StepNote(note)])
     }
 
     /// The oldest of the latest `count` revisions; nil if there are no more than that.

@@ -259,7 +259,8 @@ struct Delete: Action, ReadsFiles, ReadsKeys, HasMomentaryOutputs {
     private var keys: KeyRange { range.range }
 
     private static let effectID = "delete"
-    private static let inParts = "deletes in several transactions: clients can see a state in which some keys are left"
+    private static let inParts: StepNote =
+        "deletes in several transactions: clients can see a state in which some keys are left"
 }
 
 /// The ranges to delete one after another, each small enough for the server's time limit.

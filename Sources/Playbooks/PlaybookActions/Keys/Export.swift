@@ -103,7 +103,7 @@ struct Export: Action {
         let effect = Effect("export", .file(path: "\(address)", source: nil), after: KeyWords.count(seen.count))
         let isMisnamed = [".csv", ".tsv", ".env", ".properties"].contains(where: to.hasSuffix)
         let notes = isMisnamed ? ["\(to) is written as \(form.rawValue.uppercased()), regardless of its extension"] : []
-        return Prediction(effects: [effect], outputs: outputs, notes: notes + place.notes(about: address))
+        return Prediction(effects: [effect], outputs: outputs, notes: notes.asNotes + place.notes(about: address))
     }
 
     func act(

@@ -151,7 +151,8 @@ struct Get: Action, ReadsKeys, HasMomentaryOutputs {
         outputs.count = seen.count
         outputs.revision = seen.revision
         guard seen.isListed else {
-            let note = "the keys were only counted; to list them, set limit, use --format json, or export them"
+            let note: StepNote =
+                "the keys were only counted; to list them, set limit, use --format json, or export them"
             return Prediction(outputs: outputs, notes: [note])
         }
         outputs.keys = seen.keys

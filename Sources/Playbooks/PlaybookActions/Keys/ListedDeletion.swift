@@ -68,7 +68,7 @@ struct ListedKeys: Sendable, Equatable {
         if count <= Self.mostEffects { effects.append(.deletion(of: pair)) }
     }
 
-    var notes: [String] {
+    var notes: [StepNote] {
         guard let first = missing.first else { return [] }
         return [
             missing.count == 1

@@ -153,16 +153,19 @@ struct Mirror: Action, HasMomentaryOutputs {
         return prediction
     }
 
-    private func notes(_ seen: MirrorDifference) -> [String] {
-        var notes = ["\(KeyWords.count(seen.count)) in \(KeyWords.range(source)), \(seen.equal) already copied"]
+    private func notes(_ seen: MirrorDifference) -> [StepNote] {
+        var notes: [StepNote] = [
+            "\(KeyWords.count(seen.count)) in \(KeyWords.range(source)), \(seen.equal) already copied"
+        ]
         if !prune, seen.surplus > 0 {
             notes.append(
                 "\(KeyWords.count(seen.surplus)) found only at the destination; to delete such keys, set prune to true")
         }
         if !keepLeases, seen.leased > 0 {
             notes.append(
-                "\(StepNote.warning)the copy of \(KeyWords.count(seen.leased)) with a lease never expires; to change that, set "
-                    + "keep-leases to true")
+                StepNote.warning(
+                    "the copy of \(KeyWords.count(seen.leased)) with a lease never expires; to change that, set "
+                        + "keep-leases to true"))
         }
         return notes
     }
@@ -187,8 +190,8 @@ struct Mirror: Action, HasMomentaryOutputs {
             }
         }
         if writer.madePermanent > seen.leased {
-            performer.note(
-                "\(StepNote.warning)keys with a lease were copied while following, and their copies never expire")
+            performer.add(
+                StepNote.warning("keys with a lease were copied while following, and their copies never expire"))
         }
         outputs.written = writer.written
         outputs.deleted = writer.deleted

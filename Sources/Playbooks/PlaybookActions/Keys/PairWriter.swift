@@ -40,7 +40,7 @@ struct PairWriter: Sendable {
     struct Whole: Sendable, Equatable {
         /// The digest of all pairs.
         var digest = ValueDigest(of: [])
-        var notes: [String] = []
+        var notes: [StepNote] = []
     }
 
     struct Observation: Sendable, Equatable {
@@ -126,7 +126,7 @@ struct PairWriter: Sendable {
         }
         let effects = effect(of: seen).map { [$0] } ?? seen.writes?.map(effect) ?? []
         var prediction = Prediction(
-            effects: effects, outputs: outputs, notes: seen.whole.notes + notes, edits: seen.edits)
+            effects: effects, outputs: outputs, notes: seen.whole.notes + notes.asNotes, edits: seen.edits)
         (prediction.source, prediction.keepsOtherValues) = (seen.whole.digest, kept > 0)
         // Another client may change the other keys before the writes.
         prediction.isCompared = summary.equal == 0 && kept == 0

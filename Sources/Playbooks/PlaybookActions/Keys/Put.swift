@@ -190,7 +190,7 @@ struct Put: Action, ReadsKeys, AcceptsStandIns, Batching {
         outputs.changed = false
         outputs.revision = found?.modRevision ?? 0
         outputs.version = found?.version ?? 0
-        var prediction = Prediction(outputs: outputs, notes: reason.map { [$0] } ?? [])
+        var prediction = Prediction(outputs: outputs, notes: reason.map { [StepNote($0)] } ?? [])
         let isOther = reason != nil && !holdsAlready(found)
         prediction.writtenByOthers = { isOther ? $0 : [] }
         prediction.keepsOtherValues = isOther

@@ -110,7 +110,7 @@ struct RestoreKeys: Action, ReadsFiles {
         var withLease = 0
         /// The keys to write that had a lease, and get none.
         var permanent: [[UInt8]] = []
-        var notes: [String] = []
+        var notes: [StepNote] = []
     }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
@@ -209,11 +209,13 @@ struct RestoreKeys: Action, ReadsFiles {
         return prediction
     }
 
-    private func note(onPermanent keys: [[UInt8]]) -> String {
+    private func note(onPermanent keys: [[UInt8]]) -> StepNote {
         let count = KeyWords.count(Int64(keys.count))
         guard livingLeases else { return "\(count) had a lease, which is not restored" }
-        return "\(StepNote.warning)\(count) had a lease that was not found, and will never expire: "
-            + Self.names(of: keys)
+        return StepNote.warning(
+            "\(count) had a lease that was not found, and will never expire: \(Self.names(of: keys))"
+        )
+        .raising(.restoreIncomplete, help: Self.helpWithPermanentKeys)
     }
 
     private static func names(of keys: [[UInt8]]) -> String {
@@ -250,10 +252,14 @@ struct RestoreKeys: Action, ReadsFiles {
         let rest = try await writer.observe(performer.reader)
         _ = try await writer.act(rest, writer.predict(rest), through: performer)
         let permanent = rest.writes.map { Self.names(of: $0.map(\.pair.key).filter { leasing.lease($0) != 0 }) }
-        performer.note(
-            "\(StepNote.warning)this user may not use a lease that has keys outside its permissions, so these keys "
-                + "have no lease after all, and will never expire: \(permanent ?? "all that were still missing")")
+        performer.add(
+            StepNote.warning(
+                "this user may not use a lease that has keys outside its permissions, so these keys "
+                    + "have no lease after all, and will never expire: \(permanent ?? "all that were still missing")"
+            ).raising(.restoreIncomplete, help: Self.helpWithPermanentKeys))
     }
+
+    private static let helpWithPermanentKeys = "delete these keys, unless their clients write them again with a lease"
 
     /// Compares the written keys with their digests, so that the source need not be read again.
     func verify(
@@ -280,7 +286,7 @@ struct RestoreKeys: Action, ReadsFiles {
     private struct Past {
         var keys: ExtractedKeys
         var leases: [DatabaseLease] = []
-        var notes: [String] = []
+        var notes: [StepNote] = []
     }
 
     private func earlierKeys(_ cluster: ClusterReader) async throws(StepFailure) -> Past {

@@ -20,7 +20,7 @@ struct RestoredObjects: Sendable {
     /// The keys that must not be written, and why.
     private(set) var refused: [(key: [UInt8], reason: String)] = []
     /// What the operator must know.
-    private(set) var notes: [String] = []
+    private(set) var notes: [StepNote] = []
 
     /// Adds pairs that will be written. Those of other programs do not count.
     mutating func add(_ pairs: some Sequence<KeyFile.Pair>) {
@@ -172,9 +172,10 @@ struct RestoredObjects: Sendable {
                 try await cluster.get(GetRequest(key: "\(root)persistentvolumes/\(claim.facts.volume)")).keyValues
                     .isEmpty
             else { continue }
-            notes.append(
-                "\(StepNote.warning)the volume \(claim.facts.volume) of \(claim.name) is gone, and probably its data. "
-                    + "Pods cannot use that claim; restore the volume from a backup of the storage")
+            let cause =
+                "the volume \(claim.facts.volume) of \(claim.name) is gone, and probably its data. Pods cannot use that claim"
+            let help = "restore the volume from a backup of the storage"
+            notes.append(StepNote(Attention(.restoreIncomplete, cause, help: help)))
         }
     }
 

@@ -104,8 +104,8 @@ struct SyncChanges: Sendable {
             contents: contents)
     }
 
-    var notes: [String] {
-        var notes: [String] = []
+    var notes: [StepNote] {
+        var notes: [StepNote] = []
         if let otherName {
             notes.append(
                 """

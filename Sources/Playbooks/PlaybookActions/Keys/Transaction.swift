@@ -143,7 +143,7 @@ struct Transaction: Action, ReadsKeys, HasMomentaryOutputs, AcceptsStandIns {
         guard effects.isEmpty else { return Prediction(effects: effects, outputs: outputs, edits: ModelEdits(edits)) }
         outputs.revision = seen.revision
         outputs.responses = seen.steps.map { OperationOutcome($0) }
-        return Prediction(outputs: outputs, notes: [Self.nothingToWrite(seen.succeeded)])
+        return Prediction(outputs: outputs, notes: [StepNote(Self.nothingToWrite(seen.succeeded))])
     }
 
     // An earlier step can also make the server choose the other branch.

@@ -161,8 +161,8 @@ struct AlarmDisarm: Action {
     }
 
     /// Fails if a database is too full; returns what is unknown about members that do not respond.
-    private func expectSpace(_ seen: Observation) throws(StepFailure) -> [String] {
-        var notes: [String] = []
+    private func expectSpace(_ seen: Observation) throws(StepFailure) -> [StepNote] {
+        var notes: [StepNote] = []
         for member in seen.view.members {
             try member.expectShown()
             guard let status = member.status else {

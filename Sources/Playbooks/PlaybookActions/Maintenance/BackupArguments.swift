@@ -56,11 +56,11 @@ struct NewBackupArguments: ArgumentSet {
     }
 
     /// What a report says about the name of the new file.
-    func notes(about address: BackupAddress) -> [String] {
+    func notes(about address: BackupAddress) -> [StepNote] {
         let looksCompressed = [".zst", ".zst.age", ".gz", ".gz.age"].contains(where: address.name.hasSuffix)
         return [
-            address.warning(encryptedFor: encoding.recipients).map { "\($0); set encrypt-for" },
-            address.warningIfLocal.map { StepNote.warning + $0 },
+            address.warning(encryptedFor: encoding.recipients).map { StepNote("\($0); set encrypt-for") },
+            address.warningIfLocal.map { StepNote.warning($0) },
             looksCompressed && !compress
                 ? "\(address) is not compressed, despite its name; to compress it with zstd, set compress" : nil,
         ].compactMap { $0 }
@@ -135,11 +135,11 @@ struct OldBackupArguments: ArgumentSet {
 
 extension OpenedBackup {
     /// What a report says about the choice of this backup.
-    var notes: [String] {
+    var notes: [StepNote] {
         guard let choice else { return [] }
-        return ["uses \(choice.path)" + (choice.revision.map { ", revision \($0)" } ?? "") + ", of \(choice.time)"]
-            + choice.doubts.map { "\($0.text). A playbook with version: 2 refuses this step" }
-            + (choice.moment?.notes ?? [])
+        let source = "uses \(choice.path)" + (choice.revision.map { ", revision \($0)" } ?? "") + ", of \(choice.time)"
+        let doubts = choice.doubts.map { "\($0.text). A playbook with version: 2 refuses this step" }
+        return ([source] + doubts + (choice.moment?.notes ?? [])).asNotes
     }
 }
 

@@ -16,7 +16,7 @@ extension Defragment {
     ) throws(StepFailure) {
         let danger = seen.leaseDanger
         guard var move = try transfer(from: leader, seen.view) else {
-            if danger == nil { prediction.notes.append(Self.leasesEnd(leader)) }
+            if danger == nil { prediction.notes.append(StepNote(Self.leasesEnd(leader))) }
             return
         }
         guard order != .keepLeader else {
@@ -25,7 +25,7 @@ extension Defragment {
         }
         guard !mustMove(in: seen.view) else { return prediction.effects.append(move) }
         if let danger {
-            prediction.notes.append(handsOver(leader, because: danger))
+            prediction.notes.append(StepNote(handsOver(leader, because: danger)))
         } else if seen.leases?.outlastBlock(measured: nil, estimated: Self.seconds(for: leader)) == true {
             if seen.isForPlan {
                 prediction.notes.append(
@@ -38,13 +38,13 @@ extension Defragment {
     }
 
     /// The warning of a plan in which the leader stays although that endangers leases; nil if there is no such danger.
-    func leaseWarning(_ seen: Observation) -> String? {
+    func leaseWarning(_ seen: Observation) -> StepNote? {
         guard order != .moveLeader, let danger = seen.leaseDanger, let leader = seen.view.leader,
             seen.mayDefragment(leader)
         else { return nil }
         let hasSuccessor = MoveLeader.successor(of: leader, in: seen.view).map(seen.view.leadsAsWell) == true
         guard order == .keepLeader || !hasSuccessor else { return nil }
-        return StepNote.warning + stays(leader, despite: danger, hasSuccessor: hasSuccessor)
+        return .warning(stays(leader, despite: danger, hasSuccessor: hasSuccessor))
     }
 
     /// - Parameter done: the members that this step has defragmented.

@@ -27,17 +27,17 @@ extension Defragment {
     }
 
     /// Notes about the data in the members.
-    static func notes(of seen: Observation) -> [String] {
+    static func notes(of seen: Observation) -> [StepNote] {
         let largest = seen.targets.compactMap(\.status?.dbSizeInUse).max() ?? 0
-        let disk = "each member needs up to \(ByteSize(largest)) of free disk for a second copy"
+        let disk: StepNote = "each member needs up to \(ByteSize(largest)) of free disk for a second copy"
         return (seen.isForPlan ? [disk] : []) + openSnapshots(seen) + poorGain(seen) + clientsNote(seen)
             + historyNote(seen)
     }
 
     /// Why `min-reclaim-share` does not skip some members.
-    func exemptionsFromShare(_ seen: Observation) -> [String] {
+    func exemptionsFromShare(_ seen: Observation) -> [StepNote] {
         guard let minReclaimShare, minReclaimShare.fraction > 0 else { return [] }
-        func note(_ members: [MemberView], because reason: String) -> [String] {
+        func note(_ members: [MemberView], because reason: String) -> [StepNote] {
             guard !members.isEmpty else { return [] }
             return [
                 "min-reclaim-share does not apply to \(HumanValue.list(members.map(\.shortName))), because \(reason)"
@@ -50,7 +50,7 @@ extension Defragment {
             + note(unknown, because: "the quota could not be read; use min-reclaim instead")
     }
 
-    private static func openSnapshots(_ seen: Observation) -> [String] {
+    private static func openSnapshots(_ seen: Observation) -> [StepNote] {
         seen.targets.compactMap { member in
             seen.work[member.id]?.snapshotReceiver.map {
                 "\(member.reference) is sending a snapshot to \($0.words), for which the run waits"
@@ -59,20 +59,21 @@ extension Defragment {
     }
 
     /// A blocked follower renews no leases for its own clients either.
-    static func shortLeases(_ seen: Observation) -> [String] {
+    static func shortLeases(_ seen: Observation) -> [StepNote] {
         let longest = (seen.targets.map(seconds).max() ?? 0) * (seen.remainingShare ?? 1)
         guard let shortest = seen.leases?.shortest, Double(shortest) < HumanValue.longestDowntime(longest) else {
             return []
         }
         return [
-            "\(StepNote.warning)a member may be blocked for \(HumanValue.downtime(longest)), and the shortest lease lasts "
-                + "\(shortest)s. Clients that renew such a lease through the blocked member can lose it, with its keys; "
-                + "choose a time at which that is acceptable"
+            StepNote.warning(
+                "a member may be blocked for \(HumanValue.downtime(longest)), and the shortest lease lasts "
+                    + "\(shortest)s. Clients that renew such a lease through the blocked member can lose it, with its keys; "
+                    + "choose a time at which that is acceptable")
         ]
     }
 
     /// Warns if clients would feel the block of a member that has little to gain.
-    private static func poorGain(_ seen: Observation) -> [String] {
+    private static func poorGain(_ seen: Observation) -> [StepNote] {
         guard seen.isForPlan, seen.remainingShare == nil else { return [] }
         let poor = seen.targets.filter {
             seconds(for: $0) >= 1 && !seen.compacting.contains($0.id) && gainsLess(than: Percent(10), $0, seen.view)
@@ -83,14 +84,15 @@ extension Defragment {
             ? "min-reclaim-share to 10% (min_reclaim_share in rolling-defragmentation and kubeadm-weekly)"
             : "min-reclaim, unless they are near their quota, which could not be read"
         return [
-            "\(StepNote.warning)\(HumanValue.list(poor.map(\.shortName))) would be blocked for "
-                + "\(HumanValue.downtime(longest)) to reclaim less than 10% of the file. To skip such members, set "
-                + setting
+            StepNote.warning(
+                "\(HumanValue.list(poor.map(\.shortName))) would be blocked for "
+                    + "\(HumanValue.downtime(longest)) to reclaim less than 10% of the file. To skip such members, set "
+                    + setting)
         ]
     }
 
     /// How clients could avoid a member while it is blocked, if that takes long enough to be felt.
-    private static func clientsNote(_ seen: Observation) -> [String] {
+    private static func clientsNote(_ seen: Observation) -> [StepNote] {
         let silent = seen.targets.filter { $0.announcesDefragmentation != true && seconds(for: $0) >= 1 }
         guard seen.view.voters.count > 1, let member = silent.first, let version = member.version,
             ServerVersion.has(["3.5.14"], version)
@@ -105,7 +107,7 @@ extension Defragment {
     }
 
     /// The note that a compaction should come first.
-    static func historyNote(_ seen: Observation) -> [String] {
+    static func historyNote(_ seen: Observation) -> [StepNote] {
         guard let history = seen.longHistory else { return [] }
         return ["\(history.text); run compact first to reclaim the space of old revisions"]
     }

@@ -36,38 +36,42 @@ enum SnapshotRoom: Sendable {
     }
 
     /// What a plan says about the earlier backups.
-    func notes(_ retention: RetentionPlan) -> [String] {
+    func notes(_ retention: RetentionPlan) -> [StepNote] {
         switch self {
         case .after(let reserves):
             return retention.notes(without: reserves) + Self.notes(deleting: reserves)
         case .doubtful, .unknown:
             let files = retention.reserves.filter { $0.reason != .surplus }
             guard !files.isEmpty else { return retention.notes }
-            let note = "if the snapshot does not fit, these files give way, in this order: \(Self.names(of: files))"
+            let note: StepNote =
+                "if the snapshot does not fit, these files give way, in this order: \(Self.names(of: files))"
             return retention.notes + [note]
         case .enough, .short:
             return retention.notes
         }
     }
 
-    fileprivate static func notes(deleting reserves: [RetentionPlan.Reserve]) -> [String] {
-        var notes: [String] = []
+    fileprivate static func notes(deleting reserves: [RetentionPlan.Reserve]) -> [StepNote] {
+        var notes: [StepNote] = []
         let kept = reserves.filter { $0.reason == .loss }
         if !kept.isEmpty {
             notes.append(
-                "\(StepNote.warning)room is short, so retention deletes \(names(of: kept)), which it had kept because "
-                    + "of a loss of data. The last backup from before the start of the newest loss stays")
+                StepNote.warning(
+                    "room is short, so retention deletes \(names(of: kept)), which it had kept because "
+                        + "of a loss of data. The last backup from before the start of the newest loss stays"))
         }
         for reserve in reserves where reserve.reason == .displaced {
             notes.append(
-                "\(reserve.address) is deleted before the new snapshot is saved, because the last backup from before "
-                    + "a loss of data takes its room")
+                StepNote(
+                    "\(reserve.address) is deleted before the new snapshot is saved, because the last backup from before "
+                        + "a loss of data takes its room"))
         }
         for reserve in reserves where reserve.reason == .displacedNewest {
             notes.append(
-                "\(StepNote.warning)room is short and keep is 1, so the newest backup, \(reserve.address), is deleted "
-                    + "before the new snapshot is saved. If that fails, only the last backup from before a loss of "
-                    + "data remains; make room for one more backup")
+                StepNote.warning(
+                    "room is short and keep is 1, so the newest backup, \(reserve.address), is deleted "
+                        + "before the new snapshot is saved. If that fails, only the last backup from before a loss of "
+                        + "data remains; make room for one more backup"))
         }
         return notes
     }
@@ -140,7 +144,7 @@ extension Snapshot {
                 guard try await BackupSeries(address)?.hasRoom(for: rest, seen.places) == true else { continue }
             } catch {
                 guard error.kind != .cancelled else { throw .stopped }
-                performer.note("\(StepNote.warning)the test for free space has failed: \(error.message)")
+                performer.add(StepNote.warning("the test for free space has failed: \(error.message)"))
                 return false
             }
             return try await giveWay(to: goal, seen, &clearing, performer) != nil
@@ -224,7 +228,7 @@ extension Snapshot {
     ) async throws(StepFailure) -> Set<String>? {
         guard let reserves = await seen.retention.reserves(freeing: bytes, seen.places), clearing.mayDelete(reserves)
         else { return nil }
-        SnapshotRoom.notes(deleting: reserves).forEach(performer.note)
+        SnapshotRoom.notes(deleting: reserves).forEach(performer.add)
         let deletions = SnapshotRoom.after(reserves).deletions(seen.retention)
         try await clearing.delete(deletions, isSaved: false)
         return Set(deletions.map(\.id))

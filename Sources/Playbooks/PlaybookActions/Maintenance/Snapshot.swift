@@ -220,7 +220,7 @@ struct Snapshot: Action {
         let early = Set(first.map(\.id))
         let later = Self.deletions(after: seen).filter { !early.contains($0.id) }
         let locked = seen.retention.files.count(where: \.isLocked)
-        let notes =
+        let notes: [StepNote] =
             locked == 0
             ? [] : ["object lock still protects \(HumanValue.count(locked, "older snapshot")), so they remain"]
         return Prediction(

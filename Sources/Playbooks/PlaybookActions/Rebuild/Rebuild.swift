@@ -141,7 +141,7 @@ struct Rebuild: Action {
         var facts: RebuildFacts?
         /// Whether the old cluster serves.
         var serves = false
-        var notes: [String] = []
+        var notes: [StepNote] = []
         /// What identifies the data of the backup, for a saved plan.
         var source: [String] = []
     }
@@ -222,7 +222,7 @@ struct Rebuild: Action {
         return try await pods.whileOpen(cluster, inspect)
     }
 
-    private func notesOnRevision(_ seen: Observation) -> [String] {
+    private func notesOnRevision(_ seen: Observation) -> [StepNote] {
         var request = RestoreRequest()
         request.seenRevision = [seen.facts?.revision, seen.layout.responding.values.max(), revisionAbove].compactMap(
             \.self
@@ -230,16 +230,17 @@ struct Rebuild: Action {
         let contents = seen.facts?.source ?? seen.backupContents
         guard let contents else { return ["new revision: above that of every disk, which a run reads before it asks"] }
         let revision = request.automaticRevision(for: contents)
-        let note = "new revision: at least \(revision)"
+        let note: StepNote = "new revision: at least \(revision)"
         guard (request.seenRevision ?? -1) < contents.revision, revision < RestoreRequest.shortClock.upperBound else {
             return [note]
         }
         return [
             note,
-            """
-            \(StepNote.warning)the last revision of the old cluster is unknown, so the revision may go backwards. If \
-            clients have seen a higher one, such as the 16 digits after a restore with 0.3.0, set revision-above to it
-            """,
+            StepNote.warning(
+                """
+                the last revision of the old cluster is unknown, so the revision may go backwards. If \
+                clients have seen a higher one, such as the 16 digits after a restore with 0.3.0, set revision-above to it
+                """),
         ]
     }
 
@@ -286,14 +287,15 @@ struct Rebuild: Action {
         let when = isDated ? "taken \(taken) (\(age))" : "taken no later than \(taken), which is the date of the file"
         seen.notes += [
             "source: \(opened.choice?.path ?? from), revision \(identity.revision), \(when)",
-            "will be lost: "
-                + (isForeign ? "all data of this cluster" : "every write after revision \(identity.revision)")
-                + (now ?? ""),
+            StepNote(
+                "will be lost: "
+                    + (isForeign ? "all data of this cluster" : "every write after revision \(identity.revision)")
+                    + (now ?? "")),
         ]
         if seen.backupContents?.isAuthEnabled == true {
             let probe = cluster.pods == nil ? "" : "; a pod whose Secret has another password may never become ready"
             seen.notes.append(
-                "\(StepNote.warning)the users and passwords of the backup will apply, also to this run\(probe)")
+                StepNote.warning("the users and passwords of the backup will apply, also to this run\(probe)"))
         }
         seen.notes += opened.notes.dropFirst()
         (seen.backup, seen.source) = (opened, ["a backup at revision \(identity.revision)"])

@@ -206,17 +206,19 @@ struct RebuildLayout: Sendable {
     /// What a plan says about the hosts.
     ///
     /// - Parameter member: the member whose disk the operator has chosen; empty for the newest disk.
-    func notes(fromDisks: Bool, of member: String, isInspected: Bool) -> [String] {
+    func notes(fromDisks: Bool, of member: String, isInspected: Bool) -> [StepNote] {
         let names = { (hosts: [RebuildHost]) in hosts.map(\.name).joined(separator: ", ") }
-        var notes: [String] = []
+        var notes: [StepNote] = []
         if !member.isEmpty {
             notes += ["source: the data on the disk of \(member)", "will be lost: writes that \(member) does not have"]
         } else if fromDisks {
             let revision = responding.values.max().map { ", at least revision \($0)" } ?? ""
             notes += [
                 "source: the newest data on the disks of \(names(hosts)), up to the moment they stop\(revision)",
-                "will be lost: writes that reached only "
-                    + (gone.isEmpty ? "" : gone.joined(separator: ", ") + " or ") + "a disk that is corrupt or empty",
+                StepNote(
+                    "will be lost: writes that reached only "
+                        + (gone.isEmpty ? "" : gone.joined(separator: ", ") + " or ")
+                        + "a disk that is corrupt or empty"),
             ]
         }
         notes.append("new cluster: \(names(kept))")
@@ -228,16 +230,18 @@ struct RebuildLayout: Sendable {
         }
         if !strays.isEmpty {
             notes.append(
-                "\(StepNote.warning)no known member is at \(strays.joined(separator: ", ")); if an old member is there, "
-                    + "keep it stopped, or add it to initial-cluster")
+                StepNote.warning(
+                    "no known member is at \(strays.joined(separator: ", ")); if an old member is there, "
+                        + "keep it stopped, or add it to initial-cluster"))
         }
         let outside = gone + hosts.filter { !$0.isKept }.map(\.name)
         guard !outside.isEmpty else { return notes }
         return notes + [
-            """
-            \(StepNote.warning)keep etcd stopped on the old hosts of \(outside.joined(separator: ", ")): they cannot \
-            join the new cluster, but could serve old data to clients that still have their addresses
-            """
+            StepNote.warning(
+                """
+                keep etcd stopped on the old hosts of \(outside.joined(separator: ", ")): they cannot \
+                join the new cluster, but could serve old data to clients that still have their addresses
+                """)
         ]
     }
 }

@@ -66,7 +66,7 @@ struct RebuildPods: Sendable {
         return pods.map { set.kubectl.words + ["exec", "-i", Self.name($0), "-c", set.containerName, "--"] }
     }
 
-    var notes: [String] {
+    var notes: [StepNote] {
         [
             "creates the temporary pods \(set.pods.map(Self.name).joined(separator: ", ")) on the volumes, and deletes them again",
             "scales the StatefulSet \(set.name) to 0 replicas to stop etcd, and back to \(set.replicas) to start it",

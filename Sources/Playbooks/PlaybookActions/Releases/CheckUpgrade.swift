@@ -72,7 +72,7 @@ struct CheckUpgrade: Action {
         var outputs = prediction.outputs
         outputs.ready = true
         outputs.warnings = facts.findings.map(\.problem)
-        for note in facts.findings.map(\.note) where !prediction.notes.contains(note) { performer.note(note) }
+        for note in facts.findings.map(\.note) where !prediction.notes.contains(note) { performer.add(note) }
         return outputs
     }
 
@@ -88,5 +88,5 @@ struct CheckUpgrade: Action {
 
 extension UpgradeFinding {
     /// A warning with its cure, as a note.
-    fileprivate var note: String { "\(StepNote.warning)\(problem); \(cure)" }
+    fileprivate var note: StepNote { StepNote.warning("\(problem); \(cure)") }
 }

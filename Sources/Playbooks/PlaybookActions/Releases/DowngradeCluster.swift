@@ -96,7 +96,7 @@ struct DowngradeCluster: Action {
                 "the cluster version is still \(target.line), so the upgraded members need no preparation"
             ]
         } else if !needsPreparation(seen.view, target) {
-            prediction.notes = [try Self.reasonForNothing(target, seen.view)]
+            prediction.notes = [StepNote(try Self.reasonForNothing(target, seen.view))]
         } else if enable != nil {
             prediction.effects = [
                 Effect("downgrade", .downgrade(to: target.line), after: "to \(target.line) in progress")

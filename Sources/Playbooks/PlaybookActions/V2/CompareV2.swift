@@ -75,6 +75,6 @@ struct CompareV2: Action {
         if let first = missing.first { notes.append("\(missing.count) not in v3 yet, for example \(first.path)") }
         if let first = different.first { notes.append("\(different.count) different in v3, for example \(first.path)") }
         if let access = seen.access, access.isLeft { notes.append(access.words) }
-        return Prediction(outputs: outputs, notes: notes)
+        return Prediction(outputs: outputs, notes: notes.asNotes)
     }
 }

@@ -108,7 +108,7 @@ struct MigrateV2: Action {
         let writes = seen.pairs.count { $0.step == .write } + (existing == .overwrite ? conflicts.count : 0)
         let removals = prune ? seen.pairs.count { $0.step == .remove } : 0
         if removals > 0, seen.contents.keys.isEmpty { throw .emptySource(removals) }
-        var prediction = Prediction<Outputs>(notes: MigrationNotes(self, seen).lines)
+        var prediction = Prediction<Outputs>(notes: MigrationNotes(self, seen).lines.asNotes)
         prediction.source = seen.contents.digest
         prediction.keepsOtherValues = seen.pairs.contains {
             $0.step == .moved || $0.step == .conflict && existing == .keep

@@ -163,7 +163,7 @@ package struct Approval: Sendable {
             guard turn?.isFixed == true else { continue }
             guard effect.binding.need ?? .beforeRun == .beforeRun else { throw .outOfDate(["the step \(words)"]) }
             context.log.addNote(
-                "\(StepNote.warning)left out: \(effect.record.change.facts.subject())", step: context.step)
+                StepNote.warning("left out: \(effect.record.change.facts.subject())"), step: context.step)
         }
     }
 }

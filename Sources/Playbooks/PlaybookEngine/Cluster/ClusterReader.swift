@@ -141,8 +141,10 @@ package final class ClusterReader: KeyReader {
     package func hasWritten(_ effect: String) -> Bool { context.recovery.before.filesWritten.contains(effect) }
 
     /// Adds a warning to the notes of the step in a run, unless it has this one.
-    package func warn(_ message: String) {
-        let note = "\(StepNote.warning)\(message)"
+    package func warn(_ message: String) { add(.warning(message)) }
+
+    /// Adds a note to the step in a run, unless it has this one.
+    package func add(_ note: StepNote) {
         if !context.log.log(of: context.step).notes.contains(note) { context.log.addNote(note, step: context.step) }
     }
 

@@ -68,7 +68,7 @@ extension StepRecord {
             effects[index].before = effect.before.map(StandIn.shown)
             effects[index].after = effect.after.map(StandIn.shown)
         }
-        notes = notes.map(StandIn.shown)
+        for index in notes.indices { notes[index].text = StandIn.shown(notes[index].text) }
         doubt = doubt.map(StandIn.shown)
         item = item.map(StandIn.shown)
         if let message = error?.message { error?.message = StandIn.shown(message) }

@@ -122,7 +122,9 @@ extension Planner {
         let reason = effect.value == nil || isStandIn ? nil : openValue
         if isStandIn || reason != nil { (effect.value, effect.contents.new, effect.contents.old) = (nil, nil, nil) }
         if effect.contents.old == StandIn.value { effect.contents.old = nil }
-        if let reason, !planned.record.notes.contains(reason) { planned.record.notes.append(reason) }
+        if let note = reason.map({ StepNote($0) }), !planned.record.notes.contains(note) {
+            planned.record.notes.append(note)
+        }
         let refusal = judge(effect, naming: name, in: &planned, place)
         let severity = configuration.severity(at: place)
         var record = EffectRecord(

@@ -217,7 +217,7 @@ package struct Planner: PlaybookWalk {
                 planned.isCertain = isFixed && !place.isRepeated
                 planned.isCertainIteration = isFixed && place.iteration != nil && place.hasFixedItems
                 await record(ready, of: action, in: &planned, uncertainties, assuming: found.assumed, place)
-                planned.record.notes += missingRights + ready.effects.flatMap(\.notesOnLogin)
+                planned.record.notes += missingRights.asNotes + ready.effects.flatMap(\.notesOnLogin)
                 if earlierRun == nil { planned.record.notes += configuration.log.log(of: step.number).notes }
             }
         } catch {
@@ -361,10 +361,10 @@ package struct Planner: PlaybookWalk {
     }
 
     /// The notes about the prompt before a step and the lease during it.
-    func notes(around step: PlaybookStep) -> [String] { question(before: step) + keptAlive(during: step) }
+    func notes(around step: PlaybookStep) -> [StepNote] { question(before: step) + keptAlive(during: step) }
 
     /// The secrets of a step that the playbook does not spell out, as a note.
-    private func composedSecrets(of action: any Action, _ step: PlaybookStep) -> [String] {
+    private func composedSecrets(of action: any Action, _ step: PlaybookStep) -> [StepNote] {
         guard !configuration.reporting.composedSecrets.isEmpty else { return [] }
         let references = action.secretReferences + [scope.login(of: step)?.value?.password].compactMap(\.self)
         var seen: Set<SecretReference> = []
@@ -372,11 +372,11 @@ package struct Planner: PlaybookWalk {
             configuration.reporting.composedSecrets.contains($0) && seen.insert($0).inserted
         }
         .map(ShownValues.words(for:))
-        return names.isEmpty ? [] : [StoredPhrase.readsSecrets + names.joined(separator: ", ")]
+        return names.isEmpty ? [] : [StepNote(StepNote.secretsLabel + names.joined(separator: ", "), kind: .secrets)]
     }
 
     /// The prompt before a step, as a note.
-    private func question(before step: PlaybookStep) -> [String] {
+    private func question(before step: PlaybookStep) -> [StepNote] {
         guard let question = step.question, case .bound(let text) = question.bind(in: scope.current) else { return [] }
         return ["asks first: \(text)"]
     }

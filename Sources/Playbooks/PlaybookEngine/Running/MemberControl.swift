@@ -103,11 +103,11 @@ extension ClusterReader {
     package var assumption: Assumption? { context.recovery.assumption }
 
     /// A warning if this host lacks the program of a command. An earlier step or another host may have it.
-    package func notesOnProgram(of words: [String]) -> [String] {
+    package func notesOnProgram(of words: [String]) -> [StepNote] {
         guard let program = words.first, !program.contains("{"), context.run.host.control?.lacks(program) == true else {
             return []
         }
-        return ["\(StepNote.warning)the command \(program) was not found on this host; check its name and PATH"]
+        return [StepNote.warning("the command \(program) was not found on this host; check its name and PATH")]
     }
 
     /// Throws `configuration` unless the run may start this command.

@@ -59,7 +59,7 @@ extension Performer {
                     return
                 }
                 for warning in context.log.takeWarnings() { performer.say(warning) }
-                if let note { performer.say("\(StepNote.warning)\(note)") }
+                if let note { performer.say(StepNote.warning(note).description) }
                 if hasAsked { performer.say(message) } else { context.log.report(.asked(step: context.step, message)) }
                 hasAsked = true
             case .objection(let text): performer.say(text)

@@ -139,7 +139,10 @@ package final class Performer: Sendable {
     package func skipReadingBack() { isProven.set() }
 
     /// Adds a note to the report.
-    package func note(_ text: String) { context.log.addNote(text, step: context.step) }
+    package func note(_ text: String) { add(StepNote(text)) }
+
+    /// Adds a note of any kind to the report.
+    package func add(_ note: StepNote) { context.log.addNote(note, step: context.step) }
 
     /// Replaces the advice of `health` at the end of the run, because the step has already tried that. It lasts until
     /// the run changes members or their storage again.

@@ -48,7 +48,7 @@ package final class RunLog: Sendable {
         fileprivate var begunIDs: Set<String> = []
         /// The predicted effects that were not needed.
         fileprivate var withdrawn: Set<String> = []
-        package var notes: [String] = []
+        package var notes: [StepNote] = []
         package var changed = false
         /// The effects that the step is making with several calls.
         fileprivate var inParts: [String] = []
@@ -207,8 +207,8 @@ package final class RunLog: Sendable {
     func addStoppedMembers(_ members: Set<UInt64>) { state.withLock { $0.stoppedMembers.formUnion(members) } }
 
     /// Remembers the warnings among the notes of a step, for the next instruction to the operator.
-    func addWarnings(_ notes: [String], step: Int) {
-        let warnings = notes.filter(StepNote.isWarning)
+    func addWarnings(_ notes: [StepNote], step: Int) {
+        let warnings = notes.filter(\.isWarning).map(\.description)
         guard !warnings.isEmpty else { return }
         state.withLock { state in
             for text in warnings where !state.warnings.contains(where: { $0.text == text }) {
@@ -230,9 +230,9 @@ package final class RunLog: Sendable {
 
     package func report(_ event: RunEvent) { sink(event) }
 
-    package func addNote(_ text: String, step: Int) {
-        state.withLock { $0.steps[step, default: StepLog()].notes.append(text) }
-        sink(.note(step: step, text))
+    package func addNote(_ note: StepNote, step: Int) {
+        state.withLock { $0.steps[step, default: StepLog()].notes.append(note) }
+        sink(.note(step: step, note.description))
     }
 
     package func judged(_ effect: Effect, _ verdicts: [GuardVerdict], step: Int) {

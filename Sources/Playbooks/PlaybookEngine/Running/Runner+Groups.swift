@@ -86,10 +86,11 @@ extension Runner {
             place.isCleanedUp = true
         } else if !cleanUp.isEmpty {
             record.notes.append(
-                """
-                \(StepNote.warning)its always section has already run, and will run again; with version: 2, the block \
-                is not continued
-                """
+                StepNote.warning(
+                    """
+                    its always section has already run, and will run again; with version: 2, the block \
+                    is not continued
+                    """)
             )
         }
         var inBlock = place
@@ -207,7 +208,7 @@ extension Runner {
             else { return failure }
             if isToldToStop { return .stopped }
             let note = "attempt \(attempt) of \(most): \(failure.message); retried after \(pause)"
-            record.notes.append(note)
+            record.notes.append(StepNote(note))
             configuration.log.report(.waiting(step: step.number, note))
             // The interrupted run has already waited after its own attempts.
             let wait = cursor.afterInterruption(min(pause.duration, place.time?.left ?? pause.duration))

@@ -89,7 +89,7 @@ extension Runner {
     mutating func visitEmpty(_ step: PlaybookStep, _ place: Placement) {
         var record = start(step, place)
         record.status = .succeeded
-        record.notes = [StoredPhrase.emptyLoop]
+        record.notes = [.emptyLoop]
         records.put(record, at: place.path(of: step))
         _ = conclude(step, record, place)
     }

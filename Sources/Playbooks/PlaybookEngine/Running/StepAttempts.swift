@@ -43,7 +43,7 @@ struct StepAttempts: Sendable {
     private func attempts(from plan: (any PlannedAction)?, _ limit: PlaybookDuration?) async -> StepResult {
         let most = step.retry?.attempts.value ?? 1
         var attempt: Int64 = 1
-        var notes: [String] = []
+        var notes: [StepNote] = []
         while true {
             var result = await once(from: attempt == 1 ? plan : nil, limit, attempt == 1 ? context : context.retrying)
             guard let failure = result.failure, attempt < most, mayTryAgain(after: failure),
@@ -53,7 +53,7 @@ struct StepAttempts: Sendable {
                 return result
             }
             let note = "attempt \(attempt) of \(most): \(failure.message); retried after \(pause)"
-            notes.append(note)
+            notes.append(StepNote(note))
             context.log.report(.waiting(step: context.step, note))
             do { try await Task.sleep(for: pause.duration, clock: .continuous) } catch {
                 // Keep a failure with an unknown outcome. After any other failure, the reason is that the run was

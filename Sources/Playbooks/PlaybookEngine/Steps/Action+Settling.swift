@@ -39,7 +39,7 @@ extension Action {
         let left = Set(plan.effects.map(\.id))
         let others = plan.prediction.writtenByOthers(context.openEffects)
         guard others.isEmpty || context.recovery.assumption != nil else {
-            throw context.question(plan.notes.joined(separator: "; "))
+            throw context.question(plan.notes.map(\.description).joined(separator: "; "))
         }
         let undone = context.recovery.assumption == .undone ? left.union(others) : left
         context.recordOutcomes { undone.contains($0) ? .notReached : .done }
@@ -53,7 +53,7 @@ extension Action {
         return StepResult(
             effects: context.earlierEffects,
             outputs: plan.outputs.merging(["changed": predicted].compactMapValues { $0 }) { $1 },
-            notes: plan.notes + [others.isEmpty ? context.carriedOut : assumed])
+            notes: plan.notes + [StepNote(others.isEmpty ? context.carriedOut : assumed)])
     }
 
     private func made(
@@ -63,7 +63,8 @@ extension Action {
         let unpredicted = effects?.filter { effect in !earlier.contains { $0.id == effect.id } } ?? []
         context.recordOutcomes(unpredicted) { id in effects?.contains { $0.id == id } == false ? .notReached : .done }
         let predicted = context.recovery.before.calls.last?.intent.outputs.compactMapValues(\.value) ?? [:]
-        return StepResult(effects: earlier + unpredicted, outputs: predicted.merging(outputs) { $1 }, notes: [note])
+        return StepResult(
+            effects: earlier + unpredicted, outputs: predicted.merging(outputs) { $1 }, notes: [StepNote(note)])
     }
 
     /// Logs in as the run did after these effects of the step: they may have enabled authentication, or set the password of

@@ -124,7 +124,7 @@ package struct Prediction<Outputs: OutputSet>: Sendable {
     /// The outputs that are already known; the others are nil.
     package var outputs: Outputs
     /// Notes for the reader, such as why something stays unchanged, or what to expect.
-    package var notes: [String]
+    package var notes: [StepNote]
     /// Whether the writes compare all that was observed, so that the run can reuse the observation. Only for actions
     /// that compare before writing.
     package var isCompared = true
@@ -145,7 +145,7 @@ package struct Prediction<Outputs: OutputSet>: Sendable {
     package var keepsOtherValues = false
 
     package init(
-        effects: [Effect] = [], outputs: Outputs = Outputs(), notes: [String] = [], edits: ModelEdits = .unknown,
+        effects: [Effect] = [], outputs: Outputs = Outputs(), notes: [StepNote] = [], edits: ModelEdits = .unknown,
         restsOn: [Subject]? = nil
     ) {
         self.edits = edits

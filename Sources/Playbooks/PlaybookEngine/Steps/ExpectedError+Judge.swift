@@ -27,7 +27,7 @@ extension ExpectedError {
                 if isOnlyLogin(failure) { result.failure?.help = Self.untested }
                 return result
             }
-            if isOnlyLogin(failure) { judged.notes.append(StepNote.warning + Self.untested) }
+            if isOnlyLogin(failure) { judged.notes.append(.warning(Self.untested)) }
             judged.failure = nil
             judged.notes.append("failed as expected: \(failure.withoutAdvice)")
         } else {

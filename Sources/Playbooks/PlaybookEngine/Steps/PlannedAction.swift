@@ -7,7 +7,7 @@ package protocol PlannedAction: Sendable {
     var effects: [Effect] { get }
     /// The outputs that are already known, by name.
     var outputs: [String: Value] { get }
-    var notes: [String] { get }
+    var notes: [StepNote] { get }
     /// See ``Prediction`` for these five.
     var sourceCluster: ClusterSettings? { get }
     var keepsOtherValues: Bool { get }
@@ -38,11 +38,11 @@ package struct StepResult: Sendable {
     /// The effects as predicted just before they were made.
     package var effects: [Effect]
     package var outputs: [String: Value]
-    package var notes: [String]
+    package var notes: [StepNote]
     package var failure: StepFailure?
 
     package init(
-        effects: [Effect] = [], outputs: [String: Value] = [:], notes: [String] = [], failure: StepFailure? = nil
+        effects: [Effect] = [], outputs: [String: Value] = [:], notes: [StepNote] = [], failure: StepFailure? = nil
     ) {
         self.effects = effects
         self.outputs = outputs
@@ -106,11 +106,13 @@ extension Action {
             let outputs = try await act(current.seen, current.prediction, through: performer)
             result.outputs = outputs.known
             isDone = true
-            if !performer.isProven.isSet { result.notes += try await readBack(current.prediction, outputs, context) }
+            if !performer.isProven.isSet {
+                result.notes += try await readBack(current.prediction, outputs, context).asNotes
+            }
         } catch {
             result.failure = error
             if !isDone, context.log.breakOff(step: context.step) {
-                result.notes.append(partly(context.log.log(of: context.step).totals))
+                result.notes.append(StepNote(partly(context.log.log(of: context.step).totals)))
             }
             // The predicted outputs of a change are wrong if it failed, and unknown if its outcome is.
             if !isDone, !result.effects.isEmpty || error.kind == .unknown { result.outputs = [:] }
@@ -169,7 +171,7 @@ struct ActionPlan<A: Action>: PlannedAction {
     }
 
     var effects: [Effect] { prediction.effects }
-    var notes: [String] { prediction.notes }
+    var notes: [StepNote] { prediction.notes }
     var keepsOtherValues: Bool { prediction.keepsOtherValues }
     var sourceCluster: ClusterSettings? { prediction.sourceCluster }
     var edits: ModelEdits { prediction.edits }

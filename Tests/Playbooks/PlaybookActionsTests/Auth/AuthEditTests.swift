@@ -3,6 +3,7 @@ import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
 import PlaybookRecord
+import TestSupport
 import Testing
 
 @testable import PlaybookActions
@@ -31,7 +32,7 @@ struct AuthEditTests {
         seen.users["shop"] = ["orders", "audit"]
         seen.permissions["audit"] = [Permission(.read, .prefix("/orders/1/"))]
         func notes(_ prefix: String) throws -> [String] {
-            try bound(RoleRevokePermission.self, "{role: orders, prefix: \(prefix)}").predict(seen).notes
+            try bound(RoleRevokePermission.self, "{role: orders, prefix: \(prefix)}").predict(seen).notes.texts
         }
         #expect(
             try notes("/orders/") == [

@@ -2,6 +2,7 @@ import ClusterReading
 import EtcdClient
 import PlaybookEngine
 import PlaybookRecord
+import TestSupport
 import Testing
 
 @testable import PlaybookActions
@@ -234,6 +235,7 @@ struct AuthPredictionTests {
         seen.users["kube-apiserver-etcd-client"] = ["orders", "root"]
         func notes(_ role: String) throws -> [String] {
             try bound(UserRevokeRole.self, "{user: kube-apiserver-etcd-client, role: \(role)}").predict(seen).notes
+                .texts
         }
         #expect(try notes("root").contains { $0.contains("compact_rev_key") })
         #expect(try notes("orders") == [])

@@ -105,7 +105,7 @@ extension OnRealClusters {
                         _ = try await session.client.delete(DeleteRequest(.prefix("shop/")))
                         let shown = try await session.plan(example.steps, isOnlyPlanned: true).record
                         #expect(shown.verdict == .done, "\(example.what): \(shown.problems)")
-                        let notes = shown.steps.flatMap(\.notes).joined(separator: "; ")
+                        let notes = shown.steps.flatMap(\.notes).texts.joined(separator: "; ")
                         #expect(example.refusal.map { notes.contains($0) } ?? true, "\(example.what): \(notes)")
                         let planned = try await session.plan(example.steps)
                         let record = await planned.run()

@@ -107,7 +107,7 @@ extension OnRealClusters.Examples {
                 default: continue
                 }
                 // The plan says that these values are not known; and the marks of a migration are the tool's own.
-                let words = ([effect.after ?? ""] + step.notes).joined()
+                let words = ([effect.after ?? ""] + step.notes.texts).joined()
                 if words.contains(/known after the run|all changes/) || effect.id == "marks" { continue }
                 // A rename writes the value that it deletes.
                 let isOldValue = effect.after == nil || step.action == "rename"

@@ -3,6 +3,7 @@ import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
 import PlaybookRecord
+import TestSupport
 import Testing
 
 @testable import PlaybookActions
@@ -69,7 +70,7 @@ struct FilePredictionTests {
         #expect(prediction.outputs.written == example.written)
         #expect(prediction.outputs.unchanged == example.unchanged)
         #expect(prediction.outputs.changed == (example.written > 0))
-        #expect(prediction.notes == example.notes)
+        #expect(prediction.notes.texts == example.notes)
     }
 
     @Test(

@@ -133,7 +133,7 @@ extension OnRealClusters.ManyKeys {
             #expect(step.changed && !rest.isEmpty && rest.allSatisfy { $0.outcome == .failed })
             #expect(parts.map(\.change) == rest.map(\.change) && parts.allSatisfy { $0.outcome == .done })
             let note = try #require(step.notes.first { $0.hasPrefix("only some of the keys were changed") })
-            if action == "delete" { #expect(note.hasSuffix(": \(count - found) deleted")) }
+            if action == "delete" { #expect(note.text.hasSuffix(": \(count - found) deleted")) }
             try await session.client.delete(DeleteRequest(.prefix(old)))
         }
     }

@@ -1,5 +1,7 @@
 import EtcdClient
 import PlaybookEngine
+import PlaybookRecord
+import TestSupport
 import Testing
 
 @testable import PlaybookActions
@@ -47,7 +49,7 @@ struct WatchedEventTests {
         let watch = try bound(Watch.self, known.arguments)
         #expect(watch.request(behind: 7) == known.request)
         #expect(Set(Self.events.filter { watch.fits($0.value) }.keys) == known.fitting)
-        #expect(watch.predict(7).notes == [known.note])
+        #expect(watch.predict(7).notes.texts == [known.note])
         #expect(watch.predict(7).effects.isEmpty)
     }
 

@@ -44,7 +44,7 @@ extension OnRealClusters {
             try await onDeletedObjects { session, step in
                 let record = try await session.run(step("prefix: /registry/"))
                 #expect(record.verdict == .done, "\(record.problems)")
-                let notes = record.steps[0].notes.joined(separator: "\n")
+                let notes = record.steps[0].notes.texts.joined(separator: "\n")
                 #expect(
                     notes.contains("left out: configmap shop/fin: the object was already being deleted"), "\(notes)")
                 #expect(notes.contains("registers the addresses and node ports"), "\(notes)")

@@ -3,6 +3,7 @@ import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
 import PlaybookRecord
+import TestSupport
 import Testing
 
 @testable import PlaybookActions
@@ -40,7 +41,7 @@ struct LeasePredictionTests {
         #expect(prediction.outputs.changed == !example.effects.isEmpty)
         #expect(prediction.outputs.id == example.id)
         #expect(prediction.outputs.ttl == example.ttl)
-        #expect(prediction.notes == example.notes)
+        #expect(prediction.notes.texts == example.notes)
     }
 
     struct Revocation: Sendable, CustomTestStringConvertible {

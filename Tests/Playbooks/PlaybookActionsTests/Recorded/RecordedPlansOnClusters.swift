@@ -38,7 +38,7 @@ struct RecordedPlansOnClusters {
             outputs = step.outputs.filter { $0.name != "members" }
             error = step.error?.message
             // Only a plan without the cluster says what an unknown step intends.
-            notes = step.status == .undetermined ? [] : step.notes.map(steady)
+            notes = step.status == .undetermined ? [] : step.notes.texts.map(steady)
         }
     }
 
@@ -123,7 +123,7 @@ struct RecordedPlansOnClusters {
             let plan = try await session.plan(steps, started: started, isOnlyPlanned: true).record
             var isKnown = true
             for (real, recorded) in zip(truth.steps, plan.steps) {
-                let words = (recorded.notes + [recorded.error?.message ?? ""]).joined()
+                let words = (recorded.notes.texts + [recorded.error?.message ?? ""]).joined()
                 guard !words.contains("the recorded state does not contain") else {
                     (isKnown, unknown) = (false, unknown + 1)
                     if real.status == .failed || real.status == .refused || real.action == StepRecord.groupAction {

@@ -56,7 +56,7 @@ extension OnRealClusters {
                     let lease = try await session.client.leaseTimeToLive(pair?.lease ?? 0)
                     #expect((most - 60...most).contains(Int(lease.ttl)), "\(key): \(lease.ttl)")
                 }
-                let notes = run.steps[0].notes.joined(separator: "\n")
+                let notes = run.steps[0].notes.texts.joined(separator: "\n")
                 #expect(notes.contains("not found in v2: \(directory)/_none"), "\(notes)")
                 #expect(notes.contains("1 directory without visible keys: \(directory)/empty"), "\(notes)")
                 #expect(try await session.effects(step) == [], "a second plan shows no changes")

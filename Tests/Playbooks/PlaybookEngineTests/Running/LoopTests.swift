@@ -81,7 +81,7 @@ struct LoopTests {
             """)
         #expect(record.verdict == .done, "\(record.problems)")
         #expect(Trials.marks(in: "l") == ["names/y"])
-        #expect(record.steps.last?.notes == ["for-each has no items"])
+        #expect(record.steps.last?.notes.texts == ["for-each has no items"])
     }
 
     @Test("A condition on the member is in doubt where an earlier step touches the member, and only there")

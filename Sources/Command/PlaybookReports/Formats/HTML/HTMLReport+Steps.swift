@@ -119,7 +119,7 @@ extension HTMLReport {
                 let help: Markup = failure.help.map { "<p class=\"help\">\($0)</p>" } ?? ""
                 return "<p class=\"\(shown.isCalm ? "because" : "error")\">\(failure.message)</p>\(help)\n"
             } ?? ""
-        let notes = ((shown.doubt.map { [$0] } ?? []) + shown.notes).map { "<p class=\"note\">\($0)</p>\n" as Markup }
+        let notes = shown.remarks.map { "<p class=\"note\">\($0.description)</p>\n" as Markup }
         return error + consequence(shown) + .joined(shown.outputs.map(output)) + .joined(notes)
     }
 

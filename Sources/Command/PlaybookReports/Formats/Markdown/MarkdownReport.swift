@@ -169,8 +169,8 @@ extension MarkdownReport {
     mutating func addNotes() {
         let steps = StepTree(record).steps
         let notes = (isVerbose ? steps : FoldedIterations.folding(steps[...])).flatMap { shown in
-            ((shown.doubt.map { [$0] } ?? []) + shown.notes).map { note in
-                let text = isVerbose ? note : SecretPatterns.summarising(note)
+            shown.remarks.map { note in
+                let text = isVerbose ? note.description : SecretPatterns.summarising(note)
                 return "- \(MarkdownText.of(text)) (step \(shown.step.number))\n"
             }
         }

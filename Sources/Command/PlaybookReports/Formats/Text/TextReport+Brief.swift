@@ -65,7 +65,7 @@ extension TextReport {
             addNotes(shown)
         } else if record.steps[0].presentation.answer == .lease, let id = record.steps[0].output("id"),
             let ttl = record.steps[0].output("ttl"), record.steps[0].changed,
-            !record.steps[0].notes.contains(where: StepNote.isWarning)
+            !record.steps[0].notes.contains(where: \.isWarning)
         {
             // Scripts for etcdctl take the second word.
             page.line("lease \(HumanValue.text(id)) granted with a TTL of \(HumanValue.text(ttl))")
@@ -140,7 +140,7 @@ extension TextReport {
         if step.status == .notReached { return true }
         guard !record.hasChanges else { return false }
         let isSaid =
-            step.error.map { error.message.hasSuffix($0.message) } ?? !step.notes.contains(where: StepNote.isWarning)
+            step.error.map { error.message.hasSuffix($0.message) } ?? !step.notes.contains(where: \.isWarning)
         if step.status == .failed, !isSaid { return false }
         return step.started == nil || record.verdict.promisesNoChange && isSaid
     }
@@ -156,11 +156,11 @@ extension TextReport {
     }
 
     /// Whether a note of a plan only has figures that the run will measure, or repeats the result of its step.
-    func isNeedless(_ note: String, of shown: ShownStep) -> Bool {
+    func isNeedless(_ note: StepNote, of shown: ShownStep) -> Bool {
         guard style.isBrief, record.kind == .plan else { return false }
-        let isEstimate = shown.step.presentation.estimateMarker.map { note.contains($0) } ?? false
+        let isEstimate = shown.step.presentation.estimateMarker.map { note.text.contains($0) } ?? false
         // Whether a plan is offline takes a look at all its steps, so that is asked last.
-        return (isEstimate || note.hasPrefix(StoredPhrase.emptyLoop)) && !record.isOffline
+        return (isEstimate || note.kind == .emptyLoop) && !record.isOffline
     }
 
     /// The warnings about the whole run. The known bugs of a version are one line, and need none beside a failure.

@@ -8,7 +8,7 @@ package struct TextReport {
     /// The plan that is shown above the report. Its members and warnings are not repeated.
     let plan: RunRecord?
     /// The notes in that plan, by the number of their step.
-    var plannedNotes: [Int: Set<String>] = [:]
+    var plannedNotes: [Int: Set<StepNote>] = [:]
     /// The indentation of a step's details.
     var indent = 6
 
@@ -161,7 +161,7 @@ extension TextReport {
     private mutating func addObjections(to step: StepRecord) {
         let checks = CheckedGuard.all(of: step).filter { check in
             check.verdict.ruling != .holds && step.error?.message.hasSuffix(check.verdict.detail) != true
-                && !step.notes.contains { $0.contains("(\(check.verdict.detail))") }
+                && !step.notes.contains { $0.text.contains("(\(check.verdict.detail))") }
         }
         guard style.isBrief else {
             for check in checks {
@@ -179,12 +179,11 @@ extension TextReport {
 
     mutating func addNotes(_ shown: ShownStep) {
         let notes = shown.notes.filter { plannedNotes[shown.step.number]?.contains($0) != true }
-        for note in style.isBrief ? HumanValue.merged(notes) : notes {
-            if StepNote.isWarning(note) {
-                let text = String(note.dropFirst(StepNote.warning.count))
-                page.advice(text, head: StepNote.warning, tone: .doubtful, indent: indent)
+        for note in style.isBrief ? StepNote.merged(notes) : notes {
+            if note.isWarning {
+                page.advice(note.text, head: StepNote.warningLabel, tone: .doubtful, indent: indent)
             } else if !isNeedless(note, of: shown) {
-                let text = style.isVerbose ? note : SecretPatterns.summarising(note)
+                let text = style.isVerbose ? note.text : SecretPatterns.summarising(note)
                 page.advice(text, head: "note: ", tone: .faint, indent: indent)
             }
         }

@@ -1,0 +1,32 @@
+/// The kinds of trouble that a run can report although it has succeeded. A code never gets a new meaning.
+package enum AttentionCode: String, Sendable, Hashable, Codable, CaseIterable {
+    // The cluster's condition at the end of a run.
+    case memberDown = "member-down"
+    case noQuorum = "no-quorum"
+    case noSpaceAlarm = "nospace-alarm"
+    case corruptAlarm = "corrupt-alarm"
+    case membersDiffer = "members-differ"
+    case quotaNearlyFull = "quota-nearly-full"
+    case certificateExpiring = "certificate-expiring"
+    case healthUnknown = "health-unknown"
+
+    // Backups.
+    case massDeletion = "mass-deletion"
+    case revisionFell = "revision-fell"
+    case deletedForRoom = "deleted-for-room"
+    case retentionFailed = "retention-failed"
+    case backupFromFuture = "backup-from-future"
+    case backupOutdated = "backup-outdated"
+
+    // What a change has left behind.
+    case peerLinkMissing = "peer-link-missing"
+    case membershipIncomplete = "membership-incomplete"
+    case restoreIncomplete = "restore-incomplete"
+    case rebuildUnfinished = "rebuild-unfinished"
+    case kubernetesLockedOut = "kubernetes-locked-out"
+
+    // The run itself.
+    case lockUnsafe = "lock-unsafe"
+    case changeLeftOut = "change-left-out"
+    case journalIncomplete = "journal-incomplete"
+}
