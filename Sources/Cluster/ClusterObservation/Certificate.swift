@@ -32,6 +32,12 @@ package struct Certificate: Sendable, Equatable {
     /// The time from the beginning to the end of its validity.
     package var lifetime: Duration { .seconds(fields.expires - fields.starts) }
 
+    /// Whether less than a quarter of its lifetime is left. Programs that issue short-lived certificates renew them
+    /// earlier than that.
+    package func isOverdue(at now: Timestamp) -> Bool {
+        Duration.milliseconds(expires.milliseconds - now.milliseconds) < lifetime / 4
+    }
+
     /// False if its extended key usage excludes clientAuth.
     var suitsClients: Bool { fields.suitsClients }
 

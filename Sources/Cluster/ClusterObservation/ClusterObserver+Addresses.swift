@@ -111,6 +111,7 @@ extension ClusterObserver {
         if failed?.error?.code == .tls { view.failedHandshake = failed?.endpoint }
         view.hasRejectedCertificate = failed?.error?.isAboutServerCertificate == true
         view.respondsWithError = failed?.error?.isFromServer == true
+        view.refusesConnections = failed?.error.map { $0.code == .unavailable && $0.outcome == .notSent } ?? false
         return (view, nil, nil)
     }
 

@@ -3,36 +3,60 @@ package import PlaybookRecord
 
 extension ClusterView {
     /// What will soon go wrong: databases that fill up, certificates that expire.
-    package func warnings(at now: Timestamp = .now()) -> [String] {
-        var warnings = members.filter(\.isMislisted).map {
-            "\($0.reference) is listed as a voter but has no vote, because of an etcd bug with new peer URLs; remove it and add it again"
+    package func warnings(at now: Timestamp = .now()) -> [String] { notes(at: now).map(\.text) }
+
+    /// The same, each with its entry if somebody must act now.
+    package func notes(at now: Timestamp = .now()) -> [StepNote] {
+        var notes = members.filter(\.isMislisted).map { member in
+            let cause =
+                "\(member.reference) is listed as a voter but has no vote, because of an etcd bug with new peer URLs"
+            let help = "remove it and add it again"
+            return StepNote("\(cause); \(help)").raising(.memberDown, cause: cause, help: help)
         }
-        warnings += missingLinks.map {
-            $0
-                + ", so the cluster tolerates fewer failures: check the network between their peer URLs, or run etcd-playbook diagnose"
+        notes += missingLinks.map(Self.entry(ofMissingLink:)).map { StepNote("\($0.message): \($0.help)").raising($0) }
+        notes += members.compactMap { $0.fullness(isTooLate: hasAlarm(.noSpace)) }
+        notes += unknownQuotas.asNotes
+        if let entry = noSpaceEntry {
+            notes.append(StepNote("the cluster rejects writes: \(Self.reclaimSpace)").raising(entry))
         }
-        warnings += members.compactMap { $0.fullness(isTooLate: hasAlarm(.noSpace)) }
-        warnings += unknownQuotas
-        if hasAlarm(.noSpace) { warnings.append("the cluster rejects writes: \(Self.reclaimSpace)") }
+        return notes + expiries(at: now) + (gatewayWarnings + gaps).asNotes
+    }
+
+    /// - Parameter link: one of ``missingLinks``.
+    package static func entry(ofMissingLink link: String) -> Attention {
+        Attention(
+            .peerLinkMissing, "\(link), so the cluster tolerates fewer failures",
+            help: "check the network between their peer URLs, or run etcd-playbook diagnose")
+    }
+
+    private func expiries(at now: Timestamp) -> [StepNote] {
+        var notes: [StepNote] = []
+        func add(_ subject: String, _ expires: Timestamp?, days: Int64 = 30, isUrgent: Bool, _ help: String) {
+            guard let when = expires?.soon(after: now, days: days) else { return }
+            let note = StepNote("\(subject) \(when): \(help)")
+            notes.append(isUrgent ? note.raising(.certificateExpiring, cause: "\(subject) \(when)", help: help) : note)
+        }
         for member in members {
-            guard let expires = member.certificateExpires, let when = expires.soon(after: now) else { continue }
-            warnings.append("the certificate of \(member.reference) \(when): renew it before clients are refused")
+            add(
+                "the certificate of \(member.reference)", member.certificateExpires,
+                isUrgent: member.certificate?.isOverdue(at: now) == true, "renew it before clients are refused")
         }
-        if let when = clientCertificateExpires?.soon(after: now) {
-            warnings.append("the client's certificate \(when): renew it before the members refuse it")
-        }
-        for authority in authorities {
-            guard let when = authority.expires.soon(after: now, days: 90) else { continue }
-            warnings.append(
-                "the CA \(authority.name) \(when): replace it with the playbook replace-ca before "
-                    + "all its certificates become invalid")
+        add(
+            "the client's certificate", clientCertificateExpires,
+            isUrgent: clientCertificate?.isOverdue(at: now) == true, "renew it before the members refuse it")
+        for (authority, record) in zip(authorities, authorityRecords) {
+            // A bundle can keep a CA long after its last certificate was replaced.
+            add(
+                "the CA \(authority.name)", authority.expires, days: 90,
+                isUrgent: authority.isOverdue(at: now) && !record.issued.isEmpty,
+                "replace it with the playbook replace-ca before all its certificates become invalid")
         }
         for issuer in intermediates {
-            guard let when = issuer.expires.soon(after: now, days: 90) else { continue }
-            warnings.append(
-                "the intermediate CA \(issuer.name) \(when): renew it in the certificate files before connections fail")
+            add(
+                "the intermediate CA \(issuer.name)", issuer.expires, days: 90, isUrgent: issuer.isOverdue(at: now),
+                "renew it in the certificate files before connections fail")
         }
-        return warnings + gatewayWarnings + gaps
+        return notes
     }
 
     /// What could not be read of members that respond, and so was not checked.
@@ -73,7 +97,7 @@ extension ClusterView {
 
 extension Timestamp {
     /// The day in words, if it comes soon.
-    fileprivate func soon(after now: Timestamp, days limit: Int64 = 30) -> String? {
+    fileprivate func soon(after now: Timestamp, days limit: Int64) -> String? {
         let days = (milliseconds - now.milliseconds) / 86_400_000
         guard milliseconds < now.milliseconds + limit * 86_400_000 else { return nil }
         let day = "\(self)".prefix(10)
@@ -83,11 +107,17 @@ extension Timestamp {
 
 extension MemberView {
     /// A warning if the database will soon be full; nil if it has space.
-    fileprivate func fullness(isTooLate: Bool) -> String? {
+    fileprivate func fullness(isTooLate: Bool) -> StepNote? {
         guard let share = quotaShare, share >= 0.8, let status, let quota = status.dbQuota else { return nil }
+        let cause = "the database of \(reference) fills \(Int(share * 100))% of its quota"
+        let figures = "\(cause) (\(ByteSize(status.dbSize)) of \(ByteSize(quota)))"
+        guard !isTooLate else { return StepNote(figures) }
         let free = status.dbSizeFree > status.dbSize / 10 ? "defragment it" : "compact the history, then defragment"
-        return "the database of \(reference) fills \(Int(share * 100))% of its quota (\(ByteSize(status.dbSize)) of "
-            + "\(ByteSize(quota)))" + (isTooLate ? "" : "; \(free) before the cluster rejects writes")
+        let remedy = Remedy(
+            help: "\(free) before the cluster rejects writes. If that frees too little, delete keys or raise the "
+                + "quota; usage shows what fills the database", command: ["usage"])
+        return StepNote("\(figures); \(free) before the cluster rejects writes")
+            .raising(Attention(.quotaNearlyFull, "\(cause) of \(ByteSize(quota))", remedy: remedy))
     }
 
     /// How much of its quota the database fills; nil if it has none, or it is not known.

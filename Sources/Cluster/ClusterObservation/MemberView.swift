@@ -33,6 +33,9 @@ package struct MemberView: Sendable, Equatable {
     /// Whether it, or a proxy in front of it, has responded with an error instead of its status or the result of a read.
     /// It runs then.
     package var respondsWithError = false
+    /// Whether the connection to it has failed at once, as it does if nothing listens. A timeout proves less, because
+    /// firewalls drop packets.
+    var refusesConnections = false
     /// The member's own status; nil if it did not respond.
     package var status: MemberStatus?
     /// Whether a linearizable read through this member succeeded; nil if none was tried.

@@ -109,6 +109,7 @@ extension PlaybookJob {
                 }
                 unshown = failure { () throws(SessionFailure) in try output.show(shown, after: outcome.shownPlan) }
             }
+            if !output.shows(resultWith: record.exitCode) { output.showAlerts(of: record) }
             ContinuousIntegration(options.ci, output).tell(record)
             try await kept.write { try await $0.render(record, output.redactor) }
             for line in outcome.next?.lines ?? [] { output.console.say(line) }
@@ -129,7 +130,10 @@ extension PlaybookJob {
             output.show(error)
             code = Self.exitCode(of: record, unwritten: error)
         }
-        if kind == .run { await outcome.notice?.tell(record, output) }
+        if kind == .run {
+            await outcome.notice?.tell(record, output)
+            await HeartbeatRelay(request, output).pass(outcome.notice, after: record, exitCode: code)
+        }
         collect?(record)
         return code
     }
@@ -328,18 +332,6 @@ final class OpenJournal: Sendable {
     }
 }
 
-extension RunNotice {
-    /// Sends the result of a run to the webhook, if the playbook requests it for this result. A failure does not change
-    /// the result.
-    func tell(_ record: RunRecord, _ output: CommandOutput) async {
-        guard !record.endings.isDisjoint(with: settings.on) else { return }
-        let notification = Notification(record) { [redactor = output.redactor] in redactor.redact($0) }
-        do throws(StepFailure) { _ = try await Webhook(settings.webhook, secrets).send(notification.json) } catch {
-            output.console.say("warning: notify: \(error.message)")
-        }
-    }
-}
-
 extension RunRecord {
     /// Whether a new run would repeat nothing but checks.
     fileprivate var hasOnlyChecked: Bool {
@@ -349,22 +341,6 @@ extension RunRecord {
             // A step that has failed may still have acted, as a webhook whose response is lost.
             guard let action = Catalog.all.action(named: step.action) else { return true }
             return action.has(.check) || action.presentation.has(.savesSnapshot)
-        }
-    }
-
-    /// Describes the result of a run.
-    fileprivate var endings: Set<NotifySettings.Ending> {
-        let hasChanged = steps.contains { $0.changed || $0.status == .unknown }
-        return hasChanged ? [ending, .changed] : [ending]
-    }
-
-    private var ending: NotifySettings.Ending {
-        switch verdict {
-        case .done, .changesPending: .done
-        case .refused: .refused
-        case .unreachable: .unreachable
-        case .locked: .locked
-        default: .failed
         }
     }
 }

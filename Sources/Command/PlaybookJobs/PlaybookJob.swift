@@ -82,7 +82,7 @@ package struct PlaybookJob: Sendable {
                 record.verdict = .refused
                 record.exitCode = Verdict.refused.exitCode
                 record.error = stale
-                record.warnings.removeAll(where: plan.comparison.omissions.contains)
+                record.warnings.removeAll(where: plan.comparison.omissions.asNotes.contains)
                 return Outcome(record: record)
             }
             let isSaved = plan.blocker == nil
@@ -284,7 +284,13 @@ package struct PlaybookJob: Sendable {
             { await prune(beside: id) },
             {
                 var record = await run(setting)
-                if let problem = await journal.finish() { record.warnings.append("the journal \(problem)") }
+                if let problem = await journal.finish() {
+                    let warning = RunWarning("the journal \(problem)").raising(
+                        .journalIncomplete,
+                        help: "check the free space and the permissions of the state directory; without the journal, "
+                            + "history lacks a part of this run, and it cannot be resumed safely")
+                    record.add([warning], accepting: setting.reporting.accepted)
+                }
                 return record
             })
         // A run that was stopped while it waited for the lock has no journal.

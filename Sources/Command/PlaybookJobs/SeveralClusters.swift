@@ -85,6 +85,8 @@ package struct SeveralClusters: Sendable {
         do throws(SessionFailure) {
             if output.shows(resultWith: record.exitCode) {
                 try output.show(record) { Page($0) }
+            } else {
+                output.showAlerts(of: record)
             }
         } catch {
             output.show(error)
@@ -97,7 +99,9 @@ package struct SeveralClusters: Sendable {
         let stamps = try? TemporaryFolder()
         defer { stamps?.remove() }
         let fleet = Fleet(contexts.map(\.name), parallel: options.parallel, keepsGoing: options.keepGoing)
-        return await fleet.run { await run($0, stamps: stamps?.path) }
+        let record = await fleet.run { await run($0, stamps: stamps?.path) }
+        if let stamps { await HeartbeatRelay.finish(record, from: stamps.path, output) }
+        return record
     }
 
     private func run(_ context: String, stamps: String?) async -> ClustersRecord.Cluster {

@@ -40,8 +40,6 @@ package struct ActionPresentation: Sendable, Hashable, Codable {
         case check
         /// A brief plan that is in doubt about it only says "checked during the run".
         case decidedDuringRun
-        /// It cannot repair the cluster, so the problems that were seen before it still deserve a warning.
-        case repairsNothing
         /// A text has only the reads among its output `responses`, because the effects show the writes.
         case listsResponses
         /// It starts a member with its output `command` if it has a second effect. A text then leaves that out.

@@ -3,7 +3,7 @@ import YAMLSyntax
 
 /// Trouble that a run has found: a person should act, or data or availability is at risk.
 package struct Attention: Sendable, Hashable, Codable {
-    package var code: AttentionCode
+    @Exact package var code: AttentionCode
     /// The cause.
     package var message: String
     /// The safe next step, with its command if it has one.
@@ -33,7 +33,7 @@ package struct Attention: Sendable, Hashable, Codable {
 
     package func encode(to encoder: any Encoder) throws {
         var object = encoder.container(keyedBy: CodingKeys.self)
-        try object.encode(code, forKey: .code)
+        try object.encode(_code, forKey: .code)
         try object.encode(message, forKey: .message)
         try object.encode(help, forKey: .help)
         try object.encodeIfPresent(step, forKey: .step)
@@ -47,4 +47,45 @@ package struct Attention: Sendable, Hashable, Codable {
     }
 
     package func hash(into hasher: inout Hasher) { hasher.combine(message) }
+}
+
+extension RunRecord {
+    /// The entries that somebody must hear of.
+    package var alerts: [Attention] { attention?.filter { !$0.accepted } ?? [] }
+
+    /// The entries that its warnings and the notes of its steps raise.
+    package var raisedEntries: [Attention] {
+        let ofSteps = steps.flatMap { step -> [Attention] in
+            guard step.started != nil else { return [] }
+            return step.notes.compactMap { note in
+                var entry = note.attention
+                entry?.step = step.number
+                return entry
+            }
+        }
+        return ofSteps + warnings.compactMap(\.attention)
+    }
+
+    /// Adds entries. One that repeats an earlier one, as the iterations of a loop do, is left out.
+    package mutating func raise(_ entries: [Attention], accepting codes: Set<AttentionCode>) {
+        var all = attention ?? []
+        var known = Set(all.map(\.sentence))
+        for var entry in entries where known.insert(entry.sentence).inserted {
+            entry.accepted = codes.contains(entry.code)
+            all.append(entry)
+        }
+        attention = all
+    }
+
+    /// Adds warnings about the whole run, with their entries.
+    package mutating func add(_ added: [RunWarning], accepting codes: Set<AttentionCode>) {
+        warnings += added
+        raise(added.compactMap(\.attention), accepting: codes)
+    }
+
+    /// Whether an entry says what the note says, so that a report for people leaves the note out.
+    package func hasEntry(for note: StepNote) -> Bool {
+        guard let code = note.attention?.code else { return false }
+        return attention?.contains { $0.code == code } == true
+    }
 }

@@ -26,7 +26,9 @@ package struct RunRecord: Sendable, Codable {
     /// The recorded state that the plan was made from; nil for the cluster itself.
     package var against: Source?
     /// Warnings about the whole run: insecure settings, releases with known bugs, overrides.
-    package var warnings: [String]
+    package var warnings: [RunWarning]
+    /// The trouble that a run has found, whatever its verdict. Nil for a plan, and for runs of releases up to 0.8.0.
+    package var attention: [Attention]?
     /// Why the run did not succeed; nil if it did.
     package var error: FailureRecord?
     /// What `health` would report after a run that has worked on members or their storage; nil if it would say "OK".
@@ -39,7 +41,7 @@ package struct RunRecord: Sendable, Codable {
 
     package init(
         kind: Kind, verdict: Verdict = .done, playbook: PlaybookIdentity, cluster: ClusterRecord? = nil,
-        run: RunIdentity, quorum: QuorumMargin? = nil, steps: [StepRecord] = [], warnings: [String] = [],
+        run: RunIdentity, quorum: QuorumMargin? = nil, steps: [StepRecord] = [], warnings: [RunWarning] = [],
         error: FailureRecord? = nil, diagnostics: [Diagnostic] = []
     ) {
         self.kind = kind
@@ -51,6 +53,7 @@ package struct RunRecord: Sendable, Codable {
         self.quorum = quorum
         self.steps = steps
         self.warnings = warnings
+        attention = kind == .run ? [] : nil
         self.error = error
         self.diagnostics = diagnostics
         changed = Self.haveChanged(steps)
@@ -243,11 +246,6 @@ package struct FailureRecord: Sendable, Hashable, Codable, Error {
 }
 
 extension RunRecord {
-    /// The same as ``remaining``, as it stands among the warnings, which journals and all reports have.
-    package var remainingWarning: String? {
-        remaining.map { [$0.message, $0.help].compactMap(\.self).joined(separator: "; ") }
-    }
-
     /// The same record if a signal stopped the run. A step that has failed as well keeps its error.
     package func ended(by signal: Int32?) -> RunRecord {
         guard let signal, verdict != .done else { return self }

@@ -1,6 +1,9 @@
 package import PlaybookLanguage
 import YAMLSyntax
 
+/// A warning about a whole run. Reports add the label themselves, so it is a plain note.
+package typealias RunWarning = StepNote
+
 /// What a step says beside its effects. A string literal is a plain note.
 package struct StepNote: Sendable, Hashable, ExpressibleByStringInterpolation, CustomStringConvertible {
     package enum Kind: String, Sendable, Codable {
@@ -17,6 +20,8 @@ package struct StepNote: Sendable, Hashable, ExpressibleByStringInterpolation, C
     package var text: String
     /// The entry that the run's list `attention` gets if the step has run. A text then shows that instead of the note.
     package var attention: Attention?
+    /// The release of etcd, if the note is about one of its known bugs. A brief text joins the notes of a release.
+    package var faultyRelease: String?
 
     package init(_ text: String, kind: Kind = .plain) {
         self.text = text
@@ -72,20 +77,28 @@ package struct StepNote: Sendable, Hashable, ExpressibleByStringInterpolation, C
 extension StepNote: Codable {
     /// A note with all its fields, as journals have it.
     package struct Whole: Sendable, Codable {
-        private var kind: Kind
+        @Exact private var kind: Kind
         private var text: String
         private var attention: Attention?
+        private var faultyRelease: String?
 
         package init(_ note: StepNote) {
             kind = note.kind
             text = note.text
             attention = note.attention
+            faultyRelease = note.faultyRelease
         }
 
         package var note: StepNote {
             var note = StepNote(text, kind: kind)
             note.attention = attention
+            note.faultyRelease = faultyRelease
             return note
+        }
+
+        /// Nil if their strings say everything.
+        package static func all(of notes: [StepNote]) -> [Whole]? {
+            notes.contains { $0 != StepNote($0.text) } ? notes.map(Whole.init) : nil
         }
     }
 

@@ -3,8 +3,6 @@
 /// Journals and JSON reports keep notes, warnings and states as plain text, so a record that is read back has no field
 /// for these facts. If a phrase is reworded, reports no longer recognise it in the files of earlier releases.
 package enum StoredPhrase {
-    /// Begins a guard's warning that lists the alarms.
-    package static let raisedAlarms = "alarms are raised"
     /// Begins the moment of a quorum margin at which no change is under way.
     package static let beforeChange = "before "
 
@@ -19,17 +17,4 @@ package enum StoredPhrase {
 
     /// Precedes the newest revision in the state after a compaction.
     package static func historyStart(_ revision: Int64) -> String { "history starts at revision \(revision) of" }
-
-    /// The warning about a known bug in a release of etcd.
-    package static func knownBug(_ bug: String, in version: String, fixedIn fix: String) -> String {
-        "etcd \(version): \(bug)\(fixLabel)\(fix)"
-    }
-
-    /// The release that a warning about a known bug names, such as "etcd 3.5.1"; nil for any other warning.
-    package static func release(ofKnownBug warning: String) -> String? {
-        guard warning.hasPrefix("etcd 3."), warning.contains(fixLabel) else { return nil }
-        return String(warning.prefix { $0 != ":" })
-    }
-
-    private static let fixLabel = "; fixed in "
 }

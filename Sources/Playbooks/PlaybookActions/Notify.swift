@@ -1,9 +1,7 @@
 import ClusterObservation
-package import ClusterReading
-import CurlHTTP
-import HTTPCommon
-package import PlaybookEngine
-package import PlaybookLanguage
+import ClusterReading
+import PlaybookEngine
+import PlaybookLanguage
 package import PlaybookRecord
 
 /// `notify`: sends the state of the run to a webhook.
@@ -46,7 +44,7 @@ struct Notify: Action, AcceptsStandIns {
     @Argument("The whole request body, instead of the JSON object.") var body: MessageBody?
     @Argument("The content type of the body.") var contentType = "application/json"
 
-    static let constraints: [FieldConstraint] = [.atMostOne(["message", "body"])]
+    static let constraints: [FieldConstraint] = [.atMostOne(["message", "body"]), WebhookFields.oneURL]
 
     struct Outputs: OutputSet {
         @Output("The HTTP status of the response.") var status: Int64?
@@ -73,7 +71,7 @@ struct Notify: Action, AcceptsStandIns {
             body.map { performer.report.redact($0.text) }
             ?? Notification(report: performer.report, message: message).json
         var outputs = prediction.outputs
-        outputs.status = try await Webhook(webhook, performer.secrets).send(content, type: contentType)
+        outputs.status = try await Webhook(webhook, performer.secrets)?.send(content, type: contentType)
         return outputs
     }
 }
@@ -85,6 +83,7 @@ package struct Notification {
     /// How the run ended; nil while it is in progress.
     private var end: (verdict: Verdict, error: FailureRecord?)?
     private var isRehearsal = false
+    private var alerts: [Attention] = []
 
     init(report: ReportSoFar, message: ChatMessage?) {
         self.report = report
@@ -99,6 +98,7 @@ package struct Notification {
         message = nil
         end = (record.verdict, record.error)
         isRehearsal = record.rehearsal != nil
+        alerts = record.alerts
     }
 
     /// One JSON object. `text` is what chat servers show; it contains no outputs of steps.
@@ -112,6 +112,7 @@ package struct Notification {
             members.append(("verdict", string(end.verdict.rawValue)))
             if let error = end.error { members.append(("error", string(error.message))) }
         }
+        if !alerts.isEmpty { members.append(("attention", .array(alerts.map(entry)))) }
         if let cluster = report.cluster { members.append(("cluster", string(cluster))) }
         if isRehearsal { members.append(("rehearsal", .bool(true))) }
         members.append(("steps", .array(steps.map(step))))
@@ -120,8 +121,18 @@ package struct Notification {
 
     /// Secrets are removed before a part is escaped, because they would not be recognised afterwards.
     private var text: String {
-        let parts = message?.parts ?? [ChatMessage.Part(summary, isForeign: true)]
+        let parts = message?.parts ?? [ChatMessage.Part(lines.joined(separator: "\n"), isForeign: true)]
         return parts.map { $0.isForeign ? ChatText.of(report.redact($0.text)) : $0.text }.joined()
+    }
+
+    private var lines: [String] { [summary] + alerts.map { "Needs attention: \($0.sentence)" } }
+
+    private func entry(_ entry: Attention) -> JSONValue {
+        var members: [(name: String, value: JSONValue)] = [
+            ("code", .string(entry.code.rawValue)), ("message", string(entry.message)), ("help", string(entry.help)),
+        ]
+        if let step = entry.step { members.append(("step", .number("\(step)"))) }
+        return .object(members)
     }
 
     private var steps: [StepRecord] { report.steps.filter { $0.status != .notReached } }
@@ -163,73 +174,4 @@ enum ChatText {
     /// An invisible space, at which a server does not see a mention or a link.
     private static let gap = "\u{200B}"
     private static let groups = ["channel", "here", "everyone", "all"]
-}
-
-/// Sends messages to a webhook.
-package struct Webhook: Sendable {
-    private let fields: WebhookFields
-    private let secrets: any SecretResolving
-
-    package init(_ fields: WebhookFields, _ secrets: any SecretResolving) {
-        self.fields = fields
-        self.secrets = secrets
-    }
-
-    /// Posts a text once.
-    ///
-    /// - Returns: the status code of the response; nil if there is no webhook.
-    /// - Throws: if there is no response, or if its status code is not 2xx.
-    package func send(_ content: String, type: String = "application/json") async throws(StepFailure) -> Int64? {
-        let target = try await target()
-        guard !target.host.isEmpty else { return nil }
-        var headers = [HTTPField("content-type", type)]
-        if let token = fields.bearerToken {
-            headers.append(HTTPField("authorization", "Bearer \(try await text(of: token))"))
-        }
-        let origin = HTTPOrigin(usesTLS: target.usesTLS, host: target.host, port: target.port)
-        let request = HTTPRequest(
-            .post, origin, target.path, fields: headers,
-            deadline: .now + fields.answerTimeout.duration,
-            maxBodyBytes: 1 << 16)
-        let tls = HTTPTLSSettings(trustedCAFile: fields.trustedCaFile)
-        let client = HTTPClient(HTTPClientConfiguration(tls: tls, usesProxies: true))
-        defer { client.shutdown() }
-        let response: HTTPResponse
-        do throws(HTTPError) { response = try await client.send(request, body: Array(content.utf8)) } catch {
-            throw StepFailure(telling: target.host, error)
-        }
-        guard (200..<300).contains(response.head.status) else {
-            throw StepFailure(.failed, "\(target.host) responded with status \(response.head.status)")
-        }
-        return Int64(response.head.status)
-    }
-
-    private func target() async throws(StepFailure) -> WebhookURL {
-        if let url = fields.url { return url }
-        guard let secret = fields.secretUrl, let url = WebhookURL(text: try await text(of: secret)) else {
-            throw StepFailure(.configuration, "the secret at secret-url is not \(WebhookURL.expected)")
-        }
-        return url
-    }
-
-    private func text(of reference: SecretReference) async throws(StepFailure) -> String {
-        guard let text = try await secrets.resolve(reference).revealText(), !text.isEmpty else {
-            throw StepFailure(.configuration, "the secret \(reference) is empty or not valid UTF-8")
-        }
-        return text
-    }
-}
-
-extension StepFailure {
-    fileprivate init(telling host: String, _ error: HTTPError) {
-        let kind: Kind =
-            switch error.code {
-            case .cancelled: .cancelled
-            case .deadlineExceeded, .silent: .timedOut
-            case .tls, .tlsCut, .tlsFile, .invalidRequest, .resources: .failed
-            default: .unreachable
-            }
-        self.init(kind, "cannot send the message to \(host): \(error.message)")
-        isOutsideCluster = true
-    }
 }

@@ -32,6 +32,7 @@ extension JournalSummary {
         // A cluster that was not reached has no record.
         context = history.header.cluster.map(\.context) ?? history.header.origin.connection.context
         error = history.end?.error ?? (hasFailed ? history.steps.last { $0.status == .failed }?.error : nil)
+        attention = history.attention.flatMap { $0.isEmpty ? nil : $0 }
         let person = history.header.origin.person
         user = person.user.isEmpty ? nil : person.user
         actor = person.actor

@@ -40,6 +40,7 @@ private struct WrittenTexts {
         return entries.flatMap { entry -> [ShownValues.Text] in
             switch entry.key {
             case "url", "body": texts(of: entry.value).map { _ in .webhook }
+            case "heartbeat" where entry.value.scalar != nil: texts(of: entry.value).map { _ in .webhook }
             case "value": texts(ofValue: entry.value, key: node["key"])
             default: texts(inArguments: entry.value)
             }

@@ -61,6 +61,7 @@ final class PlaybookPreparation {
                 scope: inputs.scope.knowing(request.rehearsal), client: connection?.client, secrets: secrets,
                 runID: resumed?.id ?? id.name, started: resumed?.started ?? started, log: log)
             setting.reporting.composedSecrets = expansion.secrets
+            setting.reporting.accepted = try acceptedCodes(of: playbook, inputs.scope)
             complete(&setting, connection)
             return result(setting, inputs, connection, claims: [id, stamp].compactMap(\.self))
         } catch {
@@ -125,6 +126,17 @@ final class PlaybookPreparation {
         }
         let leftOut = request.steps.leftOut(of: playbook)
         return Expansion(of: playbook, in: scope, actions: catalog.declarations, leftOut: Set(leftOut.keys))
+    }
+
+    private func acceptedCodes(of playbook: Playbook, _ scope: Scope) throws(SessionFailure) -> Set<AttentionCode> {
+        guard let node = playbook.accept else { return [] }
+        switch AcceptedCodes.bind(node, in: PlaybookChecker.clusterScope(scope)) {
+        case .bound(let accepted): return accepted.codes
+        case .invalid(let findings):
+            throw .invalid(findings.map { $0.located(in: checked.source.name) }, [checked.source])
+        // Only an offline plan can lack an input, and a plan has no entries.
+        case .unknown: return []
+        }
     }
 
     private func expectNoErrors(in expansion: Expansion) throws(SessionFailure) {
@@ -199,7 +211,9 @@ final class PlaybookPreparation {
 
         setting.reporting.isOnlyPlanned = request.isOnlyPlanned
         setting.reporting.shownValues = shownValues(of: playbook)
-        setting.reporting.warnings = (connection?.warnings ?? []) + warnings
+        setting.reporting.isRehearsal = request.rehearsal != nil
+        setting.reporting.warnings =
+            (connection?.warnings ?? []).asNotes + (request.rehearsal?.warnings ?? []) + warnings.asNotes
         if let saved = request.saved { setting.consent.approval = Approval(saved, for: setting) }
         setting.reporting.isShown = request.isOnlyPlanned || environment.inputIsTerminal
     }
@@ -210,7 +224,7 @@ final class PlaybookPreparation {
     }
 
     private var warnings: [String] {
-        var warnings = (request.rehearsal?.warnings ?? []) + request.warnings
+        var warnings = request.warnings
         if let (path, state) = request.recorded, let own = state.context, let named = request.connection.context?.name,
             own != named
         {

@@ -33,7 +33,9 @@ package struct PreparedPlaybook: Sendable {
     let secrets: SecretStore
 
     /// Warnings about the secrets that have been resolved so far.
-    package var secretWarnings: [String] { secrets.warnings.filter { !setting.reporting.warnings.contains($0) } }
+    package var secretWarnings: [RunWarning] {
+        secrets.warnings.asNotes.filter { !setting.reporting.warnings.contains($0) }
+    }
     /// The warnings about files with secrets that others can read.
     package var accessWarnings: [String] {
         let ofConnection = [connection?.accessWarning].compactMap(\.self)

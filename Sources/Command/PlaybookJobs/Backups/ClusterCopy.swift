@@ -86,7 +86,7 @@ private struct CopyMaking {
     /// What is known so far.
     var record: RehearsalRecord
     /// What is wrong with the backup, and does not fail the rehearsal.
-    var warnings: [String] = []
+    var warnings: [RunWarning] = []
     /// How old the backup may be, in seconds, if the playbook does not check that itself.
     var longestAge = BackupSchedule.longestAge(after: [])
 
@@ -114,14 +114,13 @@ private struct CopyMaking {
             if place.moment == nil, !live.setting.playbook.mentionsBackupAge {
                 try expectRecent(hasSchedule: choice.moment != nil || !choice.earlierTimes.isEmpty)
             }
-            warnings += choice.gaps
+            warnings += choice.gaps.asNotes
             for doubt in choice.doubts {
                 if doubt.isLoss {
-                    try object(
-                        doubt.text, help: "\(Remedy.line(["snapshot", "list", place.name])) shows what is stored",
-                        under: .unrestorableChanges)
+                    let help = "\(Remedy.line(["snapshot", "list", place.name])) shows what is stored"
+                    try object(Attention(.restoreIncomplete, doubt.text, help: help), under: .unrestorableChanges)
                 } else {
-                    warnings.append(doubt.text)
+                    warnings.append(RunWarning(doubt.text))
                 }
             }
         }
@@ -148,8 +147,8 @@ private struct CopyMaking {
         }
         guard found.digest != .bad else { throw SessionFailure(.badDigest(record.snapshot)) }
         if let damage = database.log?.damage {
-            try object(
-                damage, help: "use the data directory of another member, or a snapshot", under: .unrestorableChanges)
+            let help = "use the data directory of another member, or a snapshot"
+            try object(Attention(.restoreIncomplete, damage, help: help), under: .unrestorableChanges)
         }
         record.revision = found.summary.revision
         record.keys = found.summary.keys
@@ -195,9 +194,8 @@ private struct CopyMaking {
             begin("stopping \(name)")
             // A leader hands over first.
             await member.terminate()
-            warnings.append(
-                "\(name) is down, as requested by --down"
-                    + (member.name == name ? "" : "; its name in the copy is \(member.name)"))
+            let alias = member.name == name ? "" : "; its name in the copy is \(member.name)"
+            warnings.append("\(name) is down, as requested by --down\(alias)")
         }
     }
 
@@ -237,7 +235,7 @@ private struct CopyMaking {
 
     private func rehearsal(_ cluster: EtcdCluster) -> Rehearsal {
         var rehearsal = Rehearsal(endpoints: cluster.endpoints, record: record)
-        (rehearsal.warnings, rehearsal.longestAge) = (live.accessWarnings + warnings, longestAge)
+        (rehearsal.warnings, rehearsal.longestAge) = (live.accessWarnings.asNotes + warnings, longestAge)
         rehearsal.restart = { name in
             guard let member = cluster.members.first(where: { $0.name == name }) else {
                 return "the copy has no member \(name)"
@@ -294,12 +292,11 @@ private struct CopyMaking {
 
 extension CopyMaking {
     /// Fails the rehearsal; only warns if the playbook's version does not have the rule.
-    private mutating func object(_ problem: String, help: String, under rule: StricterRule) throws(SessionFailure) {
-        guard !live.setting.scope.version.has(rule) else { throw SessionFailure(.failed, problem, help: help) }
-        let warning = "\(problem); with version: 2, the rehearsal fails"
-        warnings.append(warning)
-        // A quiet run that succeeds prints no report.
-        if !output.shows(resultWith: 0) { output.warnEvenIfQuiet(warning) }
+    private mutating func object(_ entry: Attention, under rule: StricterRule) throws(SessionFailure) {
+        guard !live.setting.scope.version.has(rule) else {
+            throw SessionFailure(.failed, entry.message, help: entry.help)
+        }
+        warnings.append(RunWarning("\(entry.message); with version: 2, the rehearsal fails").raising(entry))
     }
 
     /// - Parameter hasSchedule: whether the stored backups show how often they are taken. A single backup may be a
@@ -317,19 +314,19 @@ extension CopyMaking {
         guard !hasSchedule, age <= BackupSchedule.longestWeeklyAge else {
             throw SessionFailure(.failed, problem, help: help)
         }
-        try object(problem, help: help, under: .singleOverdueBackup)
+        try object(Attention(.backupOutdated, problem, help: help), under: .singleOverdueBackup)
     }
 
     /// The time between two backups may be an outage of the job, and not its schedule, until it repeats.
     private mutating func doubtSchedule() {
         guard let age = record.age, age > BackupSchedule.longestAge(after: []), age <= longestAge else { return }
-        let warning =
-            """
-            the newest backup is \(HumanValue.age(age)), and two backups are too few to tell whether a new backup is \
-            overdue; check the backup job, or keep at least three backups
-            """
-        warnings.append(warning)
-        if age > BackupSchedule.longestWeeklyAge, !output.shows(resultWith: 0) { output.warnEvenIfQuiet(warning) }
+        let entry = Attention(
+            .backupOutdated,
+            "the newest backup is \(HumanValue.age(age)), and two backups are too few to tell whether a new backup is "
+                + "overdue", help: "check the backup job, or keep at least three backups")
+        let warning = RunWarning(entry.sentence)
+        // Up to this age, the job may be a weekly one.
+        warnings.append(age > BackupSchedule.longestWeeklyAge ? warning.raising(entry) : warning)
     }
 
     /// Compares the number of keys with that of the previous backup that can be read.

@@ -9,7 +9,7 @@ package struct OutputChoice: Sendable {
         case all
         /// Only warnings, so that cron sends no mail for a good run.
         case warnings
-        /// `--quiet`: nothing, and no result either.
+        /// `--quiet`: only the trouble that a run has found, and no result.
         case none
     }
 

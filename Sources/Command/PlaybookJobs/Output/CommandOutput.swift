@@ -20,6 +20,8 @@ package struct CommandOutput: Sendable {
     package var reports: (targets: [ReportTarget], kept: [String]) = ([], [])
     /// The warnings of a run that its text leaves out, because the command says them last.
     var closingLines: [String] = []
+    /// Whether the command stands in for etcdctl, whose scripts expect nothing but its output.
+    private let isLink: Bool
     private let result = Written()
 
     /// What all copies share, such as whether standard output has something already.
@@ -39,6 +41,7 @@ package struct CommandOutput: Sendable {
         Signals.leaveNoCore()
         choice = typed.output
         self.origin = origin
+        isLink = typed.dialect == .script
         var environment = typed.environment
         if choice.reader == .standardError { environment.outputIsTerminal = environment.errorIsTerminal }
         self.environment = environment
@@ -58,15 +61,18 @@ package struct CommandOutput: Sendable {
     package var format: ReportFormat { choice.format }
     /// Whether a text has all IDs, columns and outputs.
     package var isVerbose: Bool { choice.isVerbose }
-    /// Whether nothing is printed if the exit code is 0.
+    /// Whether only trouble is printed if the exit code is 0.
     package var isQuiet: Bool { choice.messages == .none }
     /// Whether standard error gets progress and notes.
     package var showsNotes: Bool { choice.messages == .all }
     /// Whether the result is left out unless it has a warning or a failure.
     package var showsOnlyBadNews: Bool { choice.reader == .standardError && !showsNotes }
 
+    /// Whether another process collects the results of several clusters.
+    var isOneOfSeveral: Bool { choice.reader == .parentProcess }
+
     /// Whether the result of a command with this exit code is shown.
-    package func shows(resultWith code: Int32) -> Bool { !isQuiet || code != 0 || choice.reader == .parentProcess }
+    package func shows(resultWith code: Int32) -> Bool { !isQuiet || code != 0 || isOneOfSeveral }
 
     /// For standard output.
     package var style: ReportStyle { style(onTerminal: environment.outputIsTerminal) }
@@ -110,7 +116,9 @@ package struct CommandOutput: Sendable {
     ///
     /// - Parameter plan: the plan that the operator has just confirmed. What it says is not repeated below it.
     func show(_ record: RunRecord, after plan: RunRecord? = nil) throws(SessionFailure) {
-        let record = format == .text ? forText(record) : record
+        var record = format == .text ? forText(record) : record
+        var last: RunRecord?
+        defer { if let last { showEntries(of: last, withAccepted: showsNotes) } }
         let plan = environment.outputIsTerminal ? plan : nil
         if format == .text, origin != nil, !isVerbose {
             // Standard output of a single step has nothing but its result.
@@ -121,8 +129,12 @@ package struct CommandOutput: Sendable {
             }
             console.show(
                 TextReport.remarks(on: (try? redactor.redact(record)) ?? record, style: messageStyle, after: plan))
+            if record.error == nil {
+                last = record
+                record = record.withoutEntries
+            }
         }
-        if showsOnlyBadNews, record.error == nil, record.remaining == nil, !record.hasWarningsOfSteps { return }
+        if showsOnlyBadNews, record.error == nil, record.alerts.isEmpty, !record.hasWarningsOfSteps { return }
         // If standard output is redirected, the reason for the failure is also shown on standard error.
         if let error = record.error, format != .text || !(environment.outputIsTerminal || console.hasOneDestination) {
             show(error, of: record)
@@ -131,11 +143,32 @@ package struct CommandOutput: Sendable {
         try show(text: { () throws in try format.render(record, redactor, style: style, after: plan) })
     }
 
+    /// Shows the trouble of a run whose result is not shown, so that cron sends a mail.
+    func showAlerts(of record: RunRecord) { showEntries(of: record, withAccepted: false) }
+
+    /// The same for the runs on several clusters.
+    func showAlerts(of record: ClustersRecord) {
+        for cluster in record.clusters {
+            guard var report = cluster.report else { continue }
+            report.attention = report.alerts.map { $0.naming(cluster.context) }
+            var style = messageStyle
+            style.invocation.connection = [["--context", cluster.context]]
+            console.show(MessageText.entries(of: report, withAccepted: false, style: style))
+        }
+    }
+
+    private func showEntries(of record: RunRecord, withAccepted: Bool) {
+        guard !isLink, record.attention?.isEmpty == false else { return }
+        let clean = (try? redactor.redact(record)) ?? record
+        console.show(MessageText.entries(of: clean, withAccepted: withAccepted, style: messageStyle))
+    }
+
     /// The record without the path of a playbook that the command has written, and deletes after the run.
     func forText(_ record: RunRecord) -> RunRecord {
         var record = record
         if origin != nil || KeptPlaybook.isKept(record.playbook.path) { record.playbook.path = "" }
-        record.warnings.removeAll(where: closingLines.contains)
+        record.warnings.removeAll(where: closingLines.asNotes.contains)
+        if isLink { record.attention = nil }
         return record
     }
 
@@ -229,7 +262,25 @@ package struct CommandOutput: Sendable {
     }
 }
 
+extension Attention {
+    fileprivate func naming(_ context: String) -> Attention {
+        var entry = self
+        entry.message = "\(context): \(message)"
+        return entry
+    }
+}
+
 extension RunRecord {
+    /// The same for a text whose entries are shown elsewhere.
+    fileprivate var withoutEntries: RunRecord {
+        guard attention?.isEmpty == false else { return self }
+        var record = self
+        record.warnings.removeAll(where: hasEntry)
+        for index in steps.indices { record.steps[index].notes.removeAll(where: hasEntry) }
+        record.attention = []
+        return record
+    }
+
     /// Whether its text has a warning that the remarks on a single step do not have.
     fileprivate var hasWarningsOfSteps: Bool {
         steps.count > 1 && !warnings.isEmpty

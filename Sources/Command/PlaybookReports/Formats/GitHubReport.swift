@@ -5,7 +5,7 @@ import YAMLSyntax
 /// A record as annotations, which GitHub shows at the lines of the playbook in a pull request.
 package enum GitHubReport {
     package static func render(_ record: RunRecord) -> String {
-        WorkflowCommand.render(errors(record) + warnings(record) + [summary(record)])
+        WorkflowCommand.render(errors(record) + entries(record) + warnings(record) + [summary(record)])
     }
 
     private static func errors(_ record: RunRecord) -> [WorkflowCommand] {
@@ -39,7 +39,18 @@ package enum GitHubReport {
             }
         }
         return guards
-            + record.warnings.map { WorkflowCommand(level: .warning, title: record.playbook.name, message: $0) }
+            + record.otherWarnings.map {
+                WorkflowCommand(level: .warning, title: record.playbook.name, message: $0.text)
+            }
+    }
+
+    private static func entries(_ record: RunRecord) -> [WorkflowCommand] {
+        record.alerts.map { entry in
+            let step = record.steps.first { $0.number == entry.step }
+            return WorkflowCommand(
+                level: .warning, title: "needs attention: \(entry.code.rawValue)", message: entry.sentence,
+                file: step.flatMap { $0.file ?? record.file }, line: step?.place.line, column: step?.place.column)
+        }
     }
 
     private static func summary(_ record: RunRecord) -> WorkflowCommand {

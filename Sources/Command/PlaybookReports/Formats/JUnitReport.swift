@@ -50,6 +50,7 @@ package struct JUnitReport {
         let pairs: [(String, String?)] = [
             ("verdict", record.verdict.rawValue), ("exit-code", "\(record.exitCode)"), ("run", record.run.id),
             ("cluster", record.cluster?.id), ("playbook-sha256", record.playbook.digest),
+            ("attention", record.alerts.isEmpty ? nil : record.alerts.codes),
         ]
         return .joined(
             pairs.compactMap { name, value in
@@ -58,8 +59,9 @@ package struct JUnitReport {
     }
 
     private var warnings: Markup {
-        guard !record.warnings.isEmpty else { return "" }
-        let text = record.warnings.map { "warning: \($0)" }.joined(separator: "\n")
+        let entries = record.alerts.map { "attention: \($0.headline); \($0.help)" }
+        let text = (entries + record.otherWarnings.map { "warning: \($0.text)" }).joined(separator: "\n")
+        guard !text.isEmpty else { return "" }
         return "    <system-out>\(JUnitCase.capped(text))</system-out>\n"
     }
 

@@ -1,3 +1,4 @@
+import PlaybookLanguage
 package import PlaybookRecord
 
 /// A run as a text file for node_exporter's textfile collector.
@@ -80,6 +81,7 @@ package struct PrometheusReport {
         case recovery = "recovery_seconds"
         case backupTime = "backup_timestamp_seconds"
         case backupKeys = "backup_keys"
+        case attention
 
         /// Do not change this text: node_exporter skips a metric whose help differs between two files.
         var help: String {
@@ -94,6 +96,7 @@ package struct PrometheusReport {
             case .recovery: "How long the last rehearsal took from a snapshot to a healthy cluster."
             case .backupTime: "When the backup was taken that the last rehearsal used."
             case .backupKeys: "How many keys that backup has."
+            case .attention: "Whether the last run found this trouble, and the playbook does not accept it."
             }
         }
     }
@@ -115,6 +118,19 @@ package struct PrometheusReport {
         case .backupTime:
             return record.rehearsal?.written.map { [sample(metric, "\($0.milliseconds / 1000)")] } ?? []
         case .backupKeys: return record.rehearsal?.keys.map { [sample(metric, "\($0)")] } ?? []
+        case .attention: return attention
+        }
+    }
+
+    // Every code has a series, so that it drops to 0. A run that has not seen the cluster resolves none of its conditions.
+    private var attention: [PrometheusSample] {
+        let name = Self.prefix + Metric.attention.rawValue
+        let raised = Set(record.alerts.map(\.code))
+        let isBlind = raised.contains(.healthUnknown) || record.steps.allSatisfy { $0.started == nil }
+        return AttentionCode.allCases.map { code in
+            let earlier = old.first { $0.name == name && isOwn($0) && $0["code"] == code.rawValue }?.value
+            let value = raised.contains(code) ? "1" : isBlind && code.isCondition ? earlier ?? "0" : "0"
+            return PrometheusSample(name, labels + [("code", code.rawValue)], value)
         }
     }
 

@@ -1,3 +1,4 @@
+import PlaybookLanguage
 package import PlaybookRecord
 
 extension Page {
@@ -13,10 +14,15 @@ extension Page {
             [.init($0.context), .init($0.word, $0.tone), .init($0.details)] + (hasRuns ? [.init($0.run)] : [])
         }
         add(.table(table))
-        if rows.contains(where: { !$0.causes.isEmpty }) { gap() }
+        if rows.contains(where: { !$0.causes.isEmpty || !$0.entries.isEmpty }) { gap() }
         for row in rows {
             for cause in row.causes { prose(cause, label: "\(row.context): ", tone: .bad) }
             if let help = row.help { advice(help, label: "help: ", indent: 2, context: row.context) }
+            for entry in row.entries {
+                prose(entry.headline, label: "\(row.context): ", tone: .doubtful)
+                guard row.help == nil || !entry.code.isCondition else { continue }
+                advice(entry.help, label: "help: ", indent: 2, context: row.context)
+            }
         }
         for row in rows where !row.parts.isEmpty { add(.details(row.context, row.parts)) }
         gap()
@@ -25,7 +31,11 @@ extension Page {
         let pending = record.clusters.count { $0.exitCode == Verdict.changesPending.exitCode }
         let open = record.clusters.count { !$0.hasFailed && $0.hasOpenSteps }
         // The worst news is the result, and the others follow it.
-        let counts = [(failed, "FAILED"), (pending, "with pending changes"), (open, "with unknown or failing steps")]
+        let troubled = record.clusters.count { !$0.hasFailed && $0.report?.alerts.isEmpty == false }
+        let counts = [
+            (failed, "FAILED"), (troubled, troubled == 1 ? "needs attention" : "need attention"),
+            (pending, "with pending changes"), (open, "with unknown or failing steps"),
+        ]
         let news = counts.filter { $0.0 > 0 }.map { "\($0.0) of \(rows.count) \($0.1)" }
         var details = Array(news.dropFirst())
         if left > 0 { details.append("\(left) not started") }
@@ -52,6 +62,7 @@ private struct ClusterRow {
     var run = ""
     var causes: [String] = []
     var help: String?
+    var entries: [Attention] = []
     /// Its own page.
     var parts: [Page.Part] = []
 
@@ -102,6 +113,8 @@ private struct ClusterRow {
             details = report.error == nil ? PlanSummary.changes(of: report) : ""
             return
         }
+        entries = report.alerts
+        if report.verdict == .done, !entries.isEmpty { (word, tone) = (Ending.words(report), .doubtful) }
         let changed = report.steps.count(where: \.changed)
         run = report.run.id
         details =

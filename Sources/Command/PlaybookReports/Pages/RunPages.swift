@@ -31,9 +31,11 @@ extension Page {
         if runs.allSatisfy({ $0.commit == nil }) { table.remove("commit") }
         if let grid = HistoryGrid(runs) { add(.picture(grid.markup)) }
         add(.table(table))
-        let errors = runs.compactMap { run in run.error.map { (run: run, message: $0.message) } }
-        if !errors.isEmpty { gap() }
-        for (run, message) in errors { prose(message, label: "\(run.run): ", tone: .bad) }
+        if runs.contains(where: { $0.error != nil || !$0.alerts.isEmpty }) { gap() }
+        for run in runs {
+            if let error = run.error { prose(error.message, label: "\(run.run): ", tone: .bad) }
+            for entry in run.alerts { prose(entry.headline, label: "\(run.run): ", tone: .doubtful) }
+        }
     }
 
     private static func state(_ run: JournalSummary) -> TextTable.Cell {
@@ -41,6 +43,7 @@ extension Page {
         switch run.state {
         case JournalSummary.running: return .init("running" + times)
         case JournalSummary.cutOff: return .init("cut off" + times, .doubtful)
+        case Verdict.done.rawValue where !run.alerts.isEmpty: return .init("done, needs attention" + times, .doubtful)
         case Verdict.done.rawValue: return .init("done" + times, .good)
         default: return .init(run.state + times, .bad)
         }

@@ -11,7 +11,11 @@ extension RunRecord {
     var summary: String { kind == .plan ? PlanSummary.of(self) : RunSummary.of(self) }
 
     /// The colour of the result. A plan is green only if all its steps are known, and none of them fails.
-    var tone: ReportStyle.Tone { verdict == .done && (hasOpenSteps || remaining != nil) ? .doubtfulHead : verdict.tone }
+    var tone: ReportStyle.Tone {
+        // Runs of 0.8.0 have only `remaining`.
+        let hasTrouble = attention == nil ? remaining != nil : !alerts.isEmpty
+        return verdict == .done && (hasOpenSteps || hasTrouble) ? .doubtfulHead : verdict.tone
+    }
 
     /// Whether it is a plan with a step whose effects are unknown, or that is denied or fails.
     var hasOpenSteps: Bool { kind == .plan && steps.contains { $0.status == .undetermined || $0.hasFailed } }
@@ -288,6 +292,7 @@ enum RunSummary {
 enum Ending {
     /// A rejected attempt to resume a run changes nothing, but the run's earlier changes remain.
     static func words(_ record: RunRecord) -> String {
+        if record.verdict == .done, !record.alerts.isEmpty { return "done, needs attention" }
         let isCluster = !record.savedFiles.isEmpty || record.deletedFiles > 0
         let isOfBackup = record.steps.contains {
             $0.error?.kind == Verdict.unreachable.rawValue && $0.presentation.has(.usesObjectStorage)

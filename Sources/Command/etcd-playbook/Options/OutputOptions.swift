@@ -59,7 +59,9 @@ struct ResultOptions: ParsableArguments {
 
 /// The flag for commands that run without a person.
 struct QuietOption: ParsableArguments {
-    @Flag(name: [.customLong("quiet"), .customShort("q")], help: "Print nothing if the exit code is 0.")
+    @Flag(
+        name: [.customLong("quiet"), .customShort("q")], help: "If the exit code is 0, print only what needs attention."
+    )
     var isQuiet = false
 
     var messages: OutputChoice.Messages { isQuiet ? .none : .all }

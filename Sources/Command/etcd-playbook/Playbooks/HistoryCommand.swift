@@ -198,7 +198,7 @@ struct ShownRun: ParsableArguments {
                 return
             }
             record = Catalog.all.addingPresentations(to: record)
-            if let line = read.corruptLine { record.warnings.append(harmed(line)) }
+            if let line = read.corruptLine { record.warnings.append(RunWarning(harmed(line))) }
             // Only a context is sure to lead an offered command to the cluster of that run.
             output.invocation.connection = record.cluster?.context.map { [["--context", $0]] }
             let files = try await OpenReports.open(reports, playbooks: [folder.path(of: run)])

@@ -28,7 +28,7 @@ struct ExplainCommand: Subcommand {
 
     @ArgumentParser.Argument(
         help:
-            "An action, a key of the language, a guard, a cause, the code of a finding, or one of: actions, language, functions, guards, causes, codes, schema.",
+            "An action, a key of the language, a guard, a cause, a code, or one of: actions, language, functions, guards, causes, attention, codes, schema.",
         completion: .manualTopic)
     var topic: String?
 
@@ -57,6 +57,7 @@ struct ExplainCommand: Subcommand {
         "functions": "Expressions and their functions.",
         "guards": "The safety rules, and their overrides.",
         "causes": "What diagnose can find.",
+        "attention": "The trouble that a run reports although it has succeeded.",
         "codes": "Errors in playbooks. For one of them: explain EP0306",
         "schema": "The JSON Schema, for editors.",
     ]
@@ -105,6 +106,7 @@ struct SchemaCommand: Subcommand {
 enum ManualTopic {
     case actions, guards, causes, codes, schema
     case cause(Cause)
+    case attention([AttentionCode])
     case action(String)
     case rule(String)
     case language(String)
@@ -112,12 +114,14 @@ enum ManualTopic {
 
     private static let parts: [String: ManualTopic] = [
         "actions": .actions, "guards": .guards, "causes": .causes, "codes": .codes, "schema": .schema,
+        "attention": .attention(AttentionCode.allCases),
     ]
 
     /// All words that name a topic.
     static var names: [String] {
         parts.keys.sorted() + Catalog.all.declarations.map(\.name) + GuardManual.names + Cause.allCases.map(\.rawValue)
             + DiagnosticCode.all.map(\.id) + languageNames
+            + AttentionCode.allCases.map(\.rawValue).filter { Cause(rawValue: $0) == nil }
     }
 
     private static var languageNames: [String] {
@@ -129,6 +133,8 @@ enum ManualTopic {
             self = topic
         } else if let cause = Cause(rawValue: name) {
             self = .cause(cause)
+        } else if let code = AttentionCode(rawValue: name) {
+            self = .attention([code])
         } else if GuardManual.names.contains(name) {
             self = .rule(name)
         } else if Self.languageNames.contains(name) {
@@ -174,7 +180,13 @@ enum ManualTopic {
         case .causes:
             try output.finish(
                 showing: format == .text ? CauseManual.text(of: Cause.allCases, style: style) : CauseManual.markdown)
-        case .cause(let cause): try output.finish(showing: CauseManual.text(of: [cause], style: style))
+        case .cause(let cause):
+            // A run and diagnose have the same name for the same trouble.
+            let entry = AttentionCode(rawValue: cause.rawValue).map {
+                "\n" + AttentionManual.text(of: [$0], style: style)
+            }
+            try output.finish(showing: CauseManual.text(of: [cause], style: style) + (entry ?? ""))
+        case .attention(let codes): try output.finish(showing: AttentionManual.text(of: codes, style: style))
         case .language(let name): try output.finish(showing: LanguageManual.page(of: name, style: style))
         case .rule(let name): try output.finish(showing: GuardManual.text(of: [name], style: style))
         case .action(let name): try output.finish(showing: actions.page(of: name, style: style) ?? "")

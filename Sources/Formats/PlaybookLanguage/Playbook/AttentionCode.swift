@@ -8,6 +8,7 @@ package enum AttentionCode: String, Sendable, Hashable, Codable, CaseIterable {
     case membersDiffer = "members-differ"
     case quotaNearlyFull = "quota-nearly-full"
     case certificateExpiring = "certificate-expiring"
+    case peerLinkMissing = "peer-link-missing"
     case healthUnknown = "health-unknown"
 
     // Backups.
@@ -18,15 +19,25 @@ package enum AttentionCode: String, Sendable, Hashable, Codable, CaseIterable {
     case backupFromFuture = "backup-from-future"
     case backupOutdated = "backup-outdated"
 
-    // What a change has left behind.
-    case peerLinkMissing = "peer-link-missing"
-    case membershipIncomplete = "membership-incomplete"
+    // What a step has found, or has left behind.
+    case peerCertificateExpiring = "peer-certificate-expiring"
+    case twoVoters = "two-voters"
     case restoreIncomplete = "restore-incomplete"
     case rebuildUnfinished = "rebuild-unfinished"
     case kubernetesLockedOut = "kubernetes-locked-out"
 
     // The run itself.
-    case lockUnsafe = "lock-unsafe"
+    case lockLost = "lock-lost"
     case changeLeftOut = "change-left-out"
     case journalIncomplete = "journal-incomplete"
+
+    /// Whether it describes the cluster at the end of a run, and so repeats until somebody repairs the cluster.
+    package var isCondition: Bool {
+        switch self {
+        case .memberDown, .noQuorum, .noSpaceAlarm, .corruptAlarm, .membersDiffer, .quotaNearlyFull,
+            .certificateExpiring, .peerLinkMissing, .healthUnknown:
+            true
+        default: false
+        }
+    }
 }

@@ -12,6 +12,8 @@ package struct Playbook: Sendable {
     package var lock: LockSettings
     /// The value of `notify:`, for `NotifySettings.bind` once the inputs have values.
     package var notify: Node?
+    /// The value of `accept:`, for `AcceptedCodes.bind`.
+    package var accept: Node?
     package var steps: [PlaybookStep]
     /// Whether any expression uses `db_quota` or `db_quota_usage`, which need one call per member.
     package var mentionsQuota: Bool
@@ -19,7 +21,7 @@ package struct Playbook: Sendable {
     package var mentionsBackupAge = false
     /// The names below `steps` that expressions use.
     var mentionedResults: Set<Mention> = []
-    /// The values that `cluster:` and `notify:` use.
+    /// The values that `cluster:`, `notify:` and `accept:` use.
     package var usesOfSections: [ValueUse] = []
 
     /// All secrets that it refers to.

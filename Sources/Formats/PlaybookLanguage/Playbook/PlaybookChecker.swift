@@ -65,6 +65,7 @@ package struct PlaybookChecker: Sendable {
             name: fields.name.value, description: fields.description?.value, inputs: head.inputs, cluster: head.cluster,
             window: fields.window, lock: fields.lock ?? LockSettings(), notify: head.notify, steps: checker.steps,
             mentionsQuota: !mentions.isDisjoint(with: Mention.quota), secrets: Set(mentions.compactMap(\.secret)))
+        playbook.accept = head.accept
         playbook.composesSecrets = mentions.contains { if case .composedSecret = $0 { true } else { false } }
         playbook.mentionsBackupAge = mentions.contains(.path(Scope.backupAge))
         playbook.mentionedResults = mentions.filter(\.isOfSteps)
@@ -72,7 +73,7 @@ package struct PlaybookChecker: Sendable {
         return playbook
     }
 
-    /// The scope for `cluster:` and `notify:`, which are evaluated before there is a connection.
+    /// The scope for `cluster:`, `notify:` and `accept:`, which are evaluated before there is a connection.
     ///
     /// - Parameter cluster: the node of `cluster:`. It is evaluated only if the input for its endpoints has a value.
     package static func clusterScope(_ scope: Scope, for cluster: Node? = nil) -> Scope {

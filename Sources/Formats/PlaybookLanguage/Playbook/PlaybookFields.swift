@@ -10,7 +10,8 @@ struct PlaybookFields: ArgumentSet {
     @Argument("The maintenance window: changes start only in this time of day.") var window: TimeWindow?
     @Argument("The run lock, which prevents two runs from changing the cluster at the same time.") var lock:
         LockSettings?
-    @Argument("The webhook that is notified when a run ends.") var notify: AnyNode?
+    @Argument("The webhook that is notified when a run ends, and the heartbeat.") var notify: AnyNode?
+    @Argument("The codes of deliberate trouble, which then alerts nobody.") var accept: AnyNode?
     @Argument("Defaults for all steps.") var defaults: AnyNode?
     @Argument("The steps, in order.") var steps: AnyNode
 

@@ -7,6 +7,7 @@ struct PlaybookHead {
     let inputs: [InputDeclaration]
     let cluster: Node?
     let notify: Node?
+    let accept: Node?
     private(set) var findings: [Diagnostic]
     private(set) var mentions: Set<Mention> = []
 
@@ -17,6 +18,7 @@ struct PlaybookHead {
         inputs = root["inputs"].map { InputDeclarationReader(reader: reader).read($0) } ?? []
         cluster = root["cluster"]
         notify = root["notify"].flatMap { $0.isEmptyValue ? nil : $0 }
+        accept = root["accept"].flatMap { $0.isEmptyValue ? nil : $0 }
         findings = reader.findings
         if let fields { scope.version = fields.version }
         // An input with an invalid declaration has an unknown type, and using it causes no further findings.
@@ -25,6 +27,7 @@ struct PlaybookHead {
         scope.origins.declarations = inputs
         if let cluster { take(ClusterSettings.inspect(cluster, in: PlaybookChecker.clusterScope(scope, for: cluster))) }
         if let notify { take(NotifySettings.inspect(notify, in: PlaybookChecker.clusterScope(scope))) }
+        if let accept { take(AcceptedCodes.inspect(accept, in: PlaybookChecker.clusterScope(scope))) }
     }
 
     private mutating func take(_ inspection: Inspection) {

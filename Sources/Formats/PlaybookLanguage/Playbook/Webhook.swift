@@ -6,6 +6,12 @@ package struct NotifySettings: ArgumentSet {
         .failed, .refused, .unreachable, .locked,
     ]
     @ArgumentGroup package var webhook: WebhookFields
+    @Argument("A URL that is called after each successful run, so that a monitor notices if the runs stop.")
+    package var heartbeat: Heartbeat?
+
+    package static let constraints: [FieldConstraint] = [
+        .atMostOne(["url", "secret-url"]), .atLeastOne(["url", "secret-url", "heartbeat"]),
+    ]
 
     package init() {}
 
@@ -23,11 +29,40 @@ package struct NotifySettings: ArgumentSet {
         case unreachable
         /// Another run held the run lock.
         case locked
+        /// The run found trouble whose code the playbook does not accept, whatever its result.
+        case attention
     }
 
     package func validate() -> [FieldProblem] {
         on.isEmpty ? [FieldProblem("on", "the list is empty, so no message would be sent", help: "remove the key")] : []
     }
+}
+
+/// `heartbeat:`: a URL, or the settings of a webhook.
+package struct Heartbeat: ArgumentValue {
+    package var webhook = WebhookFields()
+
+    package static var shape: ArgumentShape { .either([WebhookURL.shape, HeartbeatFields.shape]) }
+    package static var placeholder: Heartbeat { Heartbeat() }
+    package static var absent: Heartbeat? { nil }
+    package var printed: Value { .record([:]) }
+
+    package static func read(_ node: Node, by reader: ArgumentReader) -> Heartbeat? {
+        guard node.entries == nil else {
+            return HeartbeatFields.read(node, by: reader).map { .init(webhook: $0.webhook) }
+        }
+        guard let url = WebhookURL.read(node, by: reader) else { return nil }
+        var heartbeat = Heartbeat()
+        heartbeat.webhook.url = url
+        return heartbeat
+    }
+}
+
+/// `heartbeat:` as a mapping.
+struct HeartbeatFields: ArgumentSet {
+    @ArgumentGroup var webhook: WebhookFields
+
+    static let constraints = [WebhookFields.oneURL]
 }
 
 /// The connection settings of a webhook.
@@ -39,7 +74,8 @@ package struct WebhookFields: ArgumentSet {
     package var trustedCaFile: String?
     @Argument("The timeout for the response.") package var answerTimeout = PlaybookDuration.seconds(30)
 
-    package static let constraints: [FieldConstraint] = [.exactlyOne(["url", "secret-url"])]
+    /// The rule for a set that has no other purpose than this webhook.
+    package static let oneURL = FieldConstraint.exactlyOne(["url", "secret-url"])
 
     package init() {}
 

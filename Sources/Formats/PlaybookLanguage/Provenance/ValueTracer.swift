@@ -38,6 +38,7 @@ struct ValueTracer {
         }
         playbook.usesOfSections =
             tracer.uses(in: playbook.cluster, ["cluster"], names) + tracer.uses(in: playbook.notify, ["notify"], names)
+            + tracer.uses(in: playbook.accept, ["accept"], names)
         playbook.steps = playbook.steps.map { tracer.traced($0, names) }
         guard !tracer.items.isEmpty else { return }
         let visibility = OriginVisibility(playbook, version)

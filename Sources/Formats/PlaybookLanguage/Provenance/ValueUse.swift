@@ -76,8 +76,10 @@ package struct ValueUse: Sendable, Hashable {
     package var repeatsOperation: Bool {
         isInForEach && form == .whole && (keys.starts(with: ["with", "then"]) || keys.starts(with: ["with", "else"]))
     }
-    /// Whether it is in the URL of a `notify` step or section.
-    package var isInWebhookURL: Bool { keys == ["with", "url"] || keys == ["notify", "url"] }
+    /// Whether it is in the URL of a `notify` step, or in a URL of the section.
+    package var isInWebhookURL: Bool {
+        [["with", "url"], ["notify", "url"], ["notify", "heartbeat"], ["notify", "heartbeat", "url"]].contains(keys)
+    }
     /// Whether it is in the URL or the body of a webhook.
     var isInWebhook: Bool { isInWebhookURL || keys == ["with", "body"] }
     /// Whether it is in the command that prints a password, whose arguments can be credentials themselves.

@@ -18,7 +18,7 @@ package enum LanguageKeys {
         let shapes = [
             "inputs": InputFields.shape, "cluster": ClusterSettings.shape, "defaults": DefaultFields.shape,
             "notify": NotifySettings.shape, "for-each": LoopItems.shape, "confirm": String.shape,
-            "as": LoginFields.shape, "include": Literal<String>.shape,
+            "accept": AcceptedCodes.shape, "as": LoginFields.shape, "include": Literal<String>.shape,
         ]
         var field = field
         field.shape = shapes[field.name] ?? field.shape

@@ -17,6 +17,7 @@ package enum PlaybookSchema {
                 "cluster": definitions.schema(for: ClusterSettings.shape),
                 "defaults": defaultsSchema(&definitions),
                 "notify": definitions.schema(for: NotifySettings.shape),
+                "accept": definitions.schema(for: AcceptedCodes.shape),
                 "steps": list(maxItems: StepsChecker.limit),
             ])
         members.append(("definitions", definitions.all))

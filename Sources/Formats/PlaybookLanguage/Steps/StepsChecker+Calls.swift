@@ -80,6 +80,7 @@ private struct CallSite {
     func unusedSections(of root: Node) -> [Diagnostic] {
         let sections: [(key: String, code: DiagnosticCode)] = [
             ("cluster", .include), ("window", .include), ("lock", .unusedSection), ("notify", .unusedSection),
+            ("accept", .unusedSection),
         ]
         return sections.compactMap { key, code in
             guard let section = playbook[key], !section.isEmptyValue, !isOff(section), !isSame(section, root[key])
@@ -92,24 +93,54 @@ private struct CallSite {
         }
     }
 
-    /// Whether the section has no effect: a webhook with an empty URL, or a cluster whose endpoints are not set.
+    /// Whether the section has no effect: its URLs or its list are empty, or the endpoints of a cluster are not set.
     private func isOff(_ section: Node) -> Bool {
-        guard let address = section["url"] ?? section["endpoints"] else { return false }
-        guard let input = inputs.first(where: { $0.name == address.wholeInput }) else {
-            return address.scalar?.text.isEmpty == true
+        guard section.entries != nil else { return isEmpty(section) }
+        let addresses = ["url", "secret-url", "heartbeat", "endpoints"].compactMap { section[$0] }
+        return !addresses.isEmpty && addresses.allSatisfy(isEmpty)
+    }
+
+    /// Whether it is an empty text or list, or an input that has such a value or none.
+    private func isEmpty(_ value: Node) -> Bool {
+        guard let input = inputs.first(where: { $0.name == value.wholeInput }) else { return value.isBlank }
+        guard let passed = arguments[input.name] else {
+            return input.byDefault.map { $0.hasNoText || $0 == .list([]) } ?? true
         }
-        guard let passed = arguments[input.name] else { return input.byDefault?.hasNoText ?? true }
-        return passed.scalar?.text.isEmpty == true
+        return passed.isBlank
     }
 
     /// Whether both have the same text, and the inputs in it have the same values.
     private func isSame(_ section: Node, _ other: Node?) -> Bool {
-        guard let other, section.hasContent(of: other) else { return false }
-        return inputs.allSatisfy { !section.mentions(input: $0.name) || arguments[$0.name]?.wholeInput == $0.name }
+        guard let other else { return false }
+        guard let entries = section.entries, let others = other.entries else { return isSameValue(section, other) }
+        // A caller that has copied the `notify` of an earlier release lacks the heartbeat and `attention`.
+        let own = entries.filter { $0.key != "heartbeat" || !isEmpty($0.value) }
+        return others.allSatisfy { $0.key == "heartbeat" || section[$0.key] != nil }
+            && own.allSatisfy { entry in
+                guard let other = other[entry.key] else { return false }
+                guard entry.key == "on", let outcomes = entry.value.outcomes else {
+                    return isSameValue(entry.value, other)
+                }
+                return outcomes == other.outcomes
+            }
+    }
+
+    private func isSameValue(_ value: Node, _ other: Node) -> Bool {
+        value.hasContent(of: other)
+            && inputs.allSatisfy { !value.mentions(input: $0.name) || arguments[$0.name]?.wholeInput == $0.name }
     }
 }
 
 extension Node {
+    fileprivate var isBlank: Bool { scalar?.text.isEmpty ?? items?.isEmpty ?? false }
+
+    /// The written words of `notify.on`, without `attention`; nil if it is not a list of such words.
+    fileprivate var outcomes: [String]? {
+        let words = items?.compactMap(\.scalar).filter { !Template.isTemplate($0) }.map(\.text)
+        guard let words, words.count == items?.count else { return nil }
+        return words.filter { $0 != NotifySettings.Ending.attention.rawValue }
+    }
+
     /// Whether both differ only in their layout.
     fileprivate func hasContent(of other: Node) -> Bool {
         switch (content, other.content) {

@@ -24,8 +24,8 @@ package indirect enum JournalRecord: Sendable {
     /// to do next, and the header does not have the files of keys. Up to version 5, its saved plan has no review.
     /// Up to version 6, a step does not have the revision at which it ended. Up to version 7, a person has no actor and
     /// no commit. Up to version 8, the label of a loop item has all its fields, and what is still wrong after a run is
-    /// only among its warnings.
-    package static let version = 9
+    /// only among its warnings. Up to version 9, a note is only a text, and a run has no list `attention`.
+    package static let version = 10
 }
 
 /// A step with the iterations and attempts around it, the outer one first.
@@ -51,7 +51,7 @@ package struct JournalHeader: Sendable, Codable {
     package var run: RunIdentity
     package var cluster: ClusterRecord?
     package var quorum: QuorumMargin?
-    package var warnings: [String] = []
+    package var warnings: [RunWarning] = []
     package var origin: RunOrigin
     /// The members that the plan's effects were made for, by step and by the effects' ids.
     package var pinned: [Int: [String: MemberReference]] = [:]
@@ -321,7 +321,7 @@ package struct JournalStep: Sendable, Codable {
         self.outputs = outputs
         self.goesOn = goesOn ? true : nil
         self.record.outputs = []
-        if record.notes.contains(where: { $0 != StepNote($0.text) }) { notes = record.notes.map(StepNote.Whole.init) }
+        notes = StepNote.Whole.all(of: record.notes)
     }
 
     /// The record with its outputs and its whole notes.
@@ -341,7 +341,11 @@ package struct JournalEnd: Sendable, Codable {
     package var ended: Timestamp
     package var seconds: Double?
     package var error: FailureRecord?
-    package var warnings: [String]
+    private var warnings: [RunWarning]
+    /// The same with their entries; nil if all are plain, and up to version 9.
+    private var wholeWarnings: [StepNote.Whole]?
+    /// Nil up to version 9.
+    package var attention: [Attention]?
     /// What was still wrong with the cluster after the run.
     package var remaining: FailureRecord?
     /// False for a run that was rejected before its first step, which cannot be resumed.
@@ -354,8 +358,13 @@ package struct JournalEnd: Sendable, Codable {
         seconds = record.run.seconds
         error = record.error
         warnings = record.warnings
+        wholeWarnings = StepNote.Whole.all(of: record.warnings)
+        attention = record.attention
         remaining = record.remaining
     }
+
+    /// The warnings about the whole run.
+    package var allWarnings: [RunWarning] { wholeWarnings?.map(\.note) ?? warnings }
 }
 
 extension JournalRecord: Codable {

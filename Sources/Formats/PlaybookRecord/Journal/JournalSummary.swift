@@ -17,6 +17,8 @@ package struct JournalSummary: Sendable, Hashable, Codable {
     package var context: String?
     /// Why it did not succeed; nil if it did, or has no end.
     package var error: FailureRecord?
+    /// The trouble that it has found; nil if there was none.
+    package var attention: [Attention]?
     /// The operating system's name of the user who started it; nil if unknown.
     package var user: String?
     /// Who has triggered the CI job, and the commit that it ran on; nil outside CI.
@@ -40,6 +42,9 @@ package struct JournalSummary: Sendable, Hashable, Codable {
 
     /// Whether it has ended without success, or was cut off.
     package var hasFailed: Bool { state != Self.running && state != Verdict.done.rawValue }
+
+    /// The entries that somebody must hear of.
+    package var alerts: [Attention] { attention?.filter { !$0.accepted } ?? [] }
 
     package static let running = "running"
     package static let cutOff = "cut-off"

@@ -143,7 +143,8 @@ struct LockoutGuard {
                     """
                     afterwards only root can write the keys of Kubernetes. If an API server authenticates as \
                     \(Self.words(lost, "or")), it is locked out
-                    """)
+                    """
+                ).raising(.kubernetesLockedOut, help: Self.checkServer)
             ]
         }
         let condition = "the Kubernetes API server keeps working only if it authenticates as \(Self.words(left, "or"))"
@@ -159,7 +160,8 @@ struct LockoutGuard {
                     """
                     \(note). With any other common name, the API server is locked out; with kubeadm, \
                     add {name: \(Self.knownNames[0]), no-password: true, roles: [root]}
-                    """)
+                    """
+                ).raising(.kubernetesLockedOut, help: Self.checkServer)
             return [left.allSatisfy(Self.knownNames.contains) ? StepNote(note) : warning]
                 + (limited.count < left.count ? [] : [Self.withoutRoot])
         }
@@ -171,7 +173,9 @@ struct LockoutGuard {
         }
         let ofKeys =
             StepNote.warning(
-                "\(Self.words(lost)) can no longer write \(KeyWords.range(seen.kubernetesKeys)); \(condition)")
+                "\(Self.words(lost)) can no longer write \(KeyWords.range(seen.kubernetesKeys)); \(condition)"
+            )
+            .raising(.kubernetesLockedOut, help: Self.checkServer)
         return (lost.isEmpty ? [] : [ofKeys]) + (stopsCompacting ? [Self.withoutRoot] : [])
     }
 
@@ -180,7 +184,10 @@ struct LockoutGuard {
             """
             without the role root, the API server also needs readwrite on the key compact_rev_key, and \
             etcd 3.5.28, 3.6.9 and later do not let it compact; the database then grows until it reaches its quota
-            """)
+            """
+        ).raising(.kubernetesLockedOut, help: "give the user of the API server the role root")
+
+    private static let checkServer = "check that the API server still works, with kubectl get --raw /readyz/etcd"
 
     private static func words(_ users: [String], _ junction: String = "and") -> String {
         "user " + users.joined(separator: " \(junction) user ")

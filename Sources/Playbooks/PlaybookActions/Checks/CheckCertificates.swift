@@ -166,9 +166,11 @@ struct CheckCertificates: Action, ReadsFiles {
         let end = seen.now.milliseconds + limit.nanoseconds / 1_000_000
         var problems: [String] = []
         var shortLived: [String] = []
+        var isUrgent = false
         for port in seen.peers.ports {
             if let problem = seen.peers.problem(of: port.member) {
                 problems.append(problem)
+                isUrgent = true
                 continue
             }
             guard port.certificate.expires.milliseconds < end else { continue }
@@ -179,6 +181,7 @@ struct CheckCertificates: Action, ReadsFiles {
                 shortLived.append(expiry)
             } else {
                 problems.append(expiry)
+                isUrgent = isUrgent || port.certificate.isOverdue(at: seen.now)
             }
         }
         var notes = seen.peers.notes.asNotes
@@ -199,8 +202,9 @@ struct CheckCertificates: Action, ReadsFiles {
         let message =
             HumanValue.merged(problems).joined(separator: "; ")
             + ". Without valid peer certificates, a member that restarts cannot rejoin"
-        guard seen.onlyChecks else { return notes + [StepNote.warning("\(message); \(PeerCertificates.renewal)")] }
-        throw StepFailure(.failed, message, help: PeerCertificates.renewal)
+        guard !seen.onlyChecks else { throw StepFailure(.failed, message, help: PeerCertificates.renewal) }
+        let entry = Attention(.peerCertificateExpiring, message, help: PeerCertificates.renewal)
+        return notes + [isUrgent ? StepNote(entry) : .warning(entry.sentence)]
     }
 
     /// - Returns: what could not be checked.

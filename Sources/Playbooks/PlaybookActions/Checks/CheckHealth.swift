@@ -31,7 +31,7 @@ struct CheckHealth: Action {
             """)
     ]
     static let changesCluster = false
-    static let traits: Set<ActionTrait> = [.instantCheck, .check]
+    static let traits: Set<ActionTrait> = [.instantCheck, .check, .judgesCluster]
 
     @Argument("The number of voters that the cluster must have.", in: 1...Int64.max) var voters: Int64?
     @Argument("The number of raft entries that a member may be behind the leader.", in: 0...Int64.max)
@@ -64,7 +64,7 @@ struct CheckHealth: Action {
         var prediction = try health(of: seen.view)
         guard let difference = seen.difference else { return prediction }
         guard !seen.onlyChecks else { throw StepFailure(difference) }
-        prediction.notes.append(StepNote.warning("\(difference.warning)"))
+        prediction.notes.append(StepNote.warning(difference.warning).raising(difference.entry))
         return prediction
     }
 
@@ -90,7 +90,7 @@ struct CheckHealth: Action {
                     """)
         }
         let fullest = [seen.fullest].compactMap(\.self)
-        return Prediction(outputs: outputs, notes: fullest.asNotes + remote + seen.warnings().asNotes)
+        return Prediction(outputs: outputs, notes: fullest.asNotes + remote + seen.notes())
     }
 
     private func complaints(_ view: ClusterView) -> [String] {

@@ -9,7 +9,7 @@ import PlaybookRecord
 /// `delete`: deletes a key or a range of keys.
 struct Delete: Action, ReadsFiles, ReadsKeys, HasMomentaryOutputs {
     static let name = "delete"
-    static let presentation = ActionPresentation(traits: [.repairsNothing], verboseOutputs: ["revision"])
+    static let presentation = ActionPresentation(verboseOutputs: ["revision"])
     static let needs = ClusterNeed.keys
     static let otherNames = ["remove", "rm", "delete-prefix"]
     static let summary = "Delete a key or a range of keys."

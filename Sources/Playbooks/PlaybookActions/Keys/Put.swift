@@ -9,7 +9,7 @@ import PlaybookRecord
 /// `put`: writes one key, unless it already has the value.
 struct Put: Action, ReadsKeys, AcceptsStandIns, Batching {
     static let name = "put"
-    static let presentation = ActionPresentation(traits: [.repairsNothing], verboseOutputs: ["version", "revision"])
+    static let presentation = ActionPresentation(verboseOutputs: ["version", "revision"])
     static let needs = ClusterNeed.keys
     static let otherNames = ["set", "write"]
     static let summary = "Write a key unless it already holds the value."

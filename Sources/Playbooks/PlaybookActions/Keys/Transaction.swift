@@ -10,7 +10,7 @@ import PlaybookRecord
 struct Transaction: Action, ReadsKeys, HasMomentaryOutputs, AcceptsStandIns {
     static let name = "txn"
     static let presentation = ActionPresentation(
-        traits: [.repairsNothing, .listsResponses], verboseOutputs: ["revision"])
+        traits: [.listsResponses], verboseOutputs: ["revision"])
     static let needs = ClusterNeed.keys
     static let otherNames = ["transaction"]
     static let summary = "Compare keys, then read, write and delete keys in one transaction."

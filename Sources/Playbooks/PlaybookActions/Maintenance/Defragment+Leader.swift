@@ -4,37 +4,36 @@ import PlaybookEngine
 import PlaybookLanguage
 import PlaybookRecord
 
-/// Whether the leader hands over before its turn. A blocked leader still replicates writes, but renews no leases. A
-/// transfer drops the writes that are in flight, so it is made only if it protects something.
-///
-/// The block can last for all of `member-timeout`, so the expected time decides only about longer leases, those
-/// without keys, and the run lock.
+/// Plans and makes the transfer that ``LeaderHandover`` decides on.
 extension Defragment {
     /// Adds the transfer, or says why there is none.
     func predictTransfer(
         from leader: MemberView, _ seen: Observation, in prediction: inout Prediction<Outputs>
     ) throws(StepFailure) {
         let danger = seen.leaseDanger
-        guard var move = try transfer(from: leader, seen.view) else {
-            if danger == nil { prediction.notes.append(StepNote(Self.leasesEnd(leader))) }
-            return
-        }
-        guard order != .keepLeader else {
-            if seen.isForPlan, danger == nil { prediction.notes.append("\(leader.reference) stays the leader") }
-            return
-        }
-        guard !mustMove(in: seen.view) else { return prediction.effects.append(move) }
-        if let danger {
-            prediction.notes.append(StepNote(handsOver(leader, because: danger)))
-        } else if seen.leases?.outlastBlock(measured: nil, estimated: Self.seconds(for: leader)) == true {
-            if seen.isForPlan {
-                prediction.notes.append(
-                    "\(leader.reference) stays the leader, unless a lease could end during its turn")
+        let effect = try transfer(from: leader, seen.view)
+        let handover = LeaderHandover(
+            order: order, hasSuccessor: effect != nil, areLinksSound: Self.areLinksSound(in: seen.view), danger: danger,
+            leasesOutlastBlock: seen.leases?.outlastBlock(measured: nil, estimated: Self.seconds(for: leader)) == true)
+        guard let handover, var move = effect else {
+            // A danger has its own warning.
+            guard danger == nil else { return }
+            if effect == nil {
+                prediction.notes.append(StepNote(Self.leasesEnd(leader)))
+            } else if seen.isForPlan {
+                let condition = order == .keepLeader ? "" : ", unless a lease could end during its turn"
+                prediction.notes.append("\(leader.reference) stays the leader\(condition)")
             }
             return
         }
-        move.certainty = .may("the leader hands over only if a lease could end during its turn")
+        if case .forLease = handover, let note = explanation(of: handover, by: leader) {
+            prediction.notes.append(StepNote(note))
+        }
+        if handover != .always {
+            move.certainty = .may("the leader hands over only if a lease could end during its turn")
+        }
         prediction.effects.append(move)
+        if let note = seen.leases.flatMap(Self.restartOfLongLeases) { prediction.notes.append(note) }
     }
 
     /// The warning of a plan in which the leader stays although that endangers leases; nil if there is no such danger.
@@ -54,43 +53,37 @@ extension Defragment {
     ) async throws(StepFailure) -> Bool {
         let view = try await performer.reader.viewOfVoters(blocking: leader.hexID)
         let effect = try transfer(from: leader, view)
-        guard order != .keepLeader, let effect, case .leader(let target) = effect.change else {
-            if let danger = await LeaseSurvey(performer.reader).danger(within: memberTimeout) {
-                performer.reader.warn(stays(leader, despite: danger, hasSuccessor: effect != nil))
-            }
+        // The leases are read again, because any of them can be newer than the plan.
+        let leases = await LeaseSurvey(performer.reader)
+        let danger = leases.danger(within: memberTimeout)
+        let handover = LeaderHandover(
+            order: order, hasSuccessor: effect != nil, areLinksSound: Self.areLinksSound(in: view), danger: danger,
+            leasesOutlastBlock: await Self.outlast(
+                leases, blockOf: view.member(leader.id) ?? leader, after: done, performer))
+        guard let handover, let effect, case .leader(let target) = effect.change else {
+            if let danger { performer.reader.warn(stays(leader, despite: danger, hasSuccessor: effect != nil)) }
+            if let effect, order != .keepLeader { performer.withdraw(effect) }
             return false
         }
-        if !mustMove(in: view) {
-            guard let reason = await reasonToMove(view.member(leader.id) ?? leader, after: done, performer) else {
-                performer.withdraw(effect)
-                return false
-            }
-            performer.note(reason)
-        }
+        if let note = explanation(of: handover, by: leader) { performer.note(note) }
         try await MoveLeader.move(to: target, effect, from: view, performer)
+        if let note = Self.restartOfLongLeases(leases) { performer.add(note) }
         return true
     }
 
-    /// The note that explains a transfer for the sake of leases; nil if the leader can stay. The leases are read again,
-    /// because any of them can be newer than the plan.
-    private func reasonToMove(_ leader: MemberView, after done: [MemberView], _ performer: Performer) async -> String? {
-        let leases = await LeaseSurvey(performer.reader)
-        if let danger = leases.danger(within: memberTimeout) { return handsOver(leader, because: danger) }
-        let estimated = Self.seconds(for: leader)
-        let measured = Self.measuredBlock(estimatedAt: estimated, after: done, performer)
+    private static func outlast(
+        _ leases: LeaseSurvey, blockOf leader: MemberView, after done: [MemberView], _ performer: Performer
+    ) async -> Bool {
+        let estimated = seconds(for: leader)
+        let measured = measuredBlock(estimatedAt: estimated, after: done, performer)
+        guard leases.outlastBlock(measured: measured, estimated: estimated) else { return false }
         // Behind an open snapshot, the block can take any time.
-        if leases.outlastBlock(measured: measured, estimated: estimated),
-            await performer.reader.work(of: leader)?.sendsSnapshot == false
-        {
-            return nil
-        }
-        return "\(leader.reference) hands over, because a lease could end while the leader is blocked"
+        return await performer.reader.work(of: leader)?.sendsSnapshot == false
     }
 
-    /// If a rewrite crashed the leader, followers with a missing link might not elect a good successor.
-    private func mustMove(in view: ClusterView) -> Bool {
-        order == .moveLeader || !view.missingLinks.isEmpty
-            || view.leader.flatMap { view.untestedLinks(without: $0.hexID, required: view.quorum) } != nil
+    private static func areLinksSound(in view: ClusterView) -> Bool {
+        view.missingLinks.isEmpty
+            && view.leader.flatMap { view.untestedLinks(without: $0.hexID, required: view.quorum) } == nil
     }
 
     /// The seconds of the run's longest block so far, scaled up if the leader has more data; nil if there was no block.
@@ -123,14 +116,28 @@ extension Defragment {
 }
 
 extension Defragment {
-    fileprivate func handsOver(_ leader: MemberView, because danger: LeaseSurvey.Danger) -> String {
-        let reason =
-            switch danger {
-            case .shortLease(let seconds):
+    /// Nil if the transfer needs no explanation.
+    fileprivate func explanation(of handover: LeaderHandover, by leader: MemberView) -> String? {
+        let reason: String? =
+            switch handover {
+            case .always: nil
+            case .forLease(.shortLease(let seconds)):
                 "a lease of \(seconds)s is in use, and it may be blocked for up to \(memberTimeout)"
-            case .unreadLeases: Self.unreadLeases
+            case .forLease(.unreadLeases): Self.unreadLeases
+            case .forLongBlock: "a lease could end while the leader is blocked"
             }
-        return "\(leader.reference) hands over, because \(reason)"
+        return reason.map { "\(leader.reference) hands over, because \($0)" }
+    }
+
+    /// Nil unless a lease is so long that nightly transfers could keep it from expiring.
+    fileprivate static func restartOfLongLeases(_ leases: LeaseSurvey) -> StepNote? {
+        guard let seconds = leases.longest, seconds >= 12 * 3600 else { return nil }
+        return .warning(
+            """
+            a new leader gives every lease its full time again, unless etcd's lease checkpoints are on. The longest \
+            lease here lasts \(PlaybookDuration(Duration.seconds(seconds))), and never expires if the leader changes \
+            more often than that. Turn the checkpoints on, or set order to keep-leader
+            """)
     }
 
     fileprivate func stays(_ leader: MemberView, despite danger: LeaseSurvey.Danger, hasSuccessor: Bool) -> String {

@@ -7,7 +7,7 @@ import SystemTools
 /// How long the leases of a cluster can do without a renewal.
 struct LeaseSurvey: Sendable {
     /// Why the leader must not be blocked, however short the block is expected to be.
-    enum Danger {
+    enum Danger: Equatable {
         /// With the granted time of the shortest lease in use.
         case shortLease(seconds: Int64)
         case unreadLeases
@@ -15,7 +15,9 @@ struct LeaseSurvey: Sendable {
 
     /// The shortest granted time among the leases that were read, in seconds.
     private(set) var shortest: Int64?
-    /// The same among the leases that are in use: those with other keys than that of the run lock.
+    /// The longest one.
+    private(set) var longest: Int64?
+    /// The shortest one among the leases that are in use: those with other keys than that of the run lock.
     private var shortestInUse: Int64?
     /// Whether every lease was read.
     private var isComplete = false
@@ -71,6 +73,7 @@ struct LeaseSurvey: Sendable {
     private mutating func add(_ leases: [LeaseTimeToLiveResponse], _ cluster: ClusterReader) async {
         for lease in leases {
             shortest = min(shortest ?? .max, lease.grantedTTL)
+            longest = max(longest ?? 0, lease.grantedTTL)
             tolerance = min(tolerance, lease.margin)
         }
         let shorter = leases.filter { $0.grantedTTL < shortestInUse ?? .max }.sorted { $0.grantedTTL < $1.grantedTTL }

@@ -92,7 +92,7 @@ struct Snapshot: Action {
               timeout: 10m
             """),
     ]
-    static let traits: Set<ActionTrait> = [.notRehearsed, .unconditional]
+    static let traits: Set<ActionTrait> = [.notRehearsed, .unconditional, .judgesCluster]
     static let changesCluster = false
 
     @Argument("The file to write, or s3://BUCKET/NAME.", isPath: true, mayBeObject: true) var to: String

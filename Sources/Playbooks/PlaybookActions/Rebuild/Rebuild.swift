@@ -240,7 +240,11 @@ struct Rebuild: Action {
                 """
                 the last revision of the old cluster is unknown, so the revision may go backwards. If \
                 clients have seen a higher one, such as the 16 digits after a restore with 0.3.0, set revision-above to it
-                """),
+                """
+            ).raising(
+                .rebuildUnfinished,
+                cause: "the last revision of the old cluster was unknown, so the revision may have gone backwards",
+                help: "restart the clients that watch or cache keys, such as the API servers of Kubernetes"),
         ]
     }
 

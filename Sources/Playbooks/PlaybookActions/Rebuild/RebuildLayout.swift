@@ -232,7 +232,10 @@ struct RebuildLayout: Sendable {
             notes.append(
                 StepNote.warning(
                     "no known member is at \(strays.joined(separator: ", ")); if an old member is there, "
-                        + "keep it stopped, or add it to initial-cluster"))
+                        + "keep it stopped, or add it to initial-cluster"
+                ).raising(
+                    .rebuildUnfinished, cause: "no known member is at \(strays.joined(separator: ", "))",
+                    help: "if an old member is there, keep it stopped"))
         }
         let outside = gone + hosts.filter { !$0.isKept }.map(\.name)
         guard !outside.isEmpty else { return notes }
@@ -241,7 +244,12 @@ struct RebuildLayout: Sendable {
                 """
                 keep etcd stopped on the old hosts of \(outside.joined(separator: ", ")): they cannot \
                 join the new cluster, but could serve old data to clients that still have their addresses
-                """)
+                """
+            ).raising(
+                .rebuildUnfinished,
+                cause: "the old members \(outside.joined(separator: ", ")) cannot join the new cluster, but could "
+                    + "serve old data to clients that still have their addresses",
+                help: "keep etcd stopped on their hosts")
         ]
     }
 }

@@ -135,7 +135,12 @@ struct RebuildPods: Sendable {
     func close(_ reader: ClusterReader) async {
         let words = ["delete", "pod", "-l", set.volumePodLabels(run: reader.stamp)]
         let deletion = Task { try await set.kubectl.run(words, within: .seconds(120)) }
-        if case .failure(let error) = await deletion.result { reader.warn("temporary pods may remain: \(error)") }
+        if case .failure(let error) = await deletion.result {
+            let cause = "temporary pods may remain: \(error)"
+            reader.add(
+                StepNote.warning(cause).raising(
+                    .rebuildUnfinished, help: "look for them with kubectl get pods, and delete them"))
+        }
     }
 
     func scaleDown(_ reader: ClusterReader) async throws(StepFailure) {

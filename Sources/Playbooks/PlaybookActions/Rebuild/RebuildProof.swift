@@ -109,9 +109,12 @@ struct RebuildProof: Sendable {
             "proven on \(hosts.map(\.name).joined(separator: ", ")): \(facts.compactMap(\.self).joined(separator: ", "))"
         )
         if !isHashed {
-            reader.warn(
-                "the hash was not compared, because clients have changed the keys since the start; to compare the "
-                    + "members with each other, run etcd-playbook do check-hash")
+            reader.add(
+                StepNote(
+                    Attention(
+                        .rebuildUnfinished,
+                        "the hash was not compared, because clients have changed the keys since the start",
+                        help: "to compare the members with each other, run etcd-playbook do check-hash")))
         }
         if found.leases < proof.leases {
             reader.warn(

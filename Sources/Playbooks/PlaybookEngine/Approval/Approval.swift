@@ -163,7 +163,9 @@ package struct Approval: Sendable {
             guard turn?.isFixed == true else { continue }
             guard effect.binding.need ?? .beforeRun == .beforeRun else { throw .outOfDate(["the step \(words)"]) }
             context.log.addNote(
-                StepNote.warning("left out: \(effect.record.change.facts.subject())"), step: context.step)
+                StepNote.warning("left out: \(effect.record.change.facts.subject())").raising(
+                    .changeLeftOut, cause: "an approved change was left out: \(effect.record.change.facts.subject())",
+                    help: "make a new plan to see what is still to do"), step: context.step)
         }
     }
 }

@@ -20,7 +20,7 @@ package struct ServerFault: Sendable {
             !fault.occasions.isDisjoint(with: occasions) && !ServerVersion.isOlder(version, fault.since)
                 && !ServerVersion.has(fault.fixes, version)
         }
-        .map { StoredPhrase.knownBug($0.what, in: version, fixedIn: $0.fix(for: version)) }
+        .map { "etcd \(version): \($0.what); fixed in \($0.fix(for: version))" }
     }
 
     /// The release with the fix in the same minor version, or else the first release with it.

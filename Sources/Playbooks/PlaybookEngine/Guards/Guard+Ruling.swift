@@ -59,7 +59,7 @@ extension Guard {
             }
         }
         guard view.isLed, view.hasQuorum else { return (.warns, "the cluster has no leader or no quorum") }
-        guard view.alarms.isEmpty else { return (.warns, "\(StoredPhrase.raisedAlarms): \(view.alarmList)") }
+        guard view.alarms.isEmpty else { return (.warns, "alarms are raised: \(view.alarmList)") }
         return (.holds, "\(member.map { "\($0)" } ?? "the source") responds")
     }
 

@@ -265,15 +265,15 @@ package final class RunLock: Sendable {
     /// Releases the lock, even if the run was told to stop.
     ///
     /// - Returns: warnings for the report.
-    package func release() async -> [String] {
+    package func release() async -> [RunWarning] {
         let (held, local, loss) = state.withLock { state in
             defer { (state.held, state.local) = (nil, nil) }
             return (state.held, state.local, state.loss)
         }
         held?.renewing?.cancel()
         local?.free()
-        var warnings = local == nil || state.withLock(\.isOnlyLocal) ? [] : [LocalLock.warning]
-        if let loss { warnings.append(loss.message) }
+        var warnings = local == nil || state.withLock(\.isOnlyLocal) ? [] : [RunWarning(LocalLock.warning)]
+        if let loss { warnings.append(RunWarning(loss.message).raising(Self.lost)) }
         if let held, loss == nil, state.withLock(\.awaitsRestart) {
             return warnings + [
                 """
@@ -283,12 +283,16 @@ package final class RunLock: Sendable {
             ]
         }
         guard let held, loss == nil, let error = await revoke(held.lease) else { return warnings }
-        return warnings + [
-            error.code == .leaseNotFound
-                ? "the run lock was lost before the run ended; another run may have changed the cluster at the same time"
-                : "could not release the run lock; it expires within \(held.ttl): \(error)"
-        ]
+        guard error.code == .leaseNotFound else {
+            return warnings + ["could not release the run lock; it expires within \(held.ttl): \(error)"]
+        }
+        return warnings + [RunWarning(Self.lost.message).raising(Self.lost)]
     }
+
+    private static let lost = Attention(
+        .lockLost,
+        "the run lock was lost before the run ended; another run may have changed the cluster at the same time",
+        help: "check etcd-playbook history on the other hosts that run playbooks for this cluster")
 
     /// Releases the lock because the process ends immediately; no further changes are allowed.
     ///

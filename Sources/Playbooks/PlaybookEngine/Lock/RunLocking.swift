@@ -159,8 +159,8 @@ extension Plan {
 
 extension RunRecord {
     /// Adds the warnings of the end of a run. What has happened to the lock replaces what the plan expected.
-    mutating func add(closing added: [String]) {
-        if added.contains(LocalLock.warning) { warnings.removeAll { $0 == LocalLock.plannedWarning } }
-        warnings += added
+    mutating func add(closing added: [RunWarning], accepting codes: Set<AttentionCode>) {
+        if added.contains(RunWarning(LocalLock.warning)) { warnings.removeAll { $0.text == LocalLock.plannedWarning } }
+        add(added, accepting: codes)
     }
 }

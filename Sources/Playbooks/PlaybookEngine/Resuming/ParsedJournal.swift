@@ -165,6 +165,9 @@ package struct ParsedJournal: Sendable {
     /// Whether the outcome of a change is unknown.
     package var isOpen: Bool { intents.values.joined().contains(where: \.isOpen) }
 
+    /// The trouble that the run has found. A run without an end has that of its steps.
+    package var attention: [Attention]? { end == nil ? record.attention : end?.attention }
+
     /// The record of the run, built from the journal alone.
     package var record: RunRecord { record(isRunning: false) }
 
@@ -179,10 +182,13 @@ package struct ParsedJournal: Sendable {
             run: RunIdentity(
                 id: identity.id, started: identity.started, ended: end?.ended, seconds: end?.seconds,
                 person: header.origin.person),
-            quorum: quorum, steps: steps, warnings: end?.warnings ?? header.warnings, error: end?.error)
+            quorum: quorum, steps: steps, warnings: end?.allWarnings ?? header.warnings, error: end?.error)
         record.exitCode = end?.exitCode ?? record.exitCode
         record.remaining = end?.remaining
+        record.attention = end?.attention
         if end == nil {
+            // Only the end of a run judges the cluster's condition.
+            record.raise(record.raisedEntries.filter { !$0.code.isCondition }, accepting: [])
             record.error = isRunning ? .goesOn : .died(isOpen, resumption ?? "etcd-playbook resume \(identity.id)")
         }
         return record

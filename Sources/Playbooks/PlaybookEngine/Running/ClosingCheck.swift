@@ -4,61 +4,162 @@ import EtcdClient
 import PlaybookLanguage
 import PlaybookRecord
 
-/// Finds what `health` would report after maintenance, because each step tells the truth only about itself.
+/// Judges the cluster's condition at the end of a run, because each step tells the truth only about its own moment.
 struct ClosingCheck {
-    private let observer: ClusterObserver
-    private let start: ClusterView
-    /// Nil if the run has changed members or storage since its last observation.
-    private let last: ClusterView?
-    private let advice: Remedy?
+    private let configuration: RunConfiguration
+    private let start: ClusterView?
+    /// Whether the run has changed members or their storage.
+    private let hasMaintained: Bool
+    /// The actions of the steps that have started.
+    private let started: [any Action.Type]
+    /// Whether the record gets the field `remaining`: the run has maintained, or has succeeded without such work.
+    private let tellsRemaining: Bool
 
-    /// Nil unless the run has worked on members or their storage, or has succeeded because it found no such work.
-    init?(after record: RunRecord, from start: ClusterView?, _ configuration: RunConfiguration) {
-        guard let client = configuration.client, let start, !Task.isCancelled else { return nil }
-        let hasChanged = record.steps.lazy.flatMap(\.effects).contains {
-            $0.outcome == .done && $0.change.isMaintenance
-        }
-        let hadNoWork = record.steps.contains { step in
-            guard step.status == .succeeded, let action = configuration.catalog.action(named: step.action) else {
-                return false
-            }
-            return action.has(.maintains)
-        }
-        guard hasChanged || hadNoWork && record.verdict == .done else { return nil }
-        observer = ClusterObserver(client)
+    init(after record: RunRecord, from start: ClusterView?, _ configuration: RunConfiguration) {
+        self.configuration = configuration
         self.start = start
-        last = configuration.log.lastView
-        advice = configuration.log.closingAdvice
+        hasMaintained = record.steps.lazy.flatMap(\.effects).contains { $0.outcome == .done && $0.change.isMaintenance }
+        let names = Set(record.steps.lazy.filter { $0.started != nil && $0.status != .skipped }.map(\.action))
+        started = names.compactMap { configuration.catalog.action(named: $0) }
+        let hadNoWork = record.steps.contains {
+            $0.status == .succeeded && configuration.catalog.action(named: $0.action)?.has(.maintains) == true
+        }
+        tellsRemaining = hasMaintained || hadNoWork && record.verdict == .done
     }
 
-    /// Nil if the cluster is healthy.
-    func problem() async -> FailureRecord? {
-        do throws(StepFailure) {
-            var view = if let last { last } else { try await observer.observe() }
-            // Only its peers can tell whether a silent member works.
-            if judged(view).members.contains(where: { $0.isStarted && !$0.isReachable && $0.peerReport == nil }) {
-                view = try await observer.observe(peers: true)
+    /// Gives the record its list `attention`, and its field `remaining`. It never changes the verdict.
+    func complete(_ record: inout RunRecord) async {
+        var entries = record.raisedEntries
+        let found = await condition()
+        // What a step has seen may have been repaired since. Only maintenance can make members equal again, or add a voter.
+        entries.removeAll { entry in
+            switch entry.code {
+            case .membersDiffer: hasMaintained && found.view != nil && !found.has(.membersDiffer)
+            case .twoVoters: found.view.map { $0.voters.count != 2 } ?? false
+            default: entry.code.isCondition
             }
-            if view.hasAlarm(.noSpace), !view.knowsQuotas {
-                view = try await observer.observe(quotas: true, peers: true)
-            }
-            // The removal of a leader is followed by an election.
-            let end = ContinuousClock.now + .seconds(15)
-            while isElecting(view), ContinuousClock.now < end {
-                try? await Task.sleep(for: .milliseconds(200))
-                view = try await observer.observe(peers: true)
-            }
-            return HealthRecord(judged(view)).problem(
-                advising: advice ?? adviceOnNewVoter(in: view) ?? adviceOnRoom(in: view))
-        } catch {
-            guard error.kind != .cancelled else { return nil }
-            let message = "the health of the cluster after the run is unknown: \(error.message)"
-            return FailureRecord(StepFailure(.unknown, message, help: "check the cluster").then("health"))
         }
+        let told = Set(entries.map(\.code))
+        entries += found.entries.filter { !told.contains($0.code) }
+        record.raise(entries, accepting: configuration.reporting.accepted)
+        guard tellsRemaining, let remaining = found.remaining else { return }
+        record.remaining = remaining
+        var warning = RunWarning([remaining.message, remaining.help].compactMap(\.self).joined(separator: "; "))
+        warning.attention = found.entries.first { Self.ofAvailability.contains($0.code) }
+        record.warnings.append(warning)
+    }
+
+    private struct Condition {
+        var entries: [Attention] = []
+        /// Nil if the cluster was not observed again.
+        var view: ClusterView?
+        /// What `health` would report.
+        var remaining: FailureRecord?
+
+        func has(_ code: AttentionCode) -> Bool { entries.contains { $0.code == code } }
+    }
+
+    private static let ofAvailability: Set<AttentionCode> = [
+        .memberDown, .noQuorum, .noSpaceAlarm, .corruptAlarm, .healthUnknown,
+    ]
+
+    private func condition() async -> Condition {
+        guard let client = configuration.client, let start, !Task.isCancelled else { return Condition() }
+        // The quota and the certificates of a temporary copy say nothing about the cluster, and `--down` stops members.
+        guard !configuration.reporting.isRehearsal else {
+            guard tellsRemaining else { return Condition() }
+            var found = await look(ClusterObserver(client), start)
+            let hadDown = start.troubles(hasAskedPeers: true).contains { $0.code == .memberDown }
+            found.entries.removeAll { !Self.ofAvailability.contains($0.code) || hadDown && $0.code == .memberDown }
+            return found
+        }
+        if tellsRemaining || started.contains(where: { $0.has(.judgesCluster) || $0.has(.maintains) }) {
+            return await look(ClusterObserver(client), start)
+        }
+        // Other runs send no further request. What they saw at their start is outdated if they have waited.
+        guard !started.contains(where: { $0.has(.waitsForOthers) || $0.has(.awaitsCluster) }) else {
+            return Condition()
+        }
+        return Condition(entries: start.troubles(hasAskedPeers: configuration.need == .members))
+    }
+
+    private func look(_ observer: ClusterObserver, _ start: ClusterView) async -> Condition {
+        do throws(StepFailure) {
+            var view = try await observe(observer, start)
+            let advice = configuration.log.closingAdvice ?? adviceOnNewVoter(in: view, start) ?? adviceOnRoom(in: view)
+            let remaining = HealthRecord(view).problem(advising: advice)
+            let hasty = ClusterObserver(observer.client, patience: Self.patience(after: view))
+            await hasty.addCertificates(to: &view)
+            // Links are tested before a change of members, and no run repairs one.
+            for (index, member) in view.members.enumerated() {
+                view.members[index].missingLinks.formUnion(start.member(member.id)?.missingLinks ?? [])
+            }
+            var entries = view.troubles(hasAskedPeers: true)
+            if let difference = await observer.revisionDifference(in: view, isThorough: true) {
+                entries.append(difference.entry)
+            }
+            return Condition(entries: entries.map { advised($0, view, start) }, view: view, remaining: remaining)
+        } catch {
+            guard error.kind != .cancelled else { return Condition() }
+            let message = "the health of the cluster after the run is unknown: \(error.message)"
+            let remedy = Remedy(help: "check the cluster", command: ["health"])
+            return Condition(
+                // What this user may not read is no trouble, and neither is a login that the run itself has ended.
+                entries: error.kind == .denied ? [] : [Attention(.healthUnknown, message, remedy: remedy)],
+                remaining: FailureRecord(StepFailure(.unknown, message, help: "check the cluster").then("health")))
+        }
+    }
+
+    /// Waits only briefly for each member. If that shows new trouble, a second observation with the usual patience decides.
+    private func observe(_ observer: ClusterObserver, _ start: ClusterView) async throws(StepFailure) -> ClusterView {
+        let hasty = ClusterObserver(observer.client, patience: Self.patience(after: start))
+        // From etcd 3.6 on, the status has the quota, and the metrics are not needed.
+        let quotas = start.version.map { ServerVersion.isOlder($0, "3.6.0") } ?? true
+        var view: ClusterView
+        if let first = try? await hasty.observe(quotas: quotas, peers: true), !isInDoubt(judged(first, start), start) {
+            view = first
+        } else {
+            try? await Task.sleep(for: .milliseconds(500))
+            view = try await observer.observe(quotas: quotas, peers: true)
+        }
+        // The removal of a leader is followed by an election.
+        let end = ContinuousClock.now + .seconds(15)
+        while isElecting(view, start), ContinuousClock.now < end {
+            try? await Task.sleep(for: .milliseconds(200))
+            view = try await observer.observe(quotas: quotas, peers: true)
+        }
+        return judged(view, start)
+    }
+
+    private static func patience(after view: ClusterView) -> Duration {
+        .milliseconds(1_500) + (view.members.compactMap(\.status?.latency).max() ?? .zero) * 2
+    }
+
+    /// Whether a member that worked at the start seems to have failed, which a busy moment or an election can explain.
+    private func isInDoubt(_ view: ClusterView, _ start: ClusterView) -> Bool {
+        view.members.contains { member in
+            let before = start.member(member.id)
+            if !member.missingLinks.isSubset(of: before?.missingLinks ?? []) { return true }
+            // The peers of a silent member have listened for it already.
+            let isSure = member.isServing || member.peerReport == .heard || member.peerReport == .silent
+            return !isSure && before?.isServing != false
+        }
+    }
+
+    /// The entry with the advice that only the run has.
+    private func advised(_ entry: Attention, _ view: ClusterView, _ start: ClusterView) -> Attention {
+        let better: Remedy? =
+            switch entry.code {
+            case .corruptAlarm: configuration.log.closingAdvice
+            case .memberDown: adviceOnNewVoter(in: view, start)
+            case .noSpaceAlarm: adviceOnRoom(in: view)
+            default: nil
+            }
+        return better.map { Attention(entry.code, entry.message, remedy: $0) } ?? entry
     }
 
     /// `health` would offer to remove a voter that has not started, and so undo the run that has just added it.
-    private func adviceOnNewVoter(in view: ClusterView) -> Remedy? {
+    private func adviceOnNewVoter(in view: ClusterView, _ start: ClusterView) -> Remedy? {
         guard view.voters.contains(where: { !$0.isStarted && start.member($0.id) == nil }) else { return nil }
         return Remedy(help: "start the new member now: it already counts towards the quorum")
     }
@@ -72,13 +173,13 @@ struct ClosingCheck {
             command: RepairCommand.disarmAlarm.words + ["alarm=NOSPACE"])
     }
 
-    private func isElecting(_ view: ClusterView) -> Bool {
+    private func isElecting(_ view: ClusterView, _ start: ClusterView) -> Bool {
         guard let leader = start.leader, view.member(leader.id) == nil else { return false }
         return !view.isLed || view.voters.contains { $0.isReachable && !$0.isServing }
     }
 
     /// Leaves out a learner that the run has added for the operator to start: the report already says so.
-    private func judged(_ view: ClusterView) -> ClusterView {
+    private func judged(_ view: ClusterView, _ start: ClusterView) -> ClusterView {
         var view = view
         view.members.removeAll { $0.isLearner && !$0.isStarted && start.member($0.id) == nil }
         return view

@@ -67,18 +67,6 @@ extension MemberRecord {
     }
 }
 
-extension MemberView {
-    /// What the other members know of one that does not respond to this host.
-    var peersWord: String {
-        switch peerReport {
-        case .heard: "; other members are connected to it"
-        case .silent: "; the other members receive nothing from it"
-        case .disconnected: "; no other member is connected to it"
-        case nil: ""
-        }
-    }
-}
-
 extension Verdict {
     /// The verdict on a run or plan that ended with this failure.
     ///

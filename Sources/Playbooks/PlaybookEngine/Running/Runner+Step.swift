@@ -235,6 +235,10 @@ extension Runner {
         record.notes = result.notes + log.notes
         let severity = Severity(version: configuration.scope.version, isInLoop: record.iteration != nil)
         record.effects = log.effects(with: result.effects).flatMap { log.records(of: $0, kind: severity.kind(of: $0)) }
+        // What a prediction says about a change is no trouble if the step has failed before it.
+        if result.failure != nil, !record.effects.contains(where: { [.done, .unknown].contains($0.outcome) }) {
+            for index in result.notes.indices { record.notes[index].attention = nil }
+        }
         record.error = result.failure.map { FailureRecord($0.reported(in: configuration.scope.version)) }
         record.status = result.failure.map { StepRecord.Status($0) } ?? .succeeded
         outputs = result.outputs

@@ -85,7 +85,7 @@ package struct Runner: PlaybookWalk {
         record.exitCode = Verdict.refused.exitCode
         record.error = objection
         // A run that does not start leaves nothing out.
-        record.warnings.removeAll(where: (configuration.consent.approval?.result.omissions ?? []).contains)
+        record.warnings.removeAll(where: (configuration.consent.approval?.result.omissions ?? []).asNotes.contains)
         return record
     }
 
@@ -103,7 +103,7 @@ package struct Runner: PlaybookWalk {
         let changed = await ChangedSources(left, configuration)
         if plan.failure == nil { plan.failure = await changed.objection(configuration) }
         var setting = setting
-        if plan.failure == nil { setting.reporting.warnings += changed.differences }
+        if plan.failure == nil { setting.reporting.warnings += changed.differences.asNotes }
         runner = Runner(plan, RunConfiguration(setting))
         return await runner.run()
     }
@@ -132,11 +132,8 @@ package struct Runner: PlaybookWalk {
             addAllUnreached()
         }
         var record = record(seconds: start.duration(to: .now) / .seconds(1))
-        if outcome.hasBegun {
-            record.remaining = await ClosingCheck(after: record, from: plan.view, configuration)?.problem()
-        }
-        if let warning = record.remainingWarning { record.warnings.append(warning) }
-        record.add(closing: await finish(record))
+        if outcome.hasBegun { await ClosingCheck(after: record, from: plan.view, configuration).complete(&record) }
+        record.add(closing: await finish(record), accepting: configuration.reporting.accepted)
         return record
     }
 
@@ -193,16 +190,16 @@ package struct Runner: PlaybookWalk {
     /// releases the lock of one that is killed in between.
     ///
     /// - Returns: warnings about the lock for the record.
-    private func finish(_ record: RunRecord) async -> [String] {
+    private func finish(_ record: RunRecord) async -> [RunWarning] {
         let record = record.ended(by: configuration.host.signal())
         let released = record.verdict == .done ? await locking.lock?.release() : nil
         // The journal itself reports a failed write when it is closed.
-        let (_, warnings): (StepFailure?, [String]) = await both(
+        let (_, warnings): (StepFailure?, [RunWarning]) = await both(
             { [journal = cursor.journal] in await Self.write(.ended(JournalEnd(record)), to: journal) },
             { if let released { released } else { await locking.lock?.release() ?? [] } })
         if !warnings.isEmpty {
             var record = record
-            record.add(closing: warnings)
+            record.add(closing: warnings, accepting: configuration.reporting.accepted)
             cursor.journal?.append(.ended(JournalEnd(record)))
         }
         return warnings
@@ -265,22 +262,25 @@ struct RunOutcome {
 }
 
 extension Plan {
-    fileprivate func warnings(_ configuration: RunConfiguration, adding ofRun: [String] = []) -> [String] {
-        let links: [String] = view?.missingLinks ?? []
+    fileprivate func warnings(_ configuration: RunConfiguration, adding ofRun: [String] = []) -> [RunWarning] {
+        let links = (view?.missingLinks ?? []).map { RunWarning($0).raising(ClusterView.entry(ofMissingLink: $0)) }
         let omissions: [String] = configuration.consent.approval?.result.omissions ?? []
-        return Array(
-            [
-                configuration.reporting.warnings, ofRun, links, faultWarnings, lockWarnings,
-                versionWarnings(configuration), stepWarnings, omissions,
-            ].joined())
+        let advice = [lockWarnings, versionWarnings(configuration), stepWarnings, omissions].joined()
+        return Array([configuration.reporting.warnings, ofRun.asNotes, links, faultWarnings, advice.asNotes].joined())
     }
 
     /// The known bugs of the members' releases that a step of the plan can trigger.
-    private var faultWarnings: [String] {
+    private var faultWarnings: [RunWarning] {
         let versions = Set(view?.members.compactMap(\.version) ?? [])
         let occasions = steps.flatMap { step in
             step.record.effects.compactMap { $0.change.facts.faults } + Array(step.action?.faultOccasions ?? [])
         }
-        return versions.sorted().flatMap { ServerFault.warnings(for: $0, Set(occasions + [.always])) }
+        return versions.sorted().flatMap { version in
+            ServerFault.warnings(for: version, Set(occasions + [.always])).map { text in
+                var warning = RunWarning(text)
+                warning.faultyRelease = version
+                return warning
+            }
+        }
     }
 }

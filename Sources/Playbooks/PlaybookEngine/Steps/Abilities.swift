@@ -48,6 +48,8 @@ package enum ActionTrait: Sendable {
     case awaitsCluster
     /// Operators use it to repair a cluster, so its run ends with the cluster's health even if it finds nothing to do.
     case maintains
+    /// Operators schedule it to keep a cluster safe, so its run ends with a look at the cluster's condition.
+    case judgesCluster
 }
 
 /// The outputs that mean the same in every action that has them, so that the engine can read them.

@@ -78,7 +78,11 @@ package struct RunSetting: Sendable {
         /// Who started the run, on which host, and with which inputs.
         package var origin = RunOrigin()
         /// Further warnings for the record.
-        package var warnings: [String] = []
+        package var warnings: [RunWarning] = []
+        /// The codes of `accept:`.
+        package var accepted: Set<AttentionCode> = []
+        /// Whether the cluster is a temporary copy.
+        package var isRehearsal = false
     }
 
     /// Which steps take part.

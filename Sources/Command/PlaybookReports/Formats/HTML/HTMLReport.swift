@@ -1,3 +1,4 @@
+import PlaybookLanguage
 package import PlaybookRecord
 
 /// A record as a self-contained HTML page: no scripts, fonts, images or network.
@@ -69,12 +70,22 @@ package struct HTMLReport {
         let warnings =
             (record.cluster?.alarms ?? []).map {
                 "alarm \($0)" + (record.kind == .run ? " was active when the run began" : "")
-            } + record.warnings
+            } + record.otherWarnings.map(\.text)
             + (record.rehearsal?.differences ?? []).map { "plan: \($0)" }
-        guard !warnings.isEmpty else { return error }
+        guard !warnings.isEmpty else { return error + entries }
         let list = Markup.joined(warnings.map { "<li>\($0)</li>" })
         let title = HumanValue.count(warnings.count, "warning")
-        return error + "<section class=\"message doubtful\"><h2>\(title)</h2><ul>\(list)</ul></section>\n"
+        return error + entries + "<section class=\"message doubtful\"><h2>\(title)</h2><ul>\(list)</ul></section>\n"
+    }
+
+    private var entries: Markup {
+        .joined(
+            (record.attention ?? []).map { entry -> Markup in
+                let cause: Markup = "<p>\(entry.message) (<code>\(entry.code.rawValue)</code>)</p>"
+                guard !entry.accepted else { return "<section class=\"message\"><h2>Accepted</h2>\(cause)</section>\n" }
+                let help: Markup = "<p class=\"help\">\(entry.help)</p>"
+                return "<section class=\"message doubtful\"><h2>Needs attention</h2>\(cause)\(help)</section>\n"
+            })
     }
 
     /// The steps that made a run fail although it continued to its end.

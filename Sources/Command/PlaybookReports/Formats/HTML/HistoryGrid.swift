@@ -27,6 +27,7 @@ struct HistoryGrid {
     private static func cell(_ runs: [JournalSummary]) -> TextTable.Cell {
         let failed = runs.count(where: \.hasFailed)
         guard failed == 0 else { return .init(runs.count == 1 ? "✗ failed" : "✗ \(failed) of \(runs.count)", .bad) }
+        guard runs.allSatisfy(\.alerts.isEmpty) else { return .init("! attention", .doubtful) }
         guard !runs.contains(where: { $0.state == JournalSummary.running }) else { return .init("running") }
         return runs.isEmpty ? .init("-", .faint) : .init(runs.count == 1 ? "✓" : "✓ \(runs.count)", .good)
     }

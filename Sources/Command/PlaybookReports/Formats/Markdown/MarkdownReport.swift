@@ -1,3 +1,4 @@
+import PlaybookLanguage
 package import PlaybookRecord
 
 /// A record as GitHub-flavoured Markdown, for a pull request, a ticket or a job's summary.
@@ -39,7 +40,12 @@ package struct MarkdownReport {
             add("> **Error:** \(MarkdownText.of(error.message))\(help)")
         }
         if let resume = record.advisedResume { add("To resume the run: \(MarkdownText.code(resume))") }
-        for warning in record.warnings { add("> **Warning:** \(MarkdownText.of(warning))") }
+        for entry in record.attention ?? [] {
+            let cause = "\(MarkdownText.of(entry.message)) (\(MarkdownText.code(entry.code.rawValue)))"
+            let help = "<br>**Help:** \(MarkdownText.of(entry.help))"
+            add(entry.accepted ? "Accepted: \(cause)" : "> **Needs attention:** \(cause)\(help)")
+        }
+        for warning in record.otherWarnings { add("> **Warning:** \(MarkdownText.of(warning.text))") }
         add((record.rehearsal?.words ?? []).map(MarkdownText.of).joined(separator: " "))
         for difference in record.rehearsal?.differences ?? [] { add("> **Plan:** \(MarkdownText.of(difference))") }
         add(facts.map { "\($0): \($1)" }.joined(separator: "  \n"))

@@ -12,15 +12,6 @@ extension TextReport {
 
     private mutating func addRemarks() {
         addWarnings()
-        // The record has the cluster before the step, which may have been the repair.
-        let mayRepair = record.steps.contains { $0.changed && !$0.presentation.has(.repairsNothing) }
-        let hasWaited = record.steps[0].output("waited") != nil
-        if plan == nil, !mayRepair, !hasWaited, record.remaining == nil, let cluster = record.cluster {
-            for problem in cluster.members.filter({ !$0.worksOutOfReach }).problems {
-                page.prose(problem.label + problem.text, head: "warning: ", tone: .doubtfulHead)
-            }
-            for alarm in HumanValue.merged(cluster.alarms) { page.prose(alarm, head: "alarm: ", tone: .badHead) }
-        }
         if case .list(let values)? = record.steps[0].output("values"), case .hidden? = values.first {
             page.prose(style.invocation.offer(.init("show-values", to: "see the values")), head: "note: ", tone: .faint)
         }
@@ -79,12 +70,10 @@ extension TextReport {
         return true
     }
 
-    /// Ends with what is still wrong with the cluster, or else with what is left to do.
+    /// Ends with what is left to do, and with what needs attention.
     mutating func addNextStep() {
-        guard let remaining = record.remaining else { return addPromotion() }
-        page.prose(remaining.message, head: "warning: ", tone: .doubtfulHead)
-        // A failure has its own advice, and health would often lead back to the command that has failed.
-        if record.verdict == .done { page.add(remaining.remedy ?? Remedy(help: remaining.help)) }
+        if record.remaining == nil { addPromotion() }
+        page.addEntries(of: record)
     }
 
     /// Names the command for a learner that the run has added, and has not promoted.
@@ -165,16 +154,16 @@ extension TextReport {
 
     /// The warnings about the whole run. The known bugs of a version are one line, and need none beside a failure.
     var warnings: [String] {
-        let all = record.warnings.filter { plan?.warnings.contains($0) != true && $0 != record.remainingWarning }
-        guard style.isBrief else { return all }
-        let bugs = all.filter { StoredPhrase.release(ofKnownBug: $0) != nil }
+        let all = record.otherWarnings.filter { plan?.warnings.contains($0) != true }
+        guard style.isBrief else { return all.map(\.text) }
         let isOver = record.error != nil && record.error?.next != .confirm && !record.hasChanges
-        let versions = Dictionary(grouping: isOver ? [] : bugs) { StoredPhrase.release(ofKnownBug: $0) ?? "" }
-            .sorted { $0.key < $1.key }
-        let summaries: [String] = versions.map { version, found in
-            found.count == 1 ? found[0] : "\(version) has \(found.count) known bugs in these operations (see --verbose)"
+        let releases = isOver ? [] : Set(all.compactMap(\.faultyRelease)).sorted()
+        let summaries: [String] = releases.map { release in
+            let bugs = all.filter { $0.faultyRelease == release }
+            guard bugs.count > 1 else { return bugs[0].text }
+            return "etcd \(release) has \(bugs.count) known bugs in these operations (see --verbose)"
         }
-        return HumanValue.merged(all.filter { !bugs.contains($0) }) + summaries
+        return HumanValue.merged(all.filter { $0.faultyRelease == nil }.map(\.text)) + summaries
     }
 
     /// The effects with their words. Those that say the same about several members share a line.

@@ -169,16 +169,21 @@ extension TextReport {
             }
             return
         }
-        // The failure explains a refusal, and the alarms have their own line.
-        let warnings = checks.filter { $0.verdict.ruling == .warns }.map(\.verdict.detail)
-            .filter { !$0.hasPrefix(StoredPhrase.raisedAlarms) || record.cluster?.alarms == [] }
+        // The failure explains a refusal. Among healthy members, the guard of a snapshot's source can only repeat the
+        // alarms, which have their own line.
+        let hasOnlyAlarms = record.cluster.map { !$0.alarms.isEmpty && $0.members.allSatisfy(\.isHealthy) } ?? false
+        let warnings = checks.map(\.verdict).filter { verdict in
+            verdict.ruling == .warns && !(hasOnlyAlarms && verdict.name == Guard.sourceAnswers(nil).name)
+        }.map(\.detail)
         for text in HumanValue.merged(warnings) {
             page.advice(text, head: "warning: ", tone: .doubtful, indent: indent)
         }
     }
 
     mutating func addNotes(_ shown: ShownStep) {
-        let notes = shown.notes.filter { plannedNotes[shown.step.number]?.contains($0) != true }
+        let notes = shown.notes.filter {
+            plannedNotes[shown.step.number]?.contains($0) != true && !record.hasEntry(for: $0)
+        }
         for note in style.isBrief ? StepNote.merged(notes) : notes {
             if note.isWarning {
                 page.advice(note.text, head: StepNote.warningLabel, tone: .doubtful, indent: indent)

@@ -1,0 +1,37 @@
+import ClusterReading
+import PlaybookActions
+import PlaybookHost
+import PlaybookLanguage
+import PlaybookRecord
+
+extension RunNotice {
+    /// Sends the result of a run to the webhook, if the playbook requests it for this result. A failure does not change
+    /// the result.
+    func tell(_ record: RunRecord, _ output: CommandOutput) async {
+        guard !record.endings.isDisjoint(with: settings.on) else { return }
+        let notification = Notification(record) { [redactor = output.redactor] in redactor.redact($0) }
+        do throws(StepFailure) { _ = try await Webhook(settings.webhook, secrets)?.send(notification.json) } catch {
+            output.console.say("warning: notify: \(error.message)")
+        }
+    }
+}
+
+extension RunRecord {
+    /// Describes the result of a run.
+    fileprivate var endings: Set<NotifySettings.Ending> {
+        var endings: Set = [ending]
+        if steps.contains(where: { $0.changed || $0.status == .unknown }) { endings.insert(.changed) }
+        if !alerts.isEmpty { endings.insert(.attention) }
+        return endings
+    }
+
+    private var ending: NotifySettings.Ending {
+        switch verdict {
+        case .done, .changesPending: .done
+        case .refused: .refused
+        case .unreachable: .unreachable
+        case .locked: .locked
+        default: .failed
+        }
+    }
+}

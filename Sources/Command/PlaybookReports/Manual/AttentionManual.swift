@@ -1,0 +1,55 @@
+package import PlaybookLanguage
+
+/// The manual of the codes in a run's list `attention`.
+package enum AttentionManual {
+    /// The entries of some codes, for a terminal.
+    package static func text(of codes: [AttentionCode], style: ReportStyle = .plain) -> String {
+        var page = TextPage(style)
+        for code in codes {
+            page.line(style.paint("attention \(code.rawValue)", .strong))
+            page.prose(code.rule.filter { $0 != "`" } + (code.isCondition ? " It repeats until it is repaired." : ""))
+            page.line()
+        }
+        let example = codes.count == 1 ? codes[0] : .retentionFailed
+        page.prose("If the trouble is deliberate, write its code in the playbook: accept: [\(example.rawValue)]")
+        return page.text
+    }
+}
+
+extension AttentionCode {
+    fileprivate var rule: String {
+        switch self {
+        case .memberDown:
+            "A member does not serve clients, has never started, or has lost its vote. A member that only this host cannot reach does not count."
+        case .noQuorum: "No majority of the voters works together, so the cluster rejects writes."
+        case .noSpaceAlarm: "The NOSPACE alarm is active, so the cluster rejects writes."
+        case .corruptAlarm: "The CORRUPT alarm is active, so the cluster rejects writes."
+        case .membersDiffer: "Members hold different data, because some of them have lost writes."
+        case .quotaNearlyFull: "A database fills 80% of its quota or more."
+        case .certificateExpiring:
+            "The certificate of a member or of this client expires within 30 days, or that of their CA within 90 days, and less than a quarter of its lifetime is left."
+        case .peerLinkMissing: "Two voters cannot reach each other, so the cluster tolerates fewer failures."
+        case .healthUnknown: "The cluster did not respond at the end of the run."
+        case .massDeletion:
+            "Most keys were deleted since the previous backup. Only the first backup after that says so."
+        case .revisionFell:
+            "The revision is lower than that of the previous backup, as after a restore. Only the first backup after that says so."
+        case .deletedForRoom: "A held backup, or the newest one, was deleted to make room for a new backup."
+        case .retentionFailed: "Old backups could not be listed, marked or deleted, so their place may fill up."
+        case .backupFromFuture: "A backup is dated in the future, so a clock is wrong, or was wrong."
+        case .backupOutdated: "A rehearsal found that the newest backup is older than it should be."
+        case .peerCertificateExpiring:
+            "`check-certificates` found a peer certificate that is invalid, or that expires soon and has less than a quarter of its lifetime left."
+        case .twoVoters: "The run has made a cluster of two voters, which stops if either of them fails."
+        case .restoreIncomplete: "Restored keys lack their lease or their volume, or the backup lacks some changes."
+        case .rebuildUnfinished:
+            "A rebuild has left something for the operator to do or to check, such as old members that must stay stopped."
+        case .kubernetesLockedOut:
+            "A change of users or roles may keep the Kubernetes API server from writing or compacting its keys."
+        case .lockLost:
+            "The run lock ended before the run, so another run may have changed the cluster at the same time."
+        case .changeLeftOut: "A change that a saved plan approves was not made."
+        case .journalIncomplete: "The journal could not be written, so `history` lacks a part of the run."
+        }
+    }
+}
