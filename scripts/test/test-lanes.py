@@ -54,7 +54,7 @@ SAMPLED = "|".join([
     r"CommandTests\.(KilledInCalls|Command/KilledInMemberCalls|Command/KilledAtLines)/",
     r"CommandTests\.Command/(RandomPlans/|RandomFlows/|Lockouts/random|Accidents/(random|incidents))",
     r"CommandTests\.ShippedPlaybookRunTests/recoverQuorum\(",
-    r"CommandTests\.EtcdctlTests/random",
+    r"CommandTests\.(EtcdctlTests|AttentionTests)/random",
     r"CommandTests\.RebuildTests/(everyLine|random|choice|statefulSet)",
     r"CommandTests\.Command/HostileFiles/flooded",
     r"CommandTests\.UnattendedBackupTests/year",

@@ -41,7 +41,7 @@ enum HostileRecords {
                     version: text, dbSize: 1, problem: text)
             ], alarms: [text])
         record.quorum = QuorumMargin(voters: 3, available: 2, what: text)
-        record.warnings = [text]
+        record.warnings = [text].asNotes
         (record.run.user, record.run.host) = (text, text)
         record.run.actor = text
         record.run.commit = text

@@ -44,7 +44,7 @@ import Testing
         let name = "a|b `c` *d* <img src=x> [e](http://f) @g\n| h |\n## i www.j.org"
         record.playbook.name = name
         record.steps[0].title = name
-        record.warnings = [name]
+        record.warnings = [name].asNotes
         let text = MarkdownReport.render(record)
         for raw in ["<img", "[e]", "http://f", " @g", "\n| h", "\n## i", "www.j", " *d*", "a|b"] {
             #expect(!text.contains(raw), "\(raw) in \(text)")

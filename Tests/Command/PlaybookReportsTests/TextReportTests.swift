@@ -336,7 +336,7 @@ import Testing
         let long = String(repeating: "a long story about the disk ", count: 20)
         record.steps[0].notes = [StepNote(long)]
         record.cluster?.members[2].problem = long
-        record.warnings = [long]
+        record.warnings = [long].asNotes
         let lines = TextReport.render(record, style: ReportStyle(width: 100)).split(separator: "\n")
         #expect(lines.allSatisfy { $0.count <= 100 })
     }

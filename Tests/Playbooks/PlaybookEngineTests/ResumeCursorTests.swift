@@ -256,7 +256,7 @@ import YAMLSyntax
                 JournalEnd(
                     RunRecord(
                         kind: .run, verdict: .done, playbook: PlaybookIdentity(name: "p", path: "p.yaml", digest: ""),
-                        cluster: nil, run: run, quorum: nil, steps: [], warnings: warnings)))
+                        cluster: nil, run: run, quorum: nil, steps: [], warnings: warnings.asNotes)))
         }
         let history = try #require(ParsedJournal([Self.begun, Self.step(1), end([]), end(["the lock was lost"])]))
         #expect(history.end?.verdict == .done && history.record.warnings == ["the lock was lost"])

@@ -2,7 +2,7 @@
 
 scripts/test/suite.sh etcdctl [TRIAL]
 scripts/test/suite.sh etcdctl twins|scripts|wrappers|access|certificates|careless|pasting|transfers FIRST-SEED SEEDS
-scripts/test/suite.sh etcdctl situations FIRST-SEED SEEDS
+scripts/test/suite.sh etcdctl situations|matrix|calm_nights FIRST-SEED SEEDS
 scripts/test/suite.sh etcdctl revisions FIRST-SEED SEEDS RUNS
 scripts/test/suite.sh etcdctl positions SEED [LINES]
 scripts/test/suite.sh etcdctl year FIRST-SEED SEEDS [NIGHTS]
@@ -19,6 +19,8 @@ import subprocess
 import sys
 
 from access import access
+from attention import closing_look, heartbeat, long_leases, matrix
+from calm_nights import calm_nights
 from certificates import (
     certificates,
     culprits,
@@ -272,6 +274,7 @@ TRIALS = {
     for trial in (
         keys, empty, watch, members, shortcuts, single, unlocked, lease_errors, twins, scripts, access, certificates,
         room, year,
+        matrix, calm_nights, closing_look, heartbeat, long_leases,
         runs, backups, advice, pods, other_causes, positions, one_cluster, inputs, contexts, silence, handover, risks,
         wrappers, wrapper_connections, shims, any_format, failed_read, passwords, lock_waits,
         careless, remaining_alarm, outlived_corruption, living_leases, pasting, retention, forgotten_peers,

@@ -16,6 +16,9 @@ struct MoveLeader: Action, HasMomentaryOutputs {
         the leader's: it prefers the voter with the least lag, and then the voter that responds fastest. If the member \
         in to: is already the leader, nothing changes. If a member stops serving after the transfer, leadership goes \
         back, and the step fails.
+
+        A new leader gives every lease its full time again, unless etcd's lease checkpoints are on. A lease that is \
+        longer than the time between two transfers then never expires.
         """
     static let examples = [
         ActionExample(

@@ -1,0 +1,331 @@
+"""Each trouble of a night must reach each outlet, although the backup succeeds."""
+
+import contextlib
+import json
+import re
+import shutil
+import signal
+import subprocess
+import time
+from pathlib import Path
+from xml.etree import ElementTree
+
+from defragmentation import Tuned
+from launcher import ETCDCTL, eventually, free_port, kill
+from lost_writes import lose_writes
+from nights import QUOTA, Receiver, Secured, night, put_keys
+from world import TOOL, Cluster
+
+MANUAL = Path(__file__).parents[3] / "docs/reports.md"
+SERIES = "quiet", "text", "contexts/a"
+
+
+class Unavailable(Exception):
+    """This host cannot plant the trouble."""
+
+
+def small_cluster():
+    return Tuned(3, {"quota-backend-bytes": QUOTA})
+
+
+@contextlib.contextmanager
+def mass_deletion(cluster):
+    cluster.ctl("del", "app/", "--prefix")
+    yield
+
+
+@contextlib.contextmanager
+def revision_fell(cluster):
+    for number, name in enumerate(cluster.peers):
+        kill(cluster.members[number])
+        shutil.rmtree(cluster.folder / name)
+    cluster.__enter__()
+    put_keys(cluster)
+    yield
+
+
+@contextlib.contextmanager
+def nospace_alarm(cluster):
+    cluster.raise_alarm("NOSPACE", cluster.statuses()[0]["header"]["member_id"])
+    yield
+    cluster.ctl("alarm", "disarm")
+
+
+def follower(cluster):
+    return next(number for number, name in enumerate(cluster.peers) if name != cluster.leader())
+
+
+@contextlib.contextmanager
+def member_down(cluster):
+    kill(cluster.members[number := follower(cluster)])
+    yield
+    cluster.start(number)
+    eventually("it is back", lambda: cluster.run(ETCDCTL, "endpoint", "health").returncode == 0)
+
+
+@contextlib.contextmanager
+def members_differ(cluster):
+    lose_writes(cluster, number := follower(cluster))
+    yield
+    cluster.ctl("member", "remove", f"{cluster.statuses()[number]['header']['member_id']:x}")
+    del cluster.urls[number]
+    cluster.env["ETCDCTL_ENDPOINTS"] = ",".join(cluster.urls)
+
+
+@contextlib.contextmanager
+def retention_failed(cluster):
+    oldest = [min((cluster.folder / series).glob("*.db")) for series in SERIES]
+    if subprocess.run(["chattr", "+i", *oldest], capture_output=True).returncode:
+        raise Unavailable("chattr +i needs root, and a file system that has this flag")
+    try:
+        yield
+    finally:
+        subprocess.run(["chattr", "-i", *oldest], check=True)
+
+
+@contextlib.contextmanager
+def quota_nearly_full(cluster):
+    cluster.fill(range(14))
+    eventually("the files have grown", lambda: all(one["dbSize"] > 0.8 * QUOTA for one in cluster.statuses()))
+    yield
+    cluster.ctl("del", "large/", "--prefix")
+    cluster.ctl("compaction", str(cluster.revision()), "--physical")
+    eventually(
+        "the files have shrunk",
+        lambda: cluster.ctl("defrag") is not None and all(one["dbSize"] < QUOTA / 2 for one in cluster.statuses()),
+    )
+
+
+@contextlib.contextmanager
+def certificate_expiring(cluster):
+    cluster.issue(1, days_used=360, days_left=5)
+    yield
+    cluster.renew(1)
+
+
+TROUBLES = (
+    mass_deletion, member_down, nospace_alarm, certificate_expiring, quota_nearly_full, revision_fell, members_differ,
+    retention_failed,
+)
+
+
+def write_contexts(cluster, other):
+    own = {"endpoints": cluster.urls}
+    for key, name in ("trusted-ca-file", "CACERT"), ("cert-file", "CERT"), ("key-file", "KEY"):
+        if f"ETCDCTL_{name}" in cluster.env:
+            own[key] = cluster.env[f"ETCDCTL_{name}"]
+    (folder := cluster.folder / ".config/etcd-playbook").mkdir(parents=True, exist_ok=True)
+    (folder / "contexts.yaml").write_text(json.dumps({"contexts": {"a": own, "b": {"endpoints": other.urls}}}))
+
+
+@contextlib.contextmanager
+def variables(cluster, env):
+    before, cluster.env = cluster.env, env
+    try:
+        yield
+    finally:
+        cluster.env = before
+
+
+def without_connection(cluster):
+    return variables(cluster, {name: value for name, value in cluster.env.items() if not name.startswith("ETCDCTL_")})
+
+
+def alerts(cluster):
+    """The codes for which the manual's alert fires. Without promtool, those whose series is not 0."""
+    text = (cluster.folder / "report.prom").read_text()
+    samples = [line.rsplit(" ", 1) for line in text.splitlines() if not line.startswith("#")]
+    if not shutil.which("promtool"):
+        return {code for series, value in samples for code in re.findall('code="(.*?)"', series) if value != "0"}
+    subprocess.run(["promtool", "check", "metrics"], input=text.encode(), check=True, capture_output=True)
+    rule = re.search(r"alert: EtcdPlaybookNeedsAttention\n +expr: (.*)", MANUAL.read_text())[1]
+    test = {
+        "input_series": [{"series": series, "values": value} for series, value in samples],
+        "promql_expr_test": [{"expr": rule, "eval_time": "0m", "exp_samples": []}],
+    }
+    (cluster.folder / "rules.json").write_text(json.dumps({"tests": [{"interval": "1m", **test}]}))
+    # It expects no alert, so its complaint lists those that fire.
+    ended = cluster.run("promtool", "test", "rules", "rules.json")
+    return set(re.findall(r'code=\\?"([a-z-]+)', (ended.stdout + ended.stderr).decode()))
+
+
+class Job:
+    """The shipped backup. An event speaks only once, so each way to run it has its own series of files."""
+
+    def __init__(self, cluster, receiver, keep):
+        self.cluster, self.receiver = cluster, receiver
+        self.words = "run", "backup", "--set", f"keep={keep}", "--set", f"notify={receiver.url}/hook"
+
+    def run(self, folder, *words):
+        ended = night(self.cluster, self.receiver, *self.words, "--set", f"folder={folder}", *words)
+        assert ended.code == 0, ended
+        return ended
+
+    def by_cron(self, *words):
+        files = {"json": "json", "prometheus": "prom", "junit": "xml", "markdown": "md", "html": "html"}
+        reports = [f"--report={name}=report.{suffix}" for name, suffix in files.items()]
+        return self.run("quiet", "--quiet", *reports, *words)
+
+    def on_github(self):
+        with variables(self.cluster, self.cluster.env | {"GITHUB_ACTIONS": "true"}):
+            return self.run("text", "--state-dir", "github")
+
+    def on_contexts(self):
+        with without_connection(self.cluster):
+            return self.run("contexts/{context}", "--context", "a,b", "--state-dir", "several")
+
+    def report(self, suffix):
+        return (self.cluster.folder / f"report.{suffix}").read_text()
+
+    def entries(self):
+        return json.loads(self.report("json")).get("attention", [])
+
+
+def outlets(job, code):
+    """Whether each outlet tells of the trouble with this code."""
+    cron = job.by_cron()
+    entries, junit = job.entries(), ElementTree.fromstring(job.report("xml"))
+    run = json.loads(job.report("json"))["run"]["id"]
+    github, contexts = job.on_github(), job.on_contexts()
+    ending = github.output.rpartition("Run: done")[2]
+    table, _, below = contexts.output.partition("\n\n")
+    history = job.cluster.tool("history").decode()
+    return {
+        "quiet": code in cron.errors and "help: " in cron.errors and not cron.output,
+        "json": [entry["code"] for entry in entries if entry["help"] and not entry["accepted"]] == [code],
+        "journal": bool(entries) and json.loads(job.cluster.tool("history", run, "-o", "json"))["attention"] == entries,
+        "webhook": [[entry["code"] for entry in sent.get("attention", [])] for sent in cron.messages] == [[code]],
+        "metrics": alerts(job.cluster) == {code},
+        "junit": code in junit.findtext("testsuite/system-out", "") and junit.get("failures") == "0",
+        "markdown": code in job.report("md").partition("Playbook:")[0],
+        "html": f"<code>{code}</code>" in job.report("html").partition('class="tiles"')[0],
+        "last lines": code in ending,
+        "annotation": bool(re.search(f"^::warning .*{code}", github.output + github.errors, re.MULTILINE)),
+        "history": [run] == re.findall(r"^ *(\S+) .*needs attention", history, re.MULTILINE) and code in history,
+        "contexts": re.findall(r"^ *(\w) .*needs attention", table, re.MULTILINE) == ["a"]
+        and code in below.partition("a: ")[2],
+    }
+
+
+def matrix(first=0, count=len(TROUBLES)):
+    silent = {}
+    for number in range(first, first + count):
+        plant = TROUBLES[number % len(TROUBLES)]
+        code = plant.__name__.replace("_", "-")
+        kind = Secured if plant is certificate_expiring else small_cluster
+        with kind() as cluster, Cluster() as other, Receiver() as receiver:
+            write_contexts(cluster, other)
+            put_keys(cluster)
+            # A new cluster with the same keys has a lower revision than this one.
+            for _ in range(10):
+                cluster.ctl("put", "counter", "1")
+            job = Job(cluster, receiver, keep=1 if plant is retention_failed else 8)
+            assert job.by_cron().is_silent
+            assert not job.on_github().messages and not job.on_contexts().messages
+            try:
+                with plant(cluster):
+                    silent[code] = [outlet for outlet, tells in outlets(job, code).items() if not tells]
+                    if not silent[code]:
+                        expect_next_nights(job, code, is_event=plant in (mass_deletion, revision_fell))
+            except Unavailable as reason:
+                print(f"{code}: left out, because {reason}")
+                continue
+            repaired = job.by_cron()
+            assert repaired.is_silent and not alerts(cluster), repaired
+    assert not any(silent.values()), f"these outlets say nothing: {silent}"
+
+
+def expect_next_nights(job, code, is_event):
+    again = job.by_cron()
+    if is_event:
+        assert again.is_silent, again
+        return
+    assert code in again.errors and len(again.messages) == 1, again
+    accepted = job.by_cron("--set", f"accept={code}")
+    assert accepted.is_silent and not alerts(job.cluster), accepted
+    assert [(entry["code"], entry["accepted"]) for entry in job.entries()] == [(code, True)]
+
+
+def codes(cluster, *words):
+    return [entry["code"] for entry in json.loads(cluster.tool(*words, "--format=json"))["attention"]]
+
+
+def closing_look():
+    """The look judges the end of a run. Runs that use single keys make none."""
+    with small_cluster() as cluster:
+        cluster.fill(range(14))
+        cluster.ctl("del", "large/", "--prefix")
+        cluster.ctl("compaction", str(cluster.revision()), "--physical")
+        assert codes(cluster, "do", "check-health") == ["quota-nearly-full"]
+        assert codes(cluster, "run", "rolling-defragmentation", "--yes") == []
+
+        number = follower(cluster)
+        cluster.members[number].send_signal(signal.SIGSTOP)
+        assert codes(cluster, "do", "snapshot", "to=frozen.db") == ["member-down"]
+        kill(cluster.members[number])
+        others = ",".join(url for index, url in enumerate(cluster.urls) if index != number)
+        with variables(cluster, cluster.env | {"ETCDCTL_ENDPOINTS": others}):
+            ended = cluster.run(TOOL, "put", "a", "1")
+            assert ended.stdout == b"OK\n" and b"member-down" in ended.stderr, ended
+            linked = cluster.run(TOOL, "etcdctl", "snapshot", "save", "linked.db")
+            assert linked.returncode == 0 and b"member-down" not in linked.stdout + linked.stderr, linked
+        cluster.tool("run", "backup", "--set", "accept=member-dwon", code=65, says='did you mean "member-down"')
+        for code in re.findall(r"^attention (\S+)", cluster.tool("explain", "attention").decode(), re.MULTILINE):
+            cluster.tool("explain", code, says=f"accept: [{code}]")
+
+
+def heartbeat():
+    """It is called after a success, and only after the success of all contexts that share it."""
+    with Cluster() as cluster, Cluster() as other, Receiver() as receiver:
+        token = "Zq81mVt4"
+
+        def run(*words, path=token):
+            return night(cluster, receiver, *words, "--quiet", "--set", f"heartbeat={receiver.url}/{path}")
+
+        ended = run("run", "backup")
+        assert ended.is_silent and ended.beats == [f"/{token}"], ended
+        assert not run("plan", "backup").beats
+        ended = run("run", "backup", "--endpoints", f"http://127.0.0.1:{free_port()}", "--dial-timeout=1s")
+        assert ended.code != 0 and not ended.beats, ended
+        ended = run("run", "backup", path=f"broken/{token}")
+        assert ended.code == 0 and "status 500" in ended.errors and token not in ended.errors, ended
+        assert token.encode() not in cluster.stored()
+
+        (cluster.folder / "own.yaml").write_text(
+            "version: 2\nname: own\nnotify: {heartbeat: {secret-url: {env: BEAT}}}\nsteps: [{action: status}]\n"
+        )
+        with variables(cluster, cluster.env | {"BEAT": f"{receiver.url}/secret"}):
+            assert night(cluster, receiver, "run", "own.yaml").beats == ["/secret"]
+
+        write_contexts(cluster, other)
+        several = "run", "backup", "--context", "a,b", "--keep-going", "--set", "folder=of-{context}"
+        with without_connection(cluster):
+            assert run(*several).beats == [f"/{token}"]
+            (cluster.folder / "of-b").rename(cluster.folder / "moved")
+            (cluster.folder / "of-b").touch()
+            ended = run(*several)
+            assert ended.code != 0 and not ended.beats, ended
+            for name in "ab":
+                (cluster.folder / f"{name}.yaml").write_text(f"heartbeat: {receiver.url}/of-{name}\n")
+            assert night(cluster, receiver, *several, "--inputs", "{context}.yaml").beats == ["/of-a"]
+
+
+def long_leases():
+    """A transfer gives a long lease its full time again, and the plan and the run say so."""
+    with Tuned(3, {"unsafe-no-fsync": "true"}) as cluster:
+        job = "rolling-defragmentation", "--set", "min_reclaim=0B", "--set", "member_timeout=1h"
+
+        def advises(*words):
+            text = " ".join(cluster.tool(*words).decode().split())
+            return "lease checkpoints" in text and "keep-leader" in text
+
+        cluster.lease(3000, "primary")
+        cluster.lease(12 * 3600 - 1, "session")
+        assert not advises("plan", *job)
+        lease = cluster.lease(7 * 86400, "token")
+        assert advises("plan", *job) and not advises("plan", *job, "--set", "order=keep-leader")
+        time.sleep(5)
+        before = cluster.read("lease", "timetolive", lease)["ttl"]
+        assert advises("run", *job, "--report", "json=report.json")
+        assert cluster.read("lease", "timetolive", lease)["ttl"] > before
+        assert json.loads((cluster.folder / "report.json").read_text())["attention"] == []
