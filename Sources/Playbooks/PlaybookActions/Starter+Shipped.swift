@@ -235,11 +235,23 @@ extension Starter {
                   notify:
                     type: string
                     default: ""
-                    description: The URL of a webhook to notify if the run does not succeed; none by default.
+                    description: The URL of a webhook to notify if the run does not succeed, or needs attention; none by default.
+                  heartbeat:
+                    type: string
+                    default: ""
+                    description: A URL to call after each successful run, so that a monitor notices if the runs stop; none by default.
+                  accept:
+                    type: list
+                    of: string
+                    default: []
+                    description: The codes of trouble that is deliberate; etcd-playbook explain attention lists them.
 
                 notify:
                   url: ${{ inputs.notify }}
-                  on: [failed, refused, unreachable, locked]
+                  on: [failed, refused, unreachable, locked, attention]
+                  heartbeat: ${{ inputs.heartbeat }}
+
+                accept: ${{ inputs.accept }}
 
                 steps:
                   - id: snapshot
@@ -538,7 +550,16 @@ extension Starter {
                   notify:
                     type: string
                     default: ""
-                    description: The URL of a webhook to notify if the run does not succeed, or space runs out; none by default.
+                    description: The URL of a webhook to notify if the run does not succeed, or needs attention; none by default.
+                  heartbeat:
+                    type: string
+                    default: ""
+                    description: A URL to call after each successful run, so that a monitor notices if the runs stop; none by default.
+                  accept:
+                    type: list
+                    of: string
+                    default: []
+                    description: The codes of trouble that is deliberate; etcd-playbook explain attention lists them.
                   max_quota_usage:
                     type: percent
                     required: false
@@ -560,7 +581,10 @@ extension Starter {
 
                 notify:
                   url: ${{ inputs.notify }}
-                  on: [failed, refused, unreachable, locked]
+                  on: [failed, refused, unreachable, locked, attention]
+                  heartbeat: ${{ inputs.heartbeat }}
+
+                accept: ${{ inputs.accept }}
 
                 steps:
                   # The backup comes first, because it matters most if a member is down.
@@ -613,21 +637,7 @@ extension Starter {
                     # Not on k0s, where the other members do not respond to this host.
                     when: cluster.healthy
 
-                  # At 100 %, etcd rejects all writes.
-                  - name: Send a message about each database that fills 80% of its quota
-                    for-each: {members: all, where: "default(member.db_quota_usage, 0%) >= 80%"}
-                    block:
-                      - action: notify
-                        with:
-                          url: ${{ inputs.notify }}
-                          message: >-
-                            The etcd database of ${{ member.name }} is nearly full: free space, or raise its quota.
-                            "etcd-playbook usage" shows what fills it.
-                    rescue:
-                      then: continue
-                      steps:
-                        - {name: The message was not sent; these are the sizes, action: status}
-
+                  # At 80 %, the run needs attention. At 100 %, etcd rejects all writes.
                   - name: No database fills more of its quota than max_quota_usage
                     when: exists(inputs.max_quota_usage)
                     for-each: {members: all, where: "member.db_quota_usage > default(inputs.max_quota_usage, 100%)"}
@@ -866,10 +876,22 @@ extension Starter {
                     type: string
                     default: ""
                     description: The URL of a webhook to notify if anything is wrong.
+                  heartbeat:
+                    type: string
+                    default: ""
+                    description: A URL to call after each successful run, so that a monitor notices if the runs stop; none by default.
+                  accept:
+                    type: list
+                    of: string
+                    default: []
+                    description: The codes of trouble that is deliberate; etcd-playbook explain attention lists them.
 
                 notify:
                   url: ${{ inputs.notify }}
-                  on: [failed, refused, unreachable, locked]
+                  on: [failed, refused, unreachable, locked, attention]
+                  heartbeat: ${{ inputs.heartbeat }}
+
+                accept: ${{ inputs.accept }}
 
                 steps:
                   - name: The backup is recent
@@ -1199,11 +1221,23 @@ extension Starter {
                   notify:
                     type: string
                     default: ""
-                    description: The URL of a webhook to notify if the run does not succeed; none by default.
+                    description: The URL of a webhook to notify if the run does not succeed, or needs attention; none by default.
+                  heartbeat:
+                    type: string
+                    default: ""
+                    description: A URL to call after each successful run, so that a monitor notices if the runs stop; none by default.
+                  accept:
+                    type: list
+                    of: string
+                    default: []
+                    description: The codes of trouble that is deliberate; etcd-playbook explain attention lists them.
 
                 notify:
                   url: ${{ inputs.notify }}
-                  on: [failed, refused, unreachable, locked]
+                  on: [failed, refused, unreachable, locked, attention]
+                  heartbeat: ${{ inputs.heartbeat }}
+
+                accept: ${{ inputs.accept }}
 
                 steps:
                   - id: health

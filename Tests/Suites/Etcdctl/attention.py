@@ -1,6 +1,7 @@
 """Each trouble of a night must reach each outlet, although the backup succeeds."""
 
 import contextlib
+import itertools
 import json
 import re
 import shutil
@@ -11,7 +12,7 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 from defragmentation import Tuned
-from launcher import ETCDCTL, eventually, free_port, kill
+from launcher import ETCDCTL, encoded, eventually, free_port, kill
 from lost_writes import lose_writes
 from nights import QUOTA, Receiver, Secured, night, put_keys
 from world import TOOL, Cluster
@@ -83,10 +84,18 @@ def retention_failed(cluster):
         subprocess.run(["chattr", "-i", *oldest], check=True)
 
 
+def fill_most(cluster):
+    """Fills a little more than 80% of the quota. A file grows only with a commit, so each write gets one."""
+    for number in itertools.count():
+        if all(one["dbSize"] > 0.81 * QUOTA for one in cluster.statuses()):
+            return
+        cluster.post("kv/put", {"key": encoded(f"large/{number}"), "value": encoded("x" * 250_000)})
+        time.sleep(0.1)
+
+
 @contextlib.contextmanager
 def quota_nearly_full(cluster):
-    cluster.fill(range(14))
-    eventually("the files have grown", lambda: all(one["dbSize"] > 0.8 * QUOTA for one in cluster.statuses()))
+    fill_most(cluster)
     yield
     cluster.ctl("del", "large/", "--prefix")
     cluster.ctl("compaction", str(cluster.revision()), "--physical")
@@ -253,7 +262,7 @@ def codes(cluster, *words):
 def closing_look():
     """The look judges the end of a run. Runs that use single keys make none."""
     with small_cluster() as cluster:
-        cluster.fill(range(14))
+        fill_most(cluster)
         cluster.ctl("del", "large/", "--prefix")
         cluster.ctl("compaction", str(cluster.revision()), "--physical")
         assert codes(cluster, "do", "check-health") == ["quota-nearly-full"]
