@@ -114,7 +114,8 @@ extension MemberView {
         guard !isTooLate else { return StepNote(figures) }
         let free = status.dbSizeFree > status.dbSize / 10 ? "defragment it" : "compact the history, then defragment"
         let remedy = Remedy(
-            help: "\(free) before the cluster rejects writes. If that frees too little, delete keys or raise the "
+            help:
+                "compact the history and defragment before the cluster rejects writes. If that frees too little, delete keys or raise the "
                 + "quota; usage shows what fills the database", command: ["usage"])
         return StepNote("\(figures); \(free) before the cluster rejects writes")
             .raising(Attention(.quotaNearlyFull, "\(cause) of \(ByteSize(quota))", remedy: remedy))

@@ -1,3 +1,4 @@
+import PlaybookLanguage
 import PlaybookRecord
 import PlaybookReports
 import Testing
@@ -48,9 +49,14 @@ import Testing
     func storedArguments() {
         let remedy = Remedy(help: "clear the alarm", command: RepairCommand.disarmAlarm.words + ["alarm=NOSPACE"])
         var record = SampleRecords.run([SampleRecords.defragmented])
-        record.remaining = FailureRecord(kind: "unhealthy", message: "the alarm is active", help: remedy.sentence)
-        let text = TextReport.render(record, style: style([["--context", "prod"]]))
-        #expect(commands(in: text) == ["etcd-playbook do alarm-disarm alarm=NOSPACE --context prod"], "\(text)")
+        // A run of 0.8.0 has the same words among its warnings.
+        var earlier = record
+        earlier.warnings = [RunWarning("the alarm is active; \(remedy.sentence)")]
+        record.attention = [Attention(.noSpaceAlarm, "the alarm is active", help: remedy.sentence)]
+        for record in [record, earlier] {
+            let text = TextReport.render(record, style: style([["--context", "prod"]]))
+            #expect(commands(in: text) == ["etcd-playbook do alarm-disarm alarm=NOSPACE --context prod"], "\(text)")
+        }
     }
 
     @Test("Among several clusters, a command gets the context of its own cluster")

@@ -46,7 +46,7 @@ import Testing
             if line.hasPrefix("# TYPE ") { current = String(words[2]) }
             if !line.hasPrefix("#") { #expect(line.hasPrefix(current + "{")) }
         }
-        #expect(introduced.count == 7 && text.hasSuffix("\n"))
+        #expect(introduced.count == 8 && text.hasSuffix("\n"))
     }
 
     @Test(
@@ -148,7 +148,7 @@ import Testing
     }
 
     // node_exporter skips a metric in a second file if its help text differs, as between releases of this program.
-    @Test("The help texts are those of the first release")
+    @Test("The help texts are those of the release that has introduced them")
     func helpTexts() {
         let text = PrometheusReport.render(run(.done, at: 1, [snapshot, SampleRecords.defragmented]), previous: nil)
         let texts = text.split(separator: "\n").filter { $0.hasPrefix("# HELP ") }
@@ -159,6 +159,7 @@ import Testing
                 "The exit code of the last run.", "How long the last run took.",
                 "How many steps of the last run did not succeed.", "The size of the last snapshot that was taken.",
                 "Bytes that a member returned to its file system in the last run.",
+                "Whether the last run found this trouble, and the playbook does not accept it.",
             ])
     }
 

@@ -54,10 +54,10 @@ import Testing
         for name in names { #expect(page.contains("`\(name)`"), "\(name)") }
     }
 
-    @Test("The alert on the page asks for metrics and labels that are written")
+    @Test("The alerts on the page ask for metrics and labels that are written")
     func alert() throws {
         let page = try String(contentsOfFile: Self.path, encoding: .utf8)
-        let rule = try #require(page.firstMatch(of: /\n- alert: .*\n  expr: (.*)\n/)?.output.1)
+        let rule = page.matches(of: /- alert: .*\n  expr: (.*)\n/).map(\.output.1).joined(separator: "\n")
         let written = PrometheusReport.render(ExampleRecord.record, previous: Self.previous)
         let metrics = rule.matches(of: /etcd_playbook_[a-z_]+/).map { String($0.output) }
         #expect(!metrics.isEmpty)

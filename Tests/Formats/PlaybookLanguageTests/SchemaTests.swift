@@ -26,7 +26,8 @@ struct SchemaTests {
         let properties = try member("properties", of: schema)
         #expect(
             Set(properties.keys) == [
-                "version", "name", "description", "inputs", "cluster", "window", "notify", "lock", "defaults", "steps",
+                "version", "name", "description", "inputs", "cluster", "window", "notify", "accept", "lock", "defaults",
+                "steps",
             ])
     }
 

@@ -272,8 +272,7 @@ def closing_look():
         cluster.members[number].send_signal(signal.SIGSTOP)
         assert codes(cluster, "do", "snapshot", "to=frozen.db") == ["member-down"]
         kill(cluster.members[number])
-        others = ",".join(url for index, url in enumerate(cluster.urls) if index != number)
-        with variables(cluster, cluster.env | {"ETCDCTL_ENDPOINTS": others}):
+        with variables(cluster, cluster.env | {"ETCDCTL_ENDPOINTS": cluster.urls[number - 1]}):
             ended = cluster.run(TOOL, "put", "a", "1")
             assert ended.stdout == b"OK\n" and b"member-down" in ended.stderr, ended
             linked = cluster.run(TOOL, "etcdctl", "snapshot", "save", "linked.db")

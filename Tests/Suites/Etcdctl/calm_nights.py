@@ -89,7 +89,7 @@ def jobs(cluster, circumstance):
         return [["do", "check-health", "--user", "reader:Kd93hTw5"], ["run", "backup", "--user", "root:Xr7pQ2mz"]]
     backup = ["run", "backup", "--set", "keep=1"]
     if circumstance == "forwarded port" and len(cluster.urls) > 1:
-        return [backup, ["run", "health-check", "--set", voters, "--set", "compare_hashes=false"], backup]
+        return [backup, ["do", "check-health", voters], backup]
     downtime = f"allow_downtime={str(len(cluster.urls) == 1).lower()}"
     all_jobs = [
         backup,
@@ -128,7 +128,8 @@ def calm_nights(first=0, count=len(SHAPES) * len(CIRCUMSTANCES)):
             for words in chosen:
                 expect_silence(cluster, receiver, words, (seed, shape, circumstance))
             if circumstance == "rolling restart":
-                rehearsal = ["rehearse", "rehearse-backup", "--snapshot", "backups", "--members", "1"]
+                cluster.tool("init", "rehearse-backup")
+                rehearsal = ["rehearse", "rehearse-backup.yaml", "--snapshot", "backups", "--members", "1"]
                 expect_silence(cluster, receiver, [*rehearsal, "--etcd", ETCD], (seed, shape, circumstance))
 
 

@@ -198,7 +198,7 @@ def forgotten_peers():
             cluster.tool("do", "restart", "--dry-run", *command, says="unless the certificate is renewed, m1")
         steps = "[{action: check-certificates}, {action: snapshot, with: {to: a.db}}, {action: defragment}]"
         (cluster.folder / "nightly.yaml").write_text(f"version: 2\nname: nightly\nsteps: {steps}\n")
-        cluster.tool("run", "nightly.yaml", says="warning: the peer certificate of m1")
+        cluster.tool("run", "nightly.yaml", says="attention: the peer certificate of m1")
         assert cluster.restart(1), "the restart that renews the certificate is refused"
 
         for number in range(3):

@@ -29,7 +29,7 @@ def remaining_alarm():
         assert "NOSPACE alarm is still active" in warnings(cluster, *defragment)
         remaining = json.loads(cluster.tool(*defragment, "--format", "json"))["remaining"]
         assert json.loads(cluster.tool("history", "last", "--format", "json"))["remaining"] == remaining
-        cluster.tool("history", "last", says="NOSPACE alarm is still active")
+        cluster.tool("history", "last", says="NOSPACE alarm is active [nospace-alarm]")
         assert not takes_writes(cluster)
         assert "still active" not in warnings(cluster, "do", "delete", "key=a", "--yes")
         cluster.tool(*defragment, says="next: etcd-playbook do alarm-disarm alarm=NOSPACE")

@@ -259,6 +259,8 @@ def schedule(stage):
     stage.cluster()
     stage.run("init backup")
     stage.run("history --since")
+    stage.members[2].kill()
+    stage.run("--quiet --set")
 
 
 @guide("running.md")

@@ -122,7 +122,7 @@ extension Defragment {
             switch handover {
             case .always: nil
             case .forLease(.shortLease(let seconds)):
-                "a lease of \(seconds)s is in use, and it may be blocked for up to \(memberTimeout)"
+                "a lease of \(seconds)s is in use, and could end if the defragmentation takes longer than estimated"
             case .forLease(.unreadLeases): Self.unreadLeases
             case .forLongBlock: "a lease could end while the leader is blocked"
             }

@@ -99,10 +99,10 @@ struct DistributionTests {
                 }
             }
             (try await plane.run(weekly + "b", on: node)).expect(0, "of its quota")
-            #expect(hook.calls.count == 1 && hook.calls.allSatisfy { $0.body.contains("of n1 is nearly full") })
+            #expect(hook.calls.count == 1 && hook.calls.allSatisfy { $0.body.contains("quota-nearly-full") })
             let closed = try ClosedPort()
             (try await plane.run(weekly.replacing(hook.url, with: closed.url) + "d", on: node)).expect(
-                0, "was not sent")
+                0, "cannot send the message")
             (try await plane.run(weekly + "c --set max_quota_usage=80%", on: node)).expect(1, "max_quota_usage")
         }
     }
