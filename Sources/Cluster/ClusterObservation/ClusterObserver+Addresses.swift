@@ -111,7 +111,8 @@ extension ClusterObserver {
         if failed?.error?.code == .tls { view.failedHandshake = failed?.endpoint }
         view.hasRejectedCertificate = failed?.error?.isAboutServerCertificate == true
         view.respondsWithError = failed?.error?.isFromServer == true
-        view.refusesConnections = failed?.error.map { $0.code == .unavailable && $0.outcome == .notSent } ?? false
+        let given = Self.failure(of: member, among: answers)?.error
+        view.refusesConnections = given?.code == .unavailable && given?.outcome == .notSent
         return (view, nil, nil)
     }
 

@@ -28,7 +28,9 @@ extension ClusterView {
 
     private func downEntry(for down: [MemberView]) -> Attention? {
         guard let first = down.first else { return nil }
-        let causes = down.sorted { $0.name < $1.name }.map { "\($0.reference): \($0.healthProblem)\($0.peersWord)" }
+        let causes = down.sorted { $0.name < $1.name }.map {
+            "\($0.reference): \($0.healthProblem)" + (down.count == 1 ? $0.peersWord : "")
+        }
         let remedy: Remedy =
             if down.allSatisfy({ !$0.isStarted }) {
                 .neverStarted(first.hexID)

@@ -109,8 +109,9 @@ extension MemberView {
     /// A warning if the database will soon be full; nil if it has space.
     fileprivate func fullness(isTooLate: Bool) -> StepNote? {
         guard let share = quotaShare, share >= 0.8, let status, let quota = status.dbQuota else { return nil }
-        let cause = "the database of \(reference) fills \(Int(share * 100))% of its quota"
-        let figures = "\(cause) (\(ByteSize(status.dbSize)) of \(ByteSize(quota)))"
+        let figures =
+            "the database of \(reference) fills \(Int(share * 100))% of its quota (\(ByteSize(status.dbSize)) of "
+            + "\(ByteSize(quota)))"
         guard !isTooLate else { return StepNote(figures) }
         let free = status.dbSizeFree > status.dbSize / 10 ? "defragment it" : "compact the history, then defragment"
         let remedy = Remedy(
@@ -118,7 +119,10 @@ extension MemberView {
                 "compact the history and defragment before the cluster rejects writes. If that frees too little, delete keys or raise the "
                 + "quota; usage shows what fills the database", command: ["usage"])
         return StepNote("\(figures); \(free) before the cluster rejects writes")
-            .raising(Attention(.quotaNearlyFull, "\(cause) of \(ByteSize(quota))", remedy: remedy))
+            .raising(
+                Attention(
+                    .quotaNearlyFull, "\(Int(share * 100))% of the \(ByteSize(quota)) quota is used on \(reference)",
+                    remedy: remedy))
     }
 
     /// How much of its quota the database fills; nil if it has none, or it is not known.

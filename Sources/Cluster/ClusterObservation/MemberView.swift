@@ -33,8 +33,8 @@ package struct MemberView: Sendable, Equatable {
     /// Whether it, or a proxy in front of it, has responded with an error instead of its status or the result of a read.
     /// It runs then.
     package var respondsWithError = false
-    /// Whether the connection to it has failed at once, as it does if nothing listens. A timeout proves less, because
-    /// firewalls drop packets.
+    /// Whether it is one of the client's own endpoints, and the connection has failed at once, as it does if nothing
+    /// listens. A timeout, or a failure at an address that only the member advertises, can be the work of a firewall.
     var refusesConnections = false
     /// The member's own status; nil if it did not respond.
     package var status: MemberStatus?

@@ -84,6 +84,7 @@ package struct Notification {
     private var end: (verdict: Verdict, error: FailureRecord?)?
     private var isRehearsal = false
     private var alerts: [Attention] = []
+    private var context: String?
 
     init(report: ReportSoFar, message: ChatMessage?) {
         self.report = report
@@ -99,6 +100,7 @@ package struct Notification {
         end = (record.verdict, record.error)
         isRehearsal = record.rehearsal != nil
         alerts = record.alerts
+        context = record.cluster?.context
     }
 
     /// One JSON object. `text` is what chat servers show; it contains no outputs of steps.
@@ -114,6 +116,7 @@ package struct Notification {
         }
         if !alerts.isEmpty { members.append(("attention", .array(alerts.map(entry)))) }
         if let cluster = report.cluster { members.append(("cluster", string(cluster))) }
+        if let context { members.append(("context", string(context))) }
         if isRehearsal { members.append(("rehearsal", .bool(true))) }
         members.append(("steps", .array(steps.map(step))))
         return JSONValue.object(members).line
@@ -125,7 +128,9 @@ package struct Notification {
         return parts.map { $0.isForeign ? ChatText.of(report.redact($0.text)) : $0.text }.joined()
     }
 
-    private var lines: [String] { [summary] + alerts.map { "Needs attention: \($0.sentence)" } }
+    private var lines: [String] {
+        [summary] + alerts.map { "Needs attention\(context.map { " on \($0)" } ?? ""): \($0.sentence)" }
+    }
 
     private func entry(_ entry: Attention) -> JSONValue {
         var members: [(name: String, value: JSONValue)] = [

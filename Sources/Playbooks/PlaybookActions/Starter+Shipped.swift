@@ -448,6 +448,13 @@ extension Starter {
                     type: boolean
                     default: true
                     description: Compare the members' data. Hashing pauses each member, so turn this off for frequent checks.
+                  accept:
+                    type: list
+                    of: string
+                    default: []
+                    description: The codes of trouble that is deliberate; etcd-playbook explain attention lists them.
+
+                accept: ${{ inputs.accept }}
 
                 steps:
                   - id: status

@@ -7,7 +7,7 @@ import PlaybookRecord
 
 /// A webhook or a heartbeat whose secrets have been read.
 package struct Webhook: Sendable, Hashable, Codable {
-    private let url: String
+    private var url: String
     private let token: String?
     private let trustedCAFile: String?
     private let timeout: Duration
@@ -38,6 +38,13 @@ package struct Webhook: Sendable, Hashable, Codable {
 
     /// Sends one GET request, which is the only kind that all monitors of heartbeats accept.
     package func ping() async throws(StepFailure) { _ = try await request(.get, [], []) }
+
+    /// The same with a change to its URL.
+    package func changingURL(_ change: (String) -> String) -> Webhook {
+        var webhook = self
+        webhook.url = change(url)
+        return webhook
+    }
 
     /// Whether both lead to the same receiver.
     package func hasURL(of other: Webhook) -> Bool { url == other.url }

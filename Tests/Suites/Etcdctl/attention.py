@@ -272,9 +272,13 @@ def closing_look():
         cluster.members[number].send_signal(signal.SIGSTOP)
         assert codes(cluster, "do", "snapshot", "to=frozen.db") == ["member-down"]
         kill(cluster.members[number])
+        failed = json.loads(cluster.tool("run", "health-check", "--format=json", code=1))
+        assert [entry["code"] for entry in failed["attention"]] == ["member-down"], failed
+        ended = cluster.run(TOOL, "put", "a", "1")
+        assert ended.stdout == b"OK\n" and b"member-down" in ended.stderr, ended
         with variables(cluster, cluster.env | {"ETCDCTL_ENDPOINTS": cluster.urls[number - 1]}):
-            ended = cluster.run(TOOL, "put", "a", "1")
-            assert ended.stdout == b"OK\n" and b"member-down" in ended.stderr, ended
+            # Without asking its peers, that member might be behind a firewall.
+            assert codes(cluster, "do", "put", "key=a", "value=2") == []
             linked = cluster.run(TOOL, "etcdctl", "snapshot", "save", "linked.db")
             assert linked.returncode == 0 and b"member-down" not in linked.stdout + linked.stderr, linked
         cluster.tool("run", "backup", "--set", "accept=member-dwon", code=65, says='did you mean "member-down"')
@@ -313,9 +317,7 @@ def heartbeat():
             (cluster.folder / "of-b").touch()
             ended = run(*several)
             assert ended.code != 0 and not ended.beats, ended
-            for name in "ab":
-                (cluster.folder / f"{name}.yaml").write_text(f"heartbeat: {receiver.url}/of-{name}\n")
-            assert night(cluster, receiver, *several, "--inputs", "{context}.yaml").beats == ["/of-a"]
+            assert run(*several, path="of-{context}").beats == ["/of-a"]
 
 
 def long_leases():

@@ -12,11 +12,13 @@ import SystemTools
 /// calls a URL once, if every context that uses it has succeeded.
 struct HeartbeatRelay {
     private let output: CommandOutput
+    private let context: String?
     /// The file for the parent; nil for a single run.
     private let file: String?
 
     init(_ request: PlaybookRequest, _ output: CommandOutput) {
         self.output = output
+        context = request.connection.context?.name
         file = request.otherRuns.sharedFolder.flatMap { folder in
             request.connection.context.map { Self.path(of: $0.name, in: folder) }
         }
@@ -28,7 +30,7 @@ struct HeartbeatRelay {
         do throws(StepFailure) {
             var heartbeat: Webhook?
             if let notice, let fields = notice.settings.heartbeat?.webhook {
-                heartbeat = try await Webhook(fields, notice.secrets)
+                heartbeat = try await Webhook(fields, notice.secrets)?.changingURL { Fleet.path($0, of: context) }
             }
             guard output.isOneOfSeveral else { return try await heartbeat?.ping() ?? () }
             // Without a file, the parent must assume that this context has failed with any of the heartbeats.

@@ -126,7 +126,8 @@ package struct PrometheusReport {
     private var attention: [PrometheusSample] {
         let name = Self.prefix + Metric.attention.rawValue
         let raised = Set(record.alerts.map(\.code))
-        let isBlind = raised.contains(.healthUnknown) || record.steps.allSatisfy { $0.started == nil }
+        let hasLooked = record.verdict == .failed || record.steps.contains { $0.started != nil }
+        let isBlind = record.cluster == nil || !hasLooked || raised.contains(.healthUnknown)
         return AttentionCode.allCases.map { code in
             let earlier = old.first { $0.name == name && isOwn($0) && $0["code"] == code.rawValue }?.value
             let value = raised.contains(code) ? "1" : isBlind && code.isCondition ? earlier ?? "0" : "0"

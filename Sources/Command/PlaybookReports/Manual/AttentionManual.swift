@@ -40,7 +40,7 @@ extension AttentionCode {
         case .backupOutdated: "A rehearsal found that the newest backup is older than it should be."
         case .peerCertificateExpiring:
             "`check-certificates` found a peer certificate that is invalid, or that expires soon and has less than a quarter of its lifetime left."
-        case .twoVoters: "The run has made a cluster of two voters, which stops if either of them fails."
+        case .twoVoters: "The run has promoted a second voter. A cluster of two voters stops if either of them fails."
         case .restoreIncomplete: "Restored keys lack their lease or their volume, or the backup lacks some changes."
         case .rebuildUnfinished:
             "A rebuild has left something for the operator to do or to check, such as old members that must stay stopped."

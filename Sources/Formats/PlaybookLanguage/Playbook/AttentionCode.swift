@@ -40,4 +40,9 @@ package enum AttentionCode: String, Sendable, Hashable, Codable, CaseIterable {
         default: false
         }
     }
+
+    /// Whether it is a condition in which members or the whole cluster do not serve.
+    package var isOutage: Bool {
+        [.memberDown, .noQuorum, .noSpaceAlarm, .corruptAlarm, .healthUnknown].contains(self)
+    }
 }

@@ -21,7 +21,9 @@ struct PlaybookFields: ArgumentSet {
     }
 
     /// The names of these keys in other tools.
-    static let otherNames = ["vars": "inputs", "variables": "inputs", "params": "inputs", "parameters": "inputs"]
+    static let otherNames = [
+        "vars": "inputs", "variables": "inputs", "params": "inputs", "parameters": "inputs", "heartbeat": "notify",
+    ]
 }
 
 /// The keys that actions and groups have in common.

@@ -83,9 +83,9 @@ struct CheckHash: Action, HasMomentaryOutputs {
             ? "To clear the alarm, use \(RepairCommand.disarmAlarm)"
             : "Read in the leader's log why it has accused \(names). Then either replace \(names), or run "
                 + "alarm-disarm with allow-corrupt"
-        cluster.warn(
-            "the voters have equal keys, but the CORRUPT alarm is still active, so the cluster rejects writes. \(advice)"
-        )
+        let cause = "the voters have equal keys, but the CORRUPT alarm is still active, so the cluster rejects writes"
+        let help = advice.prefix(1).lowercased() + advice.dropFirst()
+        cluster.add(StepNote.warning("\(cause). \(advice)").raising(.corruptAlarm, cause: cause, help: help))
         return []
     }
 

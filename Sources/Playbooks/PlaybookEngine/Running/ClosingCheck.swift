@@ -10,16 +10,21 @@ struct ClosingCheck {
     private let start: ClusterView?
     /// Whether the run has changed members or their storage.
     private let hasMaintained: Bool
-    /// The actions of the steps that have started.
+    /// The actions of the steps that have started; those of all steps if a check has failed in the plan already.
     private let started: [any Action.Type]
     /// Whether the record gets the field `remaining`: the run has maintained, or has succeeded without such work.
     private let tellsRemaining: Bool
 
-    init(after record: RunRecord, from start: ClusterView?, _ configuration: RunConfiguration) {
+    /// - Parameter hasBegun: false if the run was rejected. The record may then have the steps of an earlier process.
+    init(after record: RunRecord, hasBegun: Bool, from start: ClusterView?, _ configuration: RunConfiguration) {
         self.configuration = configuration
         self.start = start
-        hasMaintained = record.steps.lazy.flatMap(\.effects).contains { $0.outcome == .done && $0.change.isMaintenance }
-        let names = Set(record.steps.lazy.filter { $0.started != nil && $0.status != .skipped }.map(\.action))
+        hasMaintained =
+            hasBegun && record.steps.lazy.flatMap(\.effects).contains { $0.outcome == .done && $0.change.isMaintenance }
+        let ran = record.steps.filter {
+            hasBegun ? $0.started != nil && $0.status != .skipped : record.verdict == .failed
+        }
+        let names = Set(ran.map(\.action))
         started = names.compactMap { configuration.catalog.action(named: $0) }
         let hadNoWork = record.steps.contains {
             $0.status == .succeeded && configuration.catalog.action(named: $0.action)?.has(.maintains) == true
@@ -35,6 +40,7 @@ struct ClosingCheck {
         entries.removeAll { entry in
             switch entry.code {
             case .membersDiffer: hasMaintained && found.view != nil && !found.has(.membersDiffer)
+            case .corruptAlarm: hasMaintained || !found.has(.corruptAlarm)
             case .twoVoters: found.view.map { $0.voters.count != 2 } ?? false
             default: entry.code.isCondition
             }
@@ -45,7 +51,7 @@ struct ClosingCheck {
         guard tellsRemaining, let remaining = found.remaining else { return }
         record.remaining = remaining
         var warning = RunWarning([remaining.message, remaining.help].compactMap(\.self).joined(separator: "; "))
-        warning.attention = found.entries.first { Self.ofAvailability.contains($0.code) }
+        warning.attention = found.entries.first { $0.code.isOutage }
         record.warnings.append(warning)
     }
 
@@ -59,10 +65,6 @@ struct ClosingCheck {
         func has(_ code: AttentionCode) -> Bool { entries.contains { $0.code == code } }
     }
 
-    private static let ofAvailability: Set<AttentionCode> = [
-        .memberDown, .noQuorum, .noSpaceAlarm, .corruptAlarm, .healthUnknown,
-    ]
-
     private func condition() async -> Condition {
         guard let client = configuration.client, let start, !Task.isCancelled else { return Condition() }
         // The quota and the certificates of a temporary copy say nothing about the cluster, and `--down` stops members.
@@ -70,7 +72,7 @@ struct ClosingCheck {
             guard tellsRemaining else { return Condition() }
             var found = await look(ClusterObserver(client), start)
             let hadDown = start.troubles(hasAskedPeers: true).contains { $0.code == .memberDown }
-            found.entries.removeAll { !Self.ofAvailability.contains($0.code) || hadDown && $0.code == .memberDown }
+            found.entries.removeAll { !$0.code.isOutage || hadDown && $0.code == .memberDown }
             return found
         }
         if tellsRemaining || started.contains(where: { $0.has(.judgesCluster) || $0.has(.maintains) }) {
@@ -80,7 +82,7 @@ struct ClosingCheck {
         guard !started.contains(where: { $0.has(.waitsForOthers) || $0.has(.awaitsCluster) }) else {
             return Condition()
         }
-        return Condition(entries: start.troubles(hasAskedPeers: configuration.need == .members))
+        return Condition(entries: start.troubles(hasAskedPeers: configuration.need == .members).filter(\.code.isOutage))
     }
 
     private func look(_ observer: ClusterObserver, _ start: ClusterView) async -> Condition {

@@ -132,7 +132,7 @@ package struct Runner: PlaybookWalk {
             addAllUnreached()
         }
         var record = record(seconds: start.duration(to: .now) / .seconds(1))
-        if outcome.hasBegun { await ClosingCheck(after: record, from: plan.view, configuration).complete(&record) }
+        await ClosingCheck(after: record, hasBegun: outcome.hasBegun, from: plan.view, configuration).complete(&record)
         record.add(closing: await finish(record), accepting: configuration.reporting.accepted)
         return record
     }

@@ -98,7 +98,7 @@ struct DistributionTests {
                     _ = try await client.hashKV(of: client.endpoints[0], revision: 0)
                 }
             }
-            (try await plane.run(weekly + "b", on: node)).expect(0, "of its quota")
+            (try await plane.run(weekly + "b", on: node)).expect(0, "quota is used on n1")
             #expect(hook.calls.count == 1 && hook.calls.allSatisfy { $0.body.contains("quota-nearly-full") })
             let closed = try ClosedPort()
             (try await plane.run(weekly.replacing(hook.url, with: closed.url) + "d", on: node)).expect(

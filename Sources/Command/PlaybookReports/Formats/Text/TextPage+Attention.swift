@@ -7,12 +7,19 @@ extension TextPage {
         for entry in record.attention ?? [] where entry.accepted && withAccepted {
             prose(entry.headline, head: "accepted: ", tone: .faint)
         }
-        for entry in record.alerts {
+        // An outage that has stopped a run before it did anything is the subject of its failure.
+        let isStopped = record.error != nil && !record.hasChanges && record.savedFiles.isEmpty
+        var commands: Set<[String]> = []
+        for entry in record.alerts where !(isStopped && (entry.code.isOutage || entry.code == .membersDiffer)) {
             advice(entry.headline, head: "attention: ", tone: .doubtfulHead)
             // A failure has its own advice, and that for a condition would often lead back to the failed command.
             guard record.error == nil || !entry.code.isCondition else { continue }
-            let canPrint = entry.remedy?.command.map { style.invocation.parts(of: $0) != nil } ?? true
-            add((canPrint ? entry.remedy : nil) ?? Remedy(help: entry.help))
+            guard let remedy = entry.remedy, let command = remedy.command, style.invocation.parts(of: command) != nil
+            else {
+                add(Remedy(help: entry.help))
+                continue
+            }
+            if commands.insert(command).inserted { add(remedy) }
         }
     }
 }
