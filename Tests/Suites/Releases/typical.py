@@ -231,7 +231,7 @@ JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
     ),
     (
         "a weekly backup is rehearsed three days later",
-        (*FIRST, *THIRD, "921aa1c", "4cebb05", "8c60ee0", "8c00ffa", "71b3a6f", "d7f8967"),
+        (*FIRST, *THIRD, "921aa1c", "4cebb05", "8c60ee0", "8c00ffa", "71b3a6f", "d7f8967", "00cba42"),
         "etcd-playbook rehearse playbooks/rehearse-backup.yaml --snapshot weekly",
         Scene(
             members=1,
