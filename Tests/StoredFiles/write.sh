@@ -197,6 +197,22 @@ END
     "$tool" run counted.yaml
     for file in counted/*; do mv "$file" "counted/etcd-20260101T000000Z.${file#*.}"; done
     rm counted.yaml
+
+    # Later releases put a marker beside the backup from before a loss. Without the next backup, only it shows the loss.
+    playbook marked "{action: snapshot, with: {to: '${series/counted/series}', compress: true, keep: 1}}"
+    "$tool" run marked.yaml
+    before=$(basename series/*)
+    etcdctl del --prefix /counted/
+    etcdctl put /counted/1 yes
+    # The names differ only in their seconds.
+    sleep 1
+    "$tool" run marked.yaml
+    if [ -e "series/.$before.before-mass-deletion" ]; then
+        mkdir marked
+        mv "series/$before" marked/etcd-20260101T000000Z.db.zst
+        mv "series/.$before.before-mass-deletion" marked/.etcd-20260101T000000Z.db.zst.before-mass-deletion
+    fi
+    rm -r series marked.yaml
 fi
 rm calling.yaml
 

@@ -21,9 +21,11 @@ struct StoredCopy {
         return Set(names.filter { $0.hasPrefix("version-") } + ["version-1"]).sorted()
     }
 
-    /// The folders of the releases that had a format which the third release already had.
-    static func having(_ name: String) -> [String] {
-        all.filter { $0 == "version-3" || FileManager.default.fileExists(atPath: "\(root)/\($0)/\(name)") }
+    /// The folder with the number `first`, so that a test without files fails, and the later ones that have this file.
+    static func having(_ name: String, first: Int = 3) -> [String] {
+        since(first).filter {
+            $0 == "version-\(first)" || FileManager.default.fileExists(atPath: "\(root)/\($0)/\(name)")
+        }
     }
 
     /// The folder with this number, and all later ones.

@@ -67,7 +67,7 @@ extension Command {
             #expect(now.contains { $0.hasPrefix("etcd_playbook_last_exit_code{") && $0.hasSuffix(" 1") })
         }
 
-        @Test("The current context stays the current one", arguments: StoredCopy.having("contexts"))
+        @Test("The current context stays the current one", arguments: StoredCopy.having("contexts", first: 2))
         func contexts(version: String) async throws {
             let stored = try StoredCopy(version)
             try stored.move("contexts", to: "config/etcd-playbook")
@@ -85,10 +85,10 @@ extension Command {
             #expect(locked.code != 0 && locked.description.contains("--decrypt-with"), "\(locked)")
         }
 
-        @Test("A compressed backup is read, also beside a new one", arguments: StoredCopy.since(6))
+        @Test("A compressed backup is read, also beside a new one", arguments: StoredCopy.having(packed, first: 6))
         func compressed(version: String) async throws {
-            let (stored, name) = (try StoredCopy(version), "backup-20260101T000000Z.db.zst")
-            #expect(try await stored.keys(in: name) == ["/followed/a": "2"])
+            let stored = try StoredCopy(version)
+            #expect(try await stored.keys(in: Self.packed) == ["/followed/a": "2"])
             try stored.folder.playbook(
                 "keep", "  - {action: snapshot, with: {to: 'backup-${{ run.stamp }}.db.zst', compress: true, keep: 2}}")
             try await StoredCopy.onItsCluster { _, endpoint in
@@ -97,7 +97,9 @@ extension Command {
             #expect(try stored.names(in: ".").count { $0.hasSuffix(".db.zst") } == 2)
         }
 
-        @Test("Retention recognises a compressed backup by its notes", arguments: StoredCopy.since(7))
+        @Test(
+            "Retention recognises a compressed backup by its notes",
+            arguments: StoredCopy.having(packed, first: 7))
         func retentionNotes(version: String) async throws {
             let stored = try StoredCopy(version)
             try stored.folder.playbook(
@@ -111,11 +113,12 @@ extension Command {
                 (try await stored.folder.run(run, environment: environment)).expect(0)
             }
             let backups = try stored.names(in: ".").filter { $0.hasSuffix(".db.zst") }
-            #expect(backups.count == 1 && backups != ["backup-20260101T000000Z.db.zst"])
+            #expect(backups.count == 1 && backups != [Self.packed])
         }
 
         @Test(
-            "Retention sees a loss by the number of keys in the notes", arguments: StoredCopy.since(8),
+            "Retention sees a loss by the number of keys in the notes",
+            arguments: StoredCopy.having("counted", first: 8),
             ["db.zst", "db.zst.age"])
         func countedKeys(version: String, suffix: String) async throws {
             for (keys, isKept) in [(12, false), (1, true)] {
@@ -134,6 +137,29 @@ extension Command {
                 }
                 let names = try stored.names(in: "counted")
                 #expect(names.contains("etcd-20260101T000000Z.\(suffix)") == isKept, "with \(keys) keys: \(names)")
+            }
+        }
+
+        @Test(
+            "Retention keeps a backup whose loss only its marker shows",
+            arguments: StoredCopy.having("marked", first: 9))
+        func marker(version: String) async throws {
+            let name = "etcd-20260101T000000Z.db.zst"
+            for hasMarker in [true, false] {
+                let stored = try StoredCopy(version)
+                if !hasMarker {
+                    try FileManager.default.removeItem(
+                        atPath: stored.folder.file("marked/.\(name).before-mass-deletion"))
+                }
+                let arguments = "to: 'marked/etcd-${{ run.stamp }}.db.zst', compress: true, keep: 1"
+                try stored.folder.playbook("keep", "  - {action: snapshot, with: {\(arguments)}}")
+                try await StoredCopy.onItsCluster(["--advertise-client-urls=http://127.0.0.1:2"]) { client, endpoint in
+                    // The cluster has as many keys as the stored backup, and a higher revision.
+                    for value in 1...24 { try await client.put("/counted/\(value % 12)", "\(value)") }
+                    (try await stored.run("run", "keep.yaml", "--endpoints", endpoint)).expect(0)
+                }
+                let names = try stored.names(in: "marked")
+                #expect(names.contains(name) == hasMarker, "\(names)")
             }
         }
 
@@ -185,7 +211,9 @@ extension Command {
             #expect(try await stored.keys(in: "place", "--revision", "6")["/followed/c"] == "during the upgrade")
         }
 
-        @Test("A recorded state is planned against, with its keys and roles", arguments: StoredCopy.since(4))
+        @Test(
+            "A recorded state is planned against, with its keys and roles",
+            arguments: StoredCopy.having("recorded.yaml", first: 4))
         func recorded(version: String) async throws {
             let stored = try StoredCopy(version)
             for (value, role, code) in [("green", "reader", 0), ("brown", "reader", 2), ("green", "writer", 2)] {
@@ -261,7 +289,9 @@ extension Command {
             (try await stored.run("history")).expect(0, id, "done", "ann", "0123456")
         }
 
-        @Test("A note spares the same process a second defragmentation", arguments: StoredCopy.since(5))
+        @Test(
+            "A note spares the same process a second defragmentation",
+            arguments: StoredCopy.having("defragmented", first: 5))
         func defragmented(version: String) async throws {
             let stored = try StoredCopy(version)
             let name = try #require(try stored.names(in: "defragmented").first)
@@ -332,5 +362,6 @@ extension Command {
             "/old/a", "/old/b", "/source/a", "/copy/stale", "/synced/changed", "/synced/stale",
         ]
         private static let backup = "backup.db.zst.age"
+        private static let packed = "backup-20260101T000000Z.db.zst"
     }
 }
