@@ -82,7 +82,7 @@ ACCEPTED = [
     Accepted(
         r"rolling-defragmentation|kubeadm-weekly|docs/team.md|run backup",
         r"\.steps\[\d+\]\.place\.line: ",
-        "these built-in playbooks have one more input, which moves their steps down",
+        "these built-in playbooks have more inputs, such as `heartbeat` and `accept`, which move their steps down",
     ),
     Accepted(
         r"playbook quotas",
