@@ -8,6 +8,9 @@ import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import Any
 
 from launcher import eventually, free_port, kill, launch, member_flags
 
@@ -37,7 +40,7 @@ def shell(script, env):
     return measure(["bash", "-eo", "pipefail", "-c", script], env)[:2]
 
 
-def rounds(count, *sides):
+def rounds(count: int, *sides: Callable[[], Any] | None) -> list[list[Any]]:
     """Lets the sides take turns, and returns the results of each.
 
     A side is a function that gives (figure, memory). A side that is None has no results.
@@ -50,7 +53,7 @@ def rounds(count, *sides):
     return results
 
 
-def release_name(command):
+def release_name(command: str | None) -> str | None:
     """What the table calls an earlier release, if there is one."""
     return command and " ".join(measure([command, "--version"])[2].split()[:2])
 
@@ -58,7 +61,7 @@ def release_name(command):
 class Server:
     """An etcd cluster on loopback, in a new folder below `folder`."""
 
-    def __init__(self, folder, tls=None, members=1, flags=(), advertise=str):
+    def __init__(self, folder: str, tls=None, members: int = 1, flags=(), advertise=str) -> None:
         self.folder = tempfile.mkdtemp(dir=folder)
         clients = [f"{'https' if tls else 'http'}://127.0.0.1:{free_port()}" for _ in range(members)]
         peers = {f"m{number}": f"http://127.0.0.1:{free_port()}" for number in range(members)}
@@ -74,7 +77,7 @@ class Server:
             self.env["ETCDCTL_CACERT"] = tls["cert"]
         eventually("etcd serves", lambda: not subprocess.run(["etcdctl", "endpoint", "health"], env=self.env, capture_output=True).returncode)
 
-    def stop(self):
+    def stop(self) -> None:
         for process in self.processes:
             kill(process)
         shutil.rmtree(self.folder, ignore_errors=True)
@@ -89,7 +92,7 @@ def certificate(folder):
     return {"cert": cert, "key": key}
 
 
-def playbook(path, steps):
+def playbook(path: str, steps: str) -> str:
     with open(path, "w") as file:
         file.write("version: 1\nname: benchmark\nsteps:\n" + steps)
     return path
@@ -100,17 +103,31 @@ def put_steps(count, salt):
         f"  - action: put\n    with: {{key: playbook/{i}, value: value-{salt}-{i}}}\n" for i in range(count))
 
 
+@dataclass
+class Measurement:
+    """The figures behind a row of the table, one for each round."""
+
+    what: str
+    unit: str
+    more_is_better: bool
+    ours: list[float]
+    other: list[float]
+
+
 class Table:
-    def __init__(self):
+    def __init__(self) -> None:
         self.rows, self.notes = [], []
+        self.measurements: list[Measurement] = []
 
     def note(self, line):
         """Adds a line that follows the table."""
         self.notes.append(line)
         print("  " + line, file=sys.stderr, flush=True)
 
-    def add(self, what, unit, left, right, more_is_better=False, theirs="etcdctl"):
+    def add(self, what: str, unit: str, left, right, more_is_better=False, theirs="etcdctl") -> None:
         """Each round of a side is (figure, memory), or (figure, memory, time on a processor)."""
+        figures = ([row[0] for row in side] for side in (left, right or []))
+        self.measurements.append(Measurement(what, unit, more_is_better, *figures))
         if len(left[0]) > 2:
             times = [statistics.median(row[2] for row in side) for side in (left, right) if side]
             what += " (" + " against ".join(f"{figure(seconds)} s" for seconds in times) + " of processor)"
@@ -132,16 +149,16 @@ class Table:
         return "\n".join("| " + " | ".join(line) + " |" for line in lines) + "\n\n" + "\n".join(self.notes)
 
 
-def figure(number):
+def figure(number: float) -> str:
     return f"{number:,.0f}" if number >= 100 else f"{number:.1f}" if number >= 10 else f"{number:.2f}"
 
 
-def milliseconds(command, env=None):
+def milliseconds(command: list[str], env=None) -> tuple[float, float]:
     seconds, memory, _ = measure(command, env)
     return seconds * 1000, memory
 
 
-def with_processor(command, env=None):
+def with_processor(command: list[str], env=None) -> tuple[float, float, float, str]:
     """Runs a command; its wall time, peak memory, time on a processor, and the end of its output."""
     before = resource.getrusage(resource.RUSAGE_CHILDREN)
     seconds, memory, output = measure(command, env)

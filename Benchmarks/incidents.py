@@ -11,7 +11,7 @@ import time
 
 import stores
 from harness import Server, measure, playbook, rounds
-from operators import PLAYBOOKS, Writer
+from operators import Writer
 
 
 def expecting(text, command, env=None):
@@ -177,7 +177,7 @@ def pauses(table, options, folder, server, backup, follow, deleted):
             ("`diagnose`", ours("diagnose"), etcdctl("endpoint", "status"), "endpoint status"),
             ("`plan` of a deletion", ours("plan", delete), etcdctl("get", "--prefix", "many/", "--count-only", "-w", "fields"),
              "get --count-only"),
-            ("`plan` of `health-check`", ours("plan", f"{PLAYBOOKS}/health-check.yaml", "--set", "voters=1"),
+            ("`plan` of `health-check`", ours("plan", "built-in:health-check", "--set", "voters=1"),
              etcdctl("endpoint", "hashkv"), "endpoint hashkv"),
             ("`follow` as it catches up", catch_up, whole_watch, "watch --rev")):
         table.note(f"| {what} | {longest(left)} | {longest(right)} | `{words}` |")

@@ -16,13 +16,12 @@ import urllib.request
 import stores
 from harness import Server, free_port, measure, playbook, release_name, rounds, shell, with_processor
 
-PLAYBOOKS = os.path.abspath(os.path.join(os.path.dirname(__file__), "../playbooks"))
-TEAM = os.path.join(os.path.dirname(PLAYBOOKS), "examples/team")
+REPOSITORY = os.path.abspath(os.path.join(os.path.dirname(__file__), ".."))
 UNATTENDED = ["--yes", "--confirm", "benchmark", "--progress", "none"]
 OBJECTS = 36_000
 
 
-def fill(server, options, folder, objects=OBJECTS, times=2):
+def fill(server: Server, options, folder: str, objects: int = OBJECTS, times: int = 2) -> None:
     """Writes objects of 1 to 8 kB twice and compacts, so that half of the database is free.
 
     Most are made of recurring lines, like those of Kubernetes. One in twenty is random, like an encrypted Secret.
@@ -150,7 +149,7 @@ def compare_defragmentations(table, options, folder, objects, writes_per_second=
     server = Server(folder, members=3)
     fill(server, options, folder, objects=objects, times=1)
     tools = {
-        "ours": [options.command, "run", f"{PLAYBOOKS}/rolling-defragmentation.yaml", "--set", "min_reclaim=0B", "--yes"],
+        "ours": [options.command, "run", "built-in:rolling-defragmentation", "--set", "min_reclaim=0B", "--yes"],
         "a script of etcdctl": ["bash", "-eo", "pipefail", "-c", DEFRAGMENTATION],
         "`etcdctl defrag --cluster`": ["etcdctl", "--command-timeout", "5m", "defrag", "--cluster"],
     }
@@ -185,7 +184,7 @@ def bench_defragmentation(table, options, folder):
     theirs = ["etcdctl", "--command-timeout", "5m", "defrag", "--cluster"]
     measure(theirs, server.env)
     size = os.path.getsize(f"{server.folder}/m0/member/snap/db")
-    ours = [options.command, "run", f"{PLAYBOOKS}/rolling-defragmentation.yaml", "--set", "min_reclaim=0B", "--yes"]
+    ours = [options.command, "run", "built-in:rolling-defragmentation", "--set", "min_reclaim=0B", "--yes"]
     left, right = rounds(options.rounds, lambda: measure(ours, server.env)[:2], lambda: shell(DEFRAGMENTATION, server.env))
     table.add(f"`rolling-defragmentation` of 3 members with {size / 1e6:.0f} MB", "s", left, right, theirs="a script of etcdctl")
     for checks_health in True, False:
@@ -211,7 +210,7 @@ def bench_contexts(table, options, folder):
         file.write("contexts:\n" + "".join(f"  c{i}: {{endpoints: {json.dumps(endpoints.split(','))}}}\n" for i in range(100)))
     for what, ours, checks in (
             ("`health`", ["health"], HEALTH),
-            ("`health-check`", ["run", f"{PLAYBOOKS}/health-check.yaml", "--parallel", "16"], [*HEALTH, "endpoint hashkv"])):
+            ("`health-check`", ["run", "built-in:health-check", "--parallel", "16"], [*HEALTH, "endpoint hashkv"])):
         each = " && ".join(f"etcdctl --endpoints {endpoints} {check}" for check in checks)
         left, right = rounds(
             options.rounds, lambda: measure([options.command, *ours, "--context", "c*"], env)[:2],
@@ -287,14 +286,26 @@ def bench_import(table, options, folder, keys=100_000):
     server.stop()
 
 
-def team_repository(folder, endpoint, tenants):
-    """A copy of examples/team with so many tenants, their passwords, and the context `production`."""
+def team_example(folder, earlier):
+    """The path of examples/team. For a comparison, it is that of the earlier release, which both sides can run."""
+    if not earlier:
+        return f"{REPOSITORY}/examples/team"
+    with open(f"{REPOSITORY}/Tests/Suites/Releases/releases.txt") as file:
+        commits = dict(line.split() for line in file if not line.startswith("#"))
+    commit = commits[release_name(earlier).split()[-1]]
+    archive = subprocess.check_output(["git", "-C", REPOSITORY, "archive", commit, "examples/team"])
+    subprocess.run(["tar", "-x", "-C", folder], input=archive, check=True)
+    return f"{folder}/examples/team"
+
+
+def team_repository(example, folder, endpoint, tenants):
+    """A copy of the example with so many tenants, their passwords, and the context `production`."""
     copy = tempfile.mkdtemp(dir=folder)
     for name in "config", "migrations", "playbooks":
-        shutil.copytree(f"{TEAM}/{name}", f"{copy}/{name}")
+        shutil.copytree(f"{example}/{name}", f"{copy}/{name}")
     names, chance = [f"tenant-{number}" for number in range(tenants)], random.Random(55)
     context = {"endpoints": [endpoint], "username": "root", "password": {"file": f"{copy}/secrets/production/root"}}
-    files = {f"secrets/production/{name}": chance.randbytes(16).hex() for name in ["root", *names]}
+    files = {f"secrets/production/{name}": chance.randbytes(16).hex() for name in ["root", "database.password", *names]}
     files["env/production.yaml"] = json.dumps({"tenants": [{"name": name} for name in names]})
     files["etcd-playbook/contexts.yaml"] = json.dumps({"contexts": {"production": context}})
     for name, text in files.items():
@@ -311,10 +322,11 @@ def bench_tenants(table, options, folder, tenants=500):
     run = ["run", *deploy, "--confirm", "deploy", "--progress", "none"]
     # The drift check fails the benchmark if the deployments have left anything undone.
     jobs = {"first deployment": run, "unchanged deployment": run, "drift check": ["plan", *deploy, "--detailed-exitcode"]}
+    example = team_example(folder, options.earlier)
 
     def all_jobs(command):
         server = Server(folder)
-        repository = team_repository(folder, server.endpoint, tenants)
+        repository = team_repository(example, folder, server.endpoint, tenants)
         env = dict(server.env, XDG_CONFIG_HOME=repository, XDG_STATE_HOME=repository)
         del env["ETCDCTL_ENDPOINTS"]
         with contextlib.chdir(repository):
@@ -351,7 +363,7 @@ def bench_rebuild(table, options, folder):
     """On the test hosts, from three empty disks until all members serve."""
     if os.geteuid() != 0 or not shutil.which("debootstrap"):
         return print("Left out: the rebuild, because the test hosts need root and debootstrap", file=sys.stderr)
-    root, files = os.path.dirname(PLAYBOOKS), f"{folder}/files"
+    root, files = REPOSITORY, f"{folder}/files"
     server, lab = Server(folder), f"{root}/Tests/Suites/Hosts/lab.sh"
     env = dict(server.env, LAB=f"{root}/.tools/hosts", FILES=files)
     fill(server, options, folder)
