@@ -9,7 +9,7 @@ import subprocess
 import sys
 
 # Flags that at least so many commands have are described once.
-SHARED = 5
+SHARED = 4
 
 
 def commands(command, words=()):
@@ -56,7 +56,9 @@ def main(program):
     forms = {name: command["discussion"].split("\n\n") for name, command in found if command.get("discussion", "").startswith("Forms:")}
     found = [(name, command) for name, command in found if name not in forms]
     counts = collections.Counter(row for _, command in found for row in rows(command))
-    shared = [row for row, count in counts.items() if count >= SHARED and row[0].startswith("-")]
+    # A command names a common flag without its meaning, so only the most frequent meaning of a flag can be common.
+    usual = {row[0]: row for row, _ in reversed(counts.most_common())}
+    shared = [row for row, count in counts.items() if count >= SHARED and row[0].startswith("-") and usual[row[0]] == row]
     parts = ["# Commands", "`etcd-playbook COMMAND --help` shows one of these entries. "
              "[The commands of etcdctl](#the-commands-of-etcdctl) are at the end.",
              "| command | what it does |\n| --- | --- |\n" + "\n".join(

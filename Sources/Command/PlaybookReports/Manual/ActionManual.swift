@@ -73,13 +73,36 @@ package struct ActionManual {
                 text += "| [`\(action.name)`](#\(action.name)) | \(Self.cell(action.summary)) |\n"
             }
         }
-        for action in actions { text += "\n" + section(action) }
+        var listed: [[FieldRow]: String] = [:]
+        for action in actions {
+            text += "\n" + section(action, arguments: Self.arguments(of: action, listed: &listed))
+        }
         return text
     }
 
-    private func section(_ action: ActionDeclaration) -> String {
+    /// The rows of an action's arguments. Nested fields that the page already has are replaced by a link.
+    ///
+    /// - Parameter listed: the nested fields so far, each with the link to where they stand.
+    private static func arguments(of action: ActionDeclaration, listed: inout [[FieldRow]: String]) -> [FieldRow] {
+        var rows: [FieldRow] = []
+        var rest = FieldRow.rows(of: action.arguments)[...]
+        while var argument = rest.popFirst() {
+            let nested = Array(rest.prefix { $0.level > 0 })
+            rest = rest.dropFirst(nested.count)
+            if let link = listed[nested] {
+                argument.kind += ", like \(link)"
+                rows.append(argument)
+            } else {
+                if !nested.isEmpty { listed[nested] = "`\(argument.name)` of [`\(action.name)`](#\(action.name))" }
+                rows += [argument] + nested
+            }
+        }
+        return rows
+    }
+
+    private func section(_ action: ActionDeclaration, arguments: [FieldRow]) -> String {
         var text = "## \(action.name)\n\n\(action.summary)\n\n\(action.discussion)\n"
-        text += Self.table(["argument", "value", "meaning"], FieldRow.rows(of: action.arguments))
+        text += Self.table(["argument", "value", "meaning"], arguments)
         let rules = Self.rules(of: action)
         if !rules.isEmpty { text += "\n" + rules.map { "- \($0)\n" }.joined() }
         text += Self.table(
@@ -102,7 +125,7 @@ package struct ActionManual {
 }
 
 /// One argument or output as a line of the manual.
-struct FieldRow {
+struct FieldRow: Hashable {
     var name: String
     var kind: String
     var help: String
