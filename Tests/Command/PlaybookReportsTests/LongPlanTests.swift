@@ -43,9 +43,16 @@ import Testing
             #expect(places == places.sorted())
             #expect(text.contains("and \(omitted) more (\(omitted) additions)"))
         }
-        step.effects += (0..<60).map { deletion("/\($0)", .destructive) }
+    }
+
+    @Test("Deletions that cannot be folded leave some lines to each other kind")
+    func noKindHidesAnother() {
+        var step = SampleRecords.step(1, "sync", "sync", .planned)
+        step.effects = additions(250) + [deletion("/single", .write)]
+        step.effects += (0...60).map { deletion("/\($0)/\($0 + 100)", .destructive) }
         let text = TextReport.render(SampleRecords.plan([step]), style: brief)
-        #expect(text.contains("and 262 more (11 irreversible changes, 1 deletion, 250 additions); see --verbose"))
+        #expect(text.contains("key /single") && text.contains("key /a"))
+        #expect(text.contains("and 262 more (17 irreversible changes, 245 additions); see --verbose"), "\(text)")
     }
 
     @Test("Markdown keeps the irreversible step that follows hundreds of others")

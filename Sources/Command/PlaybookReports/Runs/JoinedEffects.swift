@@ -1,15 +1,21 @@
 import PlaybookRecord
 
+/// One line of a list of effects for people.
+struct EffectLine {
+    /// The effect, with what else the line says in its words.
+    var record: EffectRecord
+    /// The number of its step.
+    var step: Int
+    /// How many lines it stands for, after ``AlikeEffects`` has folded them.
+    var count = 1
+    /// Whether some of these belong to other steps.
+    var spansSteps = false
+}
+
 /// New users and roles as a reviewer reads them: one line for each, with its roles or permissions.
-///
-/// In a long list, those that differ only in their names also share a line, and so do the new keys of one directory that
-/// show the same value. The one that is not like the others then stands out, however many there are.
 enum JoinedEffects {
-    /// The effects of one step, with one record for each line.
-    ///
-    /// - Parameter mostNames: how many names a shared line lists. Of more, it has only a few.
-    static func joining(_ effects: [EffectRecord], mostNames: Int) -> [EffectRecord] {
-        guard effects.contains(where: { $0.access != nil || $0.diff != nil }) else { return effects }
+    /// The lines for the effects of one step.
+    static func lines(of effects: [EffectRecord], in step: Int) -> [EffectLine] {
         var lines: [Line] = []
         var places: [Change: Int] = [:]
         for effect in effects {
@@ -20,27 +26,8 @@ enum JoinedEffects {
             if effect.access == .creates { places[effect.change] = lines.count }
             lines.append(Line(first: effect))
         }
-        return lines.count > ShownEffects.mostOfStep ? folding(lines, mostNames) : lines.map(\.record)
+        return lines.map { EffectLine(record: $0.record, step: step) }
     }
-
-    private static func folding(_ lines: [Line], _ mostNames: Int) -> [EffectRecord] {
-        let forms = lines.map(\.form)
-        let alike = Dictionary(grouping: lines.indices) { forms[$0] }
-        return lines.indices.compactMap { index in
-            guard forms[index] != nil, let same = alike[forms[index]], same.count >= fewestFolded else {
-                return lines[index].record
-            }
-            guard index == same.first, let name = lines[index].name else { return nil }
-            let others = same.dropFirst().compactMap { lines[$0].name }.sorted()
-            var record = lines[index].record
-            let names = others.count <= mostNames ? others.joined(separator: ", ") : HumanValue.sample(others)
-            let rest = "likewise \(others.count) more, with their names in place of \(name): \(names)"
-            record.after = [record.stateInWords, rest].compactMap(\.self).joined(separator: "; ")
-            return record
-        }
-    }
-
-    private static let fewestFolded = 4
 
     /// An effect, with what is granted to the user or the role that it creates.
     private struct Line {
@@ -51,14 +38,6 @@ enum JoinedEffects {
             grant.outcome == first.outcome && grant.certainty == first.certainty
         }
 
-        var name: String? {
-            switch first.change {
-            case .auth(.role(let name)), .auth(.user(let name)): name
-            case .key(let key): "\(key)".split(separator: "/").last.map(String.init)
-            default: nil
-            }
-        }
-
         var record: EffectRecord {
             guard !grants.isEmpty else { return first }
             var record = first
@@ -67,35 +46,46 @@ enum JoinedEffects {
             record.after = ([first.stateInWords] + grants.map(\.after)).compactMap(\.self).joined(separator: ", ")
             return record
         }
-
-        /// What it has in common with the lines that it may be folded with; nil if it must have its own.
-        var form: [String]? {
-            let isShownKey = first.before == nil && first.diff != nil
-            guard first.access != nil || isShownKey, !record.grantsEverything, let name else { return nil }
-            let words = [first.id, first.outcome.rawValue, "\(first.certainty)", record.after ?? ""]
-            return words.map { $0.replacingWord(name, with: "\0") } + (first.diff ?? [])
-        }
     }
 }
 
 extension EffectRecord {
-    /// Its new state; nil if that only says that a user or a role exists.
-    fileprivate var stateInWords: String? { [StoredPhrase.newRole, StoredPhrase.user].contains(after) ? nil : after }
+    /// Its new state, or the old one of a deletion; nil if that only says that a user or a role exists.
+    var stateInWords: String? {
+        let state = after ?? before
+        return [StoredPhrase.newRole, StoredPhrase.role, StoredPhrase.user].contains(state) ? nil : state
+    }
 }
 
 extension String {
     /// The text with another one wherever a word stands between characters that are no letters or digits.
     func replacingWord(_ word: String, with other: String) -> String {
-        guard !word.isEmpty else { return self }
-        func continuesWord(_ character: Character?) -> Bool {
-            character?.isLetter == true || character?.isNumber == true
+        String(decoding: Array(utf8).replacingWord(Array(word.utf8), with: Array(other.utf8)), as: UTF8.self)
+    }
+}
+
+extension [UInt8] {
+    /// The same for UTF-8, in which every character beyond ASCII counts as a letter.
+    func replacingWord(_ word: [UInt8], with other: [UInt8]) -> [UInt8] {
+        guard let initial = word.first else { return self }
+        func continuesWord(at index: Int) -> Bool {
+            guard index >= 0, index < count else { return false }
+            let lowerCase = self[index] | 0x20
+            return self[index] >= 0x80 || (0x30...0x39).contains(self[index]) || (0x61...0x7A).contains(lowerCase)
         }
-        var text = ""
-        var start = startIndex
-        for range in ranges(of: word)
-        where !continuesWord(self[..<range.lowerBound].last) && !continuesWord(self[range.upperBound...].first) {
-            text += self[start..<range.lowerBound] + other
-            start = range.upperBound
+        var text: [UInt8] = []
+        var start = 0
+        var index = 0
+        while index < count {
+            if self[index] == initial, !continuesWord(at: index - 1), !continuesWord(at: index + word.count),
+                self[index...].starts(with: word)
+            {
+                text += self[start..<index] + other
+                index += word.count
+                start = index
+            } else {
+                index += 1
+            }
         }
         return text + self[start...]
     }
@@ -103,7 +93,9 @@ extension String {
 
 extension HumanValue {
     /// "a, b, c", or "a, b, ..., z" for more than a few names.
-    static func sample(_ names: [String]) -> String {
-        (names.count <= 4 ? names : names.prefix(2) + ["..."] + names.suffix(1)).joined(separator: ", ")
+    ///
+    /// - Parameter first: how many names stand before the dots.
+    static func sample(_ names: [String], first: Int = 2) -> String {
+        (names.count <= first + 2 ? names : names.prefix(first) + ["..."] + names.suffix(1)).joined(separator: ", ")
     }
 }

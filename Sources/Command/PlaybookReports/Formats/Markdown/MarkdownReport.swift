@@ -153,18 +153,23 @@ extension MarkdownReport {
     }
 
     private mutating func add(_ listed: ListedChanges) {
-        let changes = record.steps.flatMap { step in
+        let steps = record.steps.map { step in
             let effects = listed.effects(of: step)
-            return (isVerbose ? effects : JoinedEffects.joining(effects, mostNames: mostRows)).map { (step, $0) }
+            return isVerbose
+                ? effects.map { EffectLine(record: $0, step: step.number) }
+                : JoinedEffects.lines(of: effects, in: step.number)
         }
+        let changes = isVerbose ? Array(steps.joined()) : AlikeEffects.list(steps, most: mostRows)
         guard !changes.isEmpty else { return }
         add("### \(listed.title)")
         var list = ""
-        let shown = ShownEffects(changes.map(\.1), most: mostRows)
-        for (step, effect) in shown.indices.map({ changes[$0] }) {
+        let shown = ShownEffects(lines: changes, most: mostRows)
+        for line in shown.indices.map({ changes[$0] }) {
+            let effect = line.record
+            let place = "step \(line.step)\(line.spansSteps ? " and later ones" : "")"
             let words = EffectText(effect: effect, style: .plain)
             let remark = words.remark.map { " – \(MarkdownText.of($0.0))" } ?? ""
-            list += "- `\(words.sign)` \(MarkdownText.of(words.words))\(remark) (step \(step.number))\n"
+            list += "- `\(words.sign)` \(MarkdownText.of(words.words))\(remark) (\(place))\n"
             guard let lines = effect.details(isVerbose: isVerbose)?.map(VisibleText.of) else { continue }
             list += MarkdownText.block(lines, language: "diff").map { "  \($0)\n" }.joined()
         }

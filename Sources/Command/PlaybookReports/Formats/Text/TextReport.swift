@@ -218,10 +218,14 @@ extension TextReport {
     private mutating func addEffects(of step: StepRecord, withRemarks: Bool = true) {
         // The table of the step has the measured sizes of the members that were defragmented.
         let hasTable = step.outputs.contains { $0.name == "members" && !$0.value.records.isEmpty }
-        var all = step.effects.filter { !(hasTable && $0.kind == .blocking && $0.outcome == .done) }
-        if !style.isVerbose { all = JoinedEffects.joining(all, mostNames: ShownEffects.mostOfStep) }
-        let effects = ShownEffects(all, most: style.isVerbose ? .max : ShownEffects.mostOfStep)
-        for (effect, words) in lines(of: effects.indices.map { all[$0] }, in: step)
+        let listed = step.effects.filter { !(hasTable && $0.kind == .blocking && $0.outcome == .done) }
+        let most = style.isVerbose ? .max : ShownEffects.mostOfStep
+        let all =
+            style.isVerbose
+            ? listed.map { EffectLine(record: $0, step: step.number) }
+            : AlikeEffects.list([JoinedEffects.lines(of: listed, in: step.number)], most: most)
+        let effects = ShownEffects(lines: all, most: most)
+        for (effect, words) in lines(of: effects.indices.map { all[$0].record }, in: step)
         where !(style.isBrief && withRemarks && effect.outcome == .notReached) {
             let text = EffectText(effect: effect, style: style)
             page.prose(words, head: text.sign + " ", tone: text.tone, indent: indent)
