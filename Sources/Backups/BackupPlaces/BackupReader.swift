@@ -38,11 +38,13 @@ package struct BackupReader: Sendable {
         }
         let copy: UnnamedFile
         do throws(FileProblem) { copy = try UnnamedFile() } catch { throw BackupProblem(temporary: error) }
-        let modified = try await read(address, progress) { piece async throws(BackupProblem) in
+        let (modified, wasEncrypted) = try await read(address, progress) { piece async throws(BackupProblem) in
             do throws(FileProblem) { try await copy.write(piece) } catch { throw BackupProblem(temporary: error) }
         }
         if let modified { copy.setModified(Int(modified.milliseconds / 1000)) }
-        return LocalBackup(copy)
+        var fetched = LocalBackup(copy)
+        fetched.wasEncrypted = wasEncrypted
+        return fetched
     }
 
     /// Reads a file with changes, and checks its digest.
@@ -116,11 +118,11 @@ package struct BackupReader: Sendable {
         (try? await places.of(address).start(of: address.name, count: 4096)).map(AgeDecryption.recognizes) ?? false
     }
 
-    /// Calls `take` with the decrypted pieces of a file. Returns its date.
+    /// Calls `take` with the decrypted pieces of a file. Returns its date, and whether it is encrypted.
     private func read(
         _ address: BackupAddress, stored: [UInt8]? = nil, _ progress: SnapshotProgress?,
         _ take: ([UInt8]) async throws(BackupProblem) -> Void
-    ) async throws(BackupProblem) -> Timestamp? {
+    ) async throws(BackupProblem) -> (modified: Timestamp?, isEncrypted: Bool) {
         var (decryption, first): (AgeDecryption?, StoredFacts?) = (nil, nil)
         nonisolated(nonsending) func add(_ piece: [UInt8], _ facts: StoredFacts) async throws(BackupProblem) {
             if first == nil {
@@ -143,7 +145,7 @@ package struct BackupReader: Sendable {
         let rest: [UInt8]
         do throws(AgeProblem) { rest = try decryption?.finish() ?? [] } catch { throw problem(error, address) }
         try await take(rest)
-        return first?.modified
+        return (first?.modified, decryption != nil)
     }
 
     private func problem(_ problem: AgeProblem, _ name: BackupAddress) -> BackupProblem {

@@ -8,6 +8,8 @@ package struct LocalBackup: Sendable {
     /// The path to read; not for people.
     package let path: String
     private let copy: UnnamedFile?
+    /// Whether it is the decrypted copy of a file.
+    package internal(set) var wasEncrypted = false
 
     /// A plain file.
     package init(path: String) { (self.path, copy) = (path, nil) }

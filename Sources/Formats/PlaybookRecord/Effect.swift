@@ -26,6 +26,8 @@ package struct Effect: Sendable, Hashable, Codable {
         package var new: [UInt8]?
         /// Whether the key is written from a secret, so that no flag shows either value.
         package var isSecret = false
+        /// The keys of its step whose new values come from an encrypted file.
+        package var decrypted = DecryptedKeys.listed([])
         /// None of the keys that the effect overwrites or deletes was written after this revision. Nil if it loses no
         /// value of a key.
         package var oldRevision: Int64?
@@ -66,6 +68,18 @@ package struct Effect: Sendable, Hashable, Codable {
         self.after = after
         self.certainty = certainty
         self.overrides = overrides
+    }
+}
+
+/// The keys whose values come from an encrypted file. Only `--show-values` shows these.
+package enum DecryptedKeys: Sendable, Equatable {
+    /// A single file need not fit into memory.
+    case all
+    case listed(Set<[UInt8]>)
+
+    package func contains(_ key: [UInt8]) -> Bool {
+        guard case .listed(let keys) = self else { return true }
+        return keys.contains(key)
     }
 }
 

@@ -149,7 +149,11 @@ struct MessageTests {
         Case(
             "when: \"cluster.members[-1].healthy\"",
             "4:51-4:53 an index must not be negative; the first element is [0]"),
-        Case("when: secrets.token == 'x'", "4:34-4:41 unknown name \"secrets\""),
+        Case("when: vault.token == 'x'", "4:34-4:39 unknown name \"vault\""),
+        Case(
+            "when: secrets.token == 'x'",
+            "4:34-4:41 a secret can be used only inside the value of a key: use it in the value of put, txn or the keys "
+                + "of sync; a called playbook declares its own secrets"),
         Case("when: item == 'x'", "4:34-4:38 unknown name \"item\": item is available only in for-each over a list"),
         Case(
             "when: cluster.version == “3.5”",

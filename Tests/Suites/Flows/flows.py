@@ -19,6 +19,7 @@ from routes import (
     in_called_text,
     in_condition_of_call,
     in_defaults,
+    in_inner_entries,
     in_steps,
     inserted,
     joined,
@@ -46,12 +47,21 @@ class Flow:
     must_resume = True
     # Whether `resume` must give both forms the same verdict.
     ends_as_written = True
+    # Whether its routes pass through inner loops.
+    nests = False
+    # Whether no record may depend on the secrets, and whether their keys already have older passwords.
+    has_secrets = False
+    # Whether the run must fail before its first change.
+    is_refused = False
+    # What the output of the composed form must contain.
+    must_print = ""
 
     def __init__(self, seed, webhook):
         self.random, self.webhook = random.Random(seed), webhook
         self.called, self.sections = {}, {}
         self.inputs, self.values = {"token_ttl": {"type": "string"}}, {"token_ttl": "thirty-minutes"}
         self.composed, self.written = [], []
+        self.keys_before, self.plan_flags, self.flags = {}, [], []
         parts = [self.add_flow, self.add_similar_input]
         for add in self.random.sample(parts, 2):
             add()
@@ -61,12 +71,16 @@ class Flow:
     def add_flow(self):
         raise NotImplementedError
 
+    def prepare(self, folder, is_current=True):
+        """Writes the other files that the playbook reads, and returns its environment variables."""
+        return {}
+
     def add(self, composed, written):
         self.composed += composed
         self.written += written
 
     def route(self, cargo):
-        return Route(self.random, self.called, cargo)
+        return Route(self.random, self.called, cargo, self.nests)
 
     def depth(self):
         return self.random.choice([0, 1, 1, 2, 2, 3])
@@ -178,6 +192,18 @@ class HiddenValue(Confidential):
         uses = self.uses("value", text, lambda text, place: [put(f"{place}/value", text)])
         shapes = [self.add_records] * 3 + [self.add_nested_records, self.add_string, self.add_strings]
         self.add_marked(Cargo("string", uses, True), shapes)
+
+
+class NestedValue(HiddenValue):
+    """The same in inner loops and inner entries."""
+
+    nests = True
+
+    def depth(self):
+        return self.random.choice([1, 1, 2])
+
+    def uses(self, argument, text, steps):
+        return super().uses(argument, text, steps) + [in_inner_entries] * 3
 
 
 @dataclass(frozen=True)
@@ -353,9 +379,10 @@ class UnusedOutcome(Outcome):
         return Piece(steps("put", place), steps)
 
 
-KINDS = [WebhookToken, HiddenValue, Outcome, UnusedOutcome, PendingOutcome]
-KINDS += [WebhookToken, HiddenValue, Outcome, AwaitedOutcome]
+class NestedOutcome(Outcome):
+    """The outcome is used in an inner loop."""
 
+    nests = True
 
-def flow_of(seed, webhook):
-    return KINDS[seed % len(KINDS)](seed, webhook)
+    def depth(self):
+        return self.random.choice([1, 1, 2])

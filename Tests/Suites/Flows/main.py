@@ -2,14 +2,16 @@
 
 The judges share nothing with the checker:
 
-  hidden    A marked value appears in no output or journal that the manual promises to keep it from.
+  hidden    A marked value appears in no output or journal that the manual promises to keep it from. No hash in a
+            saved plan or a journal changes with a named secret.
   resumed   A resume that succeeds leaves the keys of an undisturbed run. It succeeds if no work used the outcome.
-  written   The same playbook, written out without calls, ends in the same way.
+  written   The same playbook, written out without calls, ends in the same way. That includes its refusal.
 """
 
 import argparse
 import json
 import os
+import re
 import subprocess
 import sys
 import tempfile
@@ -17,11 +19,27 @@ from collections import Counter
 from dataclasses import dataclass
 from pathlib import Path
 
-from flows import LOST, LOST_NEXT, MARK, flow_of
+from contents import EmptyValue, EncryptedLayer, NamedSecret, older_passwords
+from flows import (
+    LOST,
+    LOST_NEXT,
+    MARK,
+    AwaitedOutcome,
+    HiddenValue,
+    NestedOutcome,
+    NestedValue,
+    Outcome,
+    PendingOutcome,
+    UnusedOutcome,
+    WebhookToken,
+)
 from servers import Servers
 
 HISTORY_FORMATS = ["text", "json", "markdown", "html"]
 PLAN_FORMATS = [*HISTORY_FORMATS, "junit", "github"]
+KINDS = [WebhookToken, HiddenValue, Outcome, UnusedOutcome, PendingOutcome]
+KINDS += [WebhookToken, HiddenValue, Outcome, AwaitedOutcome]
+KINDS += [NamedSecret, EncryptedLayer, EmptyValue, NestedValue, NamedSecret, EmptyValue, NestedOutcome]
 
 
 class BrokenTrial(Exception):
@@ -36,22 +54,30 @@ class Ending:
     messages: list
     # The first line with the mark, for each output or file that must not have it.
     leaks: dict
+    printed: str
 
 
 class Trial:
-    """One form of a playbook in a new directory, on an empty cluster."""
+    """One form of a playbook in a new directory, on a cluster that has only these keys."""
 
-    def __init__(self, tool, servers, flow, folder):
+    def __init__(self, tool, servers, flow, folder, keys):
         self.tool, self.servers, self.flow, self.folder = tool, servers, flow, Path(folder)
         self.printed = {}
         (self.folder / "reports").mkdir()
+        self.variables = flow.prepare(self.folder)
+        # The hashes in a plan that was saved while the secrets had other values.
+        self.hashes = None
         servers.etcd.reset()
+        for key, value in keys.items():
+            servers.etcd.put(key, value)
         servers.webhook.paths.clear()
 
     def command(self, *words, codes=(0,), variables=None):
         environment = {
-            "ETCDCTL_ENDPOINTS": self.servers.relay.url, "HOME": str(self.folder),
-            "XDG_STATE_HOME": str(self.folder / "state"), **(variables or {})}
+            "ETCDCTL_ENDPOINTS": self.servers.relay.url, "HOME": str(self.folder), "PATH": os.environ["PATH"],
+            "XDG_STATE_HOME": str(self.folder / "state"), **self.variables, **(variables or {})}
+        if words[0] != "history":
+            words += tuple(self.flow.flags)
         done = subprocess.run(
             [self.tool, *words], cwd=self.folder, env=environment, text=True, stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
@@ -80,13 +106,25 @@ class Trial:
         return ["--confirm=p", f"--events=reports/{name}.events", *self.reports(name, PLAN_FORMATS)]
 
     def undisturbed(self):
-        self.with_inputs("run", "p.yaml", "--confirm=p")
-        return self.ending(0, leaks={})
+        code = self.with_inputs("run", "p.yaml", "--confirm=p", codes=[1] if self.flow.is_refused else [0])
+        return self.ending(code, leaks={})
+
+    def refused(self):
+        return self.ending(self.with_inputs("run", "p.yaml", "--confirm=p", codes=[0, 1]), leaks={})
+
+    def save_with_other_secrets(self):
+        """The run of this plan must write what the secrets have then."""
+        self.variables = self.flow.prepare(self.folder, is_current=False)
+        self.with_inputs("plan", "p.yaml", "--out=p.plan")
+        self.hashes = hashes_in((self.folder / "p.plan").read_text())
+        self.variables = self.flow.prepare(self.folder)
 
     def resumed(self):
+        if self.flow.has_secrets:
+            self.save_with_other_secrets()
         if self.flow.hides_from_output or self.flow.is_saved:
-            saving = ["--out=p.plan"] if self.flow.is_saved else []
-            self.with_inputs("plan", "p.yaml", *saving, *self.reports("plan", PLAN_FORMATS))
+            saving = ["--out=current.plan"] if self.flow.has_secrets else ["--out=p.plan"] * self.flow.is_saved
+            self.with_inputs("plan", "p.yaml", *saving, *self.flow.plan_flags, *self.reports("plan", PLAN_FORMATS))
         self.servers.relay.doomed = {LOST, LOST_NEXT}
         try:
             if self.flow.is_saved:
@@ -107,17 +145,26 @@ class Trial:
         if self.flow.hides_from_journal:
             # The copy for `resume` may have the input, but only until the run is complete.
             texts |= self.contents("state/**/*" if is_complete else "state/*/runs/*")
-        return {where: around_mark(text) for where, text in texts.items() if MARK in text}
+        stored = self.contents("*.plan") | self.contents("state/*/runs/*.jsonl") if self.flow.has_secrets else {}
+        leaks = {where: around_mark(text) for where, text in (texts | stored).items() if MARK in text}
+        for where, text in stored.items():
+            if others := hashes_in(text) - self.hashes:
+                leaks[where] = f"the hash {min(others)} depends on a secret"
+        return leaks
 
     def ending(self, code, leaks):
         keys = {key: value for key, value in self.servers.etcd.keys().items() if not key.startswith("/etcd-playbook/")}
-        return Ending(code, keys, list(self.servers.webhook.paths), leaks)
+        return Ending(code, keys, list(self.servers.webhook.paths), leaks, " ".join(" ".join(self.printed.values()).split()))
 
     def contents(self, pattern):
         files = [path for path in sorted(self.folder.glob(pattern)) if path.is_file()]
         if not files:
             raise BrokenTrial(f"no file matches {pattern}")
         return {str(path.relative_to(self.folder)): path.read_text() for path in files}
+
+
+def hashes_in(text):
+    return set(re.findall("[0-9a-f]{24,}", text))
 
 
 def around_mark(text):
@@ -136,13 +183,17 @@ def differences(found, expected):
 
 def judge(flow, undisturbed, composed, written):
     """Yields the name of a judge and its complaint."""
+    if flow.must_print not in composed.printed:
+        yield "written", f"the composed form does not print {flow.must_print!r}"
+    if flow.is_refused and (composed.code == 0 or composed.keys != flow.keys_before):
+        yield "written", f"the written form is refused, but the composed form has left the keys {sorted(composed.keys)}"
     for form, ending in ("composed", composed), ("written", written):
         if ending.leaks:
             first = next(iter(ending.leaks.values()))
             yield "hidden", f"the {form} form shows the mark in {', '.join(ending.leaks)}: {first}"
-        if ending.code == 0 and (wrong := differences(ending, undisturbed)):
+        if ending.code == 0 and not flow.is_refused and (wrong := differences(ending, undisturbed)):
             yield "resumed", f"resume of the {form} form has succeeded, but {wrong}"
-        if ending.code != 0 and flow.must_resume:
+        if ending.code != 0 and flow.must_resume and not flow.is_refused:
             yield "resumed", f"resume of the {form} form has failed, although no work has used the unknown outcome"
     if not flow.ends_as_written:
         return
@@ -157,11 +208,15 @@ def judge(flow, undisturbed, composed, written):
 def try_flow(tool, servers, flow):
     """Returns the endings that `judge` takes."""
     endings = []
-    for way, is_composed in (Trial.undisturbed, False), (Trial.resumed, True), (Trial.resumed, False):
+    keys = flow.keys_before
+    disturbed = Trial.refused if flow.is_refused else Trial.resumed
+    for way, is_composed in (Trial.undisturbed, False), (disturbed, True), (disturbed, False):
         with tempfile.TemporaryDirectory(prefix="etcd-flow-") as folder:
             for name, text in flow.files(is_composed).items():
                 (Path(folder) / name).write_text(text)
-            endings.append(way(Trial(tool, servers, flow, folder)))
+            endings.append(way(Trial(tool, servers, flow, folder, keys)))
+        if flow.has_secrets:
+            keys = older_passwords(endings[0].keys)
     if flow.hides_from_output and MARK not in str([endings[0].keys, endings[0].messages]):
         raise BrokenTrial("the marked value has reached neither a key nor the webhook")
     return endings
@@ -180,14 +235,17 @@ def show_failure(seed, flow, complaints):
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("first", type=int, nargs="?", default=0, help="the first seed")
-    parser.add_argument("count", type=int, nargs="?", default=18, help="the number of seeds")
+    parser.add_argument("count", type=int, nargs="?", default=len(KINDS), help="the number of seeds")
+    parser.add_argument("--kind", choices=sorted({kind.__name__ for kind in KINDS}), help="skip the seeds of others")
     arguments = parser.parse_args()
     tool = os.path.abspath(os.environ["ETCD_PLAYBOOK"])
     codes, failures = Counter(), Counter()
     with Servers() as servers:
         servers.start()
         for seed in range(arguments.first, arguments.first + arguments.count):
-            flow = flow_of(seed, servers.webhook.url)
+            flow = KINDS[seed % len(KINDS)](seed, servers.webhook.url)
+            if arguments.kind not in (None, type(flow).__name__):
+                continue
             try:
                 undisturbed, composed, written = try_flow(tool, servers, flow)
                 codes[composed.code] += 1

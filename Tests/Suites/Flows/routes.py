@@ -61,10 +61,12 @@ class Cargo:
 
 
 class Route:
-    def __init__(self, random, called, cargo):
+    def __init__(self, random, called, cargo, nests=False):
         """`called` collects the called playbooks by their file names."""
         self.random, self.called, self.cargo = random, called, cargo
         self.has_loop = False
+        # Whether it also passes through inner loops, which use `outer` and `index`.
+        self.nests = nests
 
     def spelled(self, *path):
         """One of the ways to write a reference."""
@@ -100,6 +102,7 @@ class Route:
         # The inner `item` would hide the one that the place uses.
         if "item" not in place:
             hops.append(self.list_of_one)
+            hops += [self.nested] * 6 * self.nests
         return self.random.choice(hops)(value, place, depth)
 
     def group(self, value, place, depth):
@@ -110,6 +113,21 @@ class Route:
         inner = self.value(self.spelled("item"), place, depth - 1)
         forms = [inserted(f"[{value}]")] + [[inserted(value)]] * (self.cargo.type == "string")
         return Piece(self.looped(self.random.choice(forms), inner.composed), inner.written)
+
+    def nested(self, value, place, depth):
+        """The value is the item of a loop, and is used one or two loops further in."""
+        levels = self.random.choice([1, 1, 2])
+        own_place = place + inserted("join([item, 'at'], '-')") + inserted("index")
+        inner = self.value(self.spelled(*["outer"] * levels, "item"), own_place, min(depth - 1, 2 - levels))
+        names = self.random.choice([["p"], ["p", "q"], ["p", "p"]])
+        steps = self.looped(names, inner.composed)
+        if levels == 2:
+            steps = self.looped(["between"], steps)
+
+        def written(value, place):
+            return for_all(inner, [(value, f"{place}{name}-at{index}") for index, name in enumerate(names)])
+
+        return Piece(self.looped(inserted(f"[{value}]"), steps), written)
 
     def call(self, value, place, depth):
         """Calls a playbook up to three times. It may have a step with the same ID as a step of its caller."""
@@ -268,6 +286,17 @@ def in_defaults(argument, steps):
         return Piece([{"include": file, "with": {name: inserted(value), label: place}}], steps)
 
     return use
+
+
+def in_inner_entries(_route, value, place):
+    """A repeated entry inside another one uses the outer item, and its own position."""
+    def entry(value, place, index):
+        return {"put": {"key": f"/{place}/entry{index}", "value": "is " + inserted(value)}}
+
+    inner = {"for-each": ["same", "same"], **entry("outer.item.value", inserted("outer.item.name"), inserted("index"))}
+    return Piece(
+        [step("txn", then=[{"for-each": [{"name": place, "value": inserted(value)}], "txn": {"then": [inner]}}])],
+        lambda value, place: [step("txn", then=[entry(value, place, index) for index in range(2)])])
 
 
 def in_condition_of_call(condition):

@@ -85,7 +85,7 @@ class RelayedConnection(socketserver.BaseRequestHandler):
         def is_written():
             with contextlib.suppress(TimeoutError):
                 member.sendall(self.request.recv(65536))
-            return value in self.server.etcd.keys().values()
+            return any(value in stored for stored in self.server.etcd.keys().values())
 
         eventually("etcd has applied the write", is_written, pause=0.01)
 

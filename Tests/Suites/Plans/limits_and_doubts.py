@@ -320,8 +320,8 @@ SCENES = [
 ]
 
 
-def main():
-    chosen = [play for play in SCENES if play.__name__ in sys.argv[2:] or len(sys.argv) == 2]
+def main(scenes):
+    chosen = [play for play in scenes if play.__name__ in sys.argv[2:] or len(sys.argv) == 2]
     failed = 0
     for play in chosen:
         with tempfile.TemporaryDirectory() as folder:
@@ -338,4 +338,4 @@ def main():
 
 
 if __name__ == "__main__":
-    main()
+    main(SCENES)

@@ -31,8 +31,10 @@ extension CheckedPlaybook {
 
 /// Finds the texts of a playbook that end up in a value or a webhook.
 private struct WrittenTexts {
-    /// What the expressions in the arguments use.
-    let uses: [ValueUse]
+    /// What the expressions in the arguments use, by the YAML values that have them.
+    private let uses: [SourceRange: [ValueUse]]
+
+    init(uses: [ValueUse]) { self.uses = Dictionary(grouping: uses, by: \.range) }
 
     /// What the playbook itself says of the webhooks and the values in these arguments.
     func texts(inArguments node: Node) -> [ShownValues.Text] {
@@ -50,22 +52,23 @@ private struct WrittenTexts {
     /// A template or a comparison is also judged as a whole, together with its key.
     private func texts(ofValue value: Node, key: Node?) -> [ShownValues.Text] {
         let written = texts(of: value)
-        if value.scalar != nil, !uses.within(value).contains(where: { $0.form == .inText }) { return written }
+        if value.scalar != nil, uses[value.range]?.contains(where: { $0.form == .inText }) != true { return written }
         var parts: [Node?] = [key, value]
         for entry in value.entries ?? [] { parts.append(entry.value) }
         let line = parts.compactMap { $0?.scalar?.text }.joined(separator: " ")
         return written.isEmpty ? [] : written + [.partOfValue(line)]
     }
 
-    /// The parts of an argument that are written in the playbook, as opposed to a file, a given input or the cluster.
+    /// The parts of an argument that are written in the playbook, as opposed to a file, a secret, a given input or
+    /// the cluster.
     private func texts(of node: Node) -> [ShownValues.Text] {
         guard let text = node.scalar?.text else {
-            let parts = node.items ?? node.entries?.filter { $0.key != "file" }.map(\.value) ?? []
+            let parts = node.items ?? node.entries?.filter { $0.key != "file" && $0.key != "env" }.map(\.value) ?? []
             let isEncoded = node["base64"] != nil || node["hex"] != nil
             return parts.flatMap(texts(of:)).map { isEncoded ? .indirect : $0 }
         }
         guard text.contains("${{") else { return text.isEmpty ? [] : [.new(Array(text.utf8))] }
-        return uses.within(node).compactMap(\.writtenText)
+        return uses[node.range]?.compactMap(\.writtenText) ?? []
     }
 }
 

@@ -13,9 +13,12 @@ package struct OtherRuns: Sendable {
     /// When the run starts. If only `run.stamp` keeps its files apart from those of other runs, it waits for a second
     /// that no other run of this state directory, and no run on another cluster, has taken.
     func start(of playbook: Playbook, from earliest: Timestamp) async -> (Timestamp, NameClaim?) {
-        guard playbook.mentions(run: "stamp"),
-            sharedFolder == nil || !playbook.mentions(run: "context")
-        else { return (earliest, nil) }
+        // A condition that uses the context gives the files of two clusters no different names.
+        let inNames = playbook.allUses.filter { ($0.isInArguments || $0.keys.first == "as") && $0.form != .computed }
+        let usesContext = inNames.contains { $0.isOfRun(["context"]) }
+        guard inNames.contains(where: { $0.isOfRun(["stamp"]) }), sharedFolder == nil || !usesContext else {
+            return (earliest, nil)
+        }
         var start = earliest
         while true {
             if let claim = claim(start, isFirst: start == earliest) { return (start, claim) }

@@ -42,14 +42,15 @@ final class PlaybookPreparation {
         let id = NameClaim.runID(at: started, in: request.otherRuns.journals)
         keepFixedTexts()
         do throws(SessionFailure) {
-            await register(playbook.secrets)
+            await register(playbook.secrets, ofValues: playbook.secretsOfValues)
             let inputs = try await InputBinding(request, catalog, environment).bind(playbook, checked)
             if playbook.omitsCluster(in: inputs.scope) { playbook.cluster = nil }
             let expansion = expand(playbook, in: inputs.scope)
-            await register(expansion.secrets)
+            await register(expansion.secrets, ofValues: expansion.secretsOfValues)
             // The plan that judges an emptied list reads the secrets of the list that it has replaced.
             if !inputs.emptied.isEmpty {
-                await register(expand(playbook, in: inputs.scope.restoring(inputs.emptied)).secrets)
+                let replaced = expand(playbook, in: inputs.scope.restoring(inputs.emptied))
+                await register(replaced.secrets, ofValues: replaced.secretsOfValues)
             }
             notice = try RunNotice(playbook, inputs.scope, checked.source, secrets)
             try expectNoErrors(in: expansion)
@@ -113,8 +114,11 @@ final class PlaybookPreparation {
     }
 
     /// Tells the redactor about secrets, unless the plan can show no value that has one.
-    private func register(_ references: some Sequence<SecretReference>) async {
-        if !request.isOffline || request.showsValues || request.showsNewValues { await secrets.acquaint(references) }
+    ///
+    /// - Parameter ofValues: those in the values of keys, which a plan without the cluster never reads.
+    private func register(_ references: Set<SecretReference>, ofValues: Set<SecretReference>) async {
+        guard request.isOffline else { return await secrets.acquaint(references) }
+        if request.showsValues || request.showsNewValues { await secrets.acquaint(references.subtracting(ofValues)) }
     }
 
     /// Finds the secrets that depend on the inputs and the context, before any program starts that could inherit one.
@@ -153,7 +157,8 @@ final class PlaybookPreparation {
         let chosen = request.connection
         var context = playbook.cluster == nil && !chosen.flags.hasPlace ? chosen.context?.name : nil
         if let recorded = request.recorded { context = chosen.context?.name ?? recorded.state.context }
-        return context ?? (playbook.mentions(run: "context") ? request.saved?.plan.cluster?.context : nil)
+        guard context == nil, let saved = request.saved?.plan.cluster?.context else { return context }
+        return playbook.allUses.contains { $0.isOfRun(["context"]) } ? saved : nil
     }
 
     /// Nil if no cluster is needed.

@@ -100,6 +100,7 @@ private struct OpenValue {
         let start = line.firstIndex { $0 != " " && $0 != "\t" } ?? line.count
         if let column {
             let isInside = quote != nil || start > column || start == line.count
+            if isInside, quote == nil, Self.namesReference(line[start...]) { return Self.logins(in: line) }
             if isInside, !Self.isReference(line[start...]) {
                 if let quote, line.contains(quote) { (self.column, self.quote) = (nil, nil) }
                 return [start..<line.count]
@@ -152,6 +153,11 @@ private struct OpenValue {
         guard let colon = text.firstIndex(of: ":") else { return false }
         let name = text[..<colon].filter { !"\"' ".contains($0) }
         return NearMiss.of(String(name), among: ["env", "file", "command"]) != nil
+    }
+
+    /// Whether a line is nothing but `name: {env: NAME}`, as under `secrets:`.
+    private static func namesReference(_ line: ArraySlice<Unicode.Scalar>) -> Bool {
+        String(String.UnicodeScalarView(line)).wholeMatch(of: /[\w-]+: +\{(env|file): [^,]*\}/) != nil
     }
 
     /// In `{user: a, password: b}`, the value ends at the last brace.

@@ -41,7 +41,7 @@ extension ArgumentShape {
     /// Whether every value is text.
     var isText: Bool {
         switch self {
-        case .text, .bytes, .choice, .scalar(.string), .scalar(.bytes), .expression: true
+        case .text, .bytes, .valueOfKey, .choice, .scalar(.string), .scalar(.bytes), .expression: true
         case .literal(let shape): shape.isText
         // One path or a list of them. A comma can be part of a file name.
         case .either(let shapes): if case .scalar(.string)? = shapes.first { true } else { false }

@@ -37,8 +37,8 @@ package enum LanguageManual {
         page.prose(
             """
             Write a condition as it is, and any other expression inside ${{ }}. It can use inputs.NAME, \
-            steps.ID.outputs.NAME, cluster, run, and in a loop member or item. The operators are and, or, not, in, \
-            comparisons and arithmetic.
+            steps.ID.outputs.NAME, cluster, run, and in a loop member, or item, index and outer.item. The value of a \
+            key can also use secrets.NAME. The operators are and, or, not, in, comparisons and arithmetic.
             """)
         page.line()
         page.line(page.style.paint("Fields", .strong))
@@ -62,6 +62,13 @@ package enum LanguageManual {
         steps:
           - action: put
             with: {key: /config/mode, value: "${{ inputs.mode }}"}
+        """,
+        "secrets": """
+        secrets:
+          database: {env: DATABASE_PASSWORD}
+        steps:
+          - action: put
+            with: {key: /shop/database, value: '{"password": ${{ json(secrets.database) }}}'}
         """,
         "for-each": """
         steps:

@@ -47,7 +47,7 @@ struct PlanCommand: ClusterCommand {
     @Flag(help: "Show the old and the new values of keys, not only the values that are written in the playbook.")
     var showValues = false
 
-    @Flag(help: "Show the values that the run would write, but none that the cluster has.")
+    @Flag(help: "Show the values that the run would write, but none from the cluster or an encrypted file.")
     var showNewValues = false
 
     @Flag(name: .customLong("detailed-exitcode"), help: "Exit with 2 if the playbook would change the cluster.")

@@ -49,6 +49,8 @@ package indirect enum ArgumentShape: Sendable {
     case either([ArgumentShape])
     /// Text, or `{base64: …}`, `{hex: …}`, `{file: PATH}`.
     case bytes
+    /// The same, with named secrets in its expressions; or `{env: NAME}`.
+    case valueOfKey
     /// `{env: NAME}`, `{file: PATH}` or `{command: [argv…]}`.
     case secret
     /// A condition without `${{ }}`.
@@ -76,7 +78,7 @@ extension ArgumentShape {
         case .list(let element): "list of \(element.inWords)"
         case .set: "mapping"
         case .either(let shapes): shapes.map(\.inWords).joined(separator: ", or ")
-        case .bytes: "text or bytes"
+        case .bytes, .valueOfKey: "text or bytes"
         case .secret: "secret reference"
         case .expression: "expression"
         case .literal(let shape): shape.inWords

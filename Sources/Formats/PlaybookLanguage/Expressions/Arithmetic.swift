@@ -1,7 +1,7 @@
 /// Calculates with values: exactly if both are integers, and with checks for overflow.
 enum Arithmetic {
     enum Failure: Error {
-        case types, overflow, divisionByZero, emptyList
+        case types, overflow, divisionByZero, emptyList, textTooLong
 
         var message: String {
             switch self {
@@ -9,6 +9,7 @@ enum Arithmetic {
             case .overflow: "the result is too large"
             case .divisionByZero: "division by zero"
             case .emptyList: "an empty list has no smallest or largest value"
+            case .textTooLong: "the result would be longer than \(ByteSize(Int64(SizeBudget.longestText)))"
             }
         }
     }

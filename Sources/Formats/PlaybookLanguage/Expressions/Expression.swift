@@ -53,6 +53,15 @@ extension Expression {
         return children.flatMap(\.paths)
     }
 
+    /// The paths that have a value whenever this condition is true, because it tests them with `exists`.
+    var testedPaths: [[String]] {
+        switch form {
+        case .call(let call) where call.function == ExpressionFunction.exists: call.arguments.compactMap(\.path)
+        case .binary(.and, let left, let right): left.testedPaths + right.testedPaths
+        default: []
+        }
+    }
+
     /// Whether the value is constant.
     var isConstant: Bool {
         switch form {

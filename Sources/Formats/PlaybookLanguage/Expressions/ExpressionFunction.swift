@@ -104,13 +104,31 @@ extension ExpressionFunction {
         ExpressionFunction(
             name: json, usage: "json(value)", argumentCount: 1...1,
             result: { _ in .string }, value: .values { .success(.string($0[0].written.line)) }),
+        ExpressionFunction(
+            name: join, usage: "join(list, separator)", argumentCount: 2...2,
+            result: { types in
+                guard case .list(let element) = types[0], types[1] == .string else { return nil }
+                // Bytes are the values of keys, which must not become a text for messages.
+                return element.isQuantity || [.string, .bool, .anything].contains(element) ? .string : nil
+            },
+            value: .values { joined($0[0], by: $0[1]) }),
     ]
 
     // Only these two accept a value that may be missing.
-    fileprivate static let exists = "exists"
+    static let exists = "exists"
     static let fallback = "default"
 
-    fileprivate static let json = "json"
+    static let json = "json"
+    static let join = "join"
+
+    private static func joined(_ list: Value, by separator: Value) -> Arithmetic.Outcome {
+        guard case .list(let elements) = list, case .string(let separator) = separator else { return .failure(.types) }
+        let texts = elements.compactMap(\.text)
+        guard texts.count == elements.count else { return .failure(.types) }
+        let length = texts.reduce(0) { $0 + $1.utf8.count } + max(texts.count - 1, 0) * separator.utf8.count
+        guard length <= SizeBudget.longestText else { return .failure(.textTooLong) }
+        return .success(.string(texts.joined(separator: separator)))
+    }
 
     /// The type of the smallest or largest of some quantities.
     private static func quantity(_ types: [ValueType]) -> ValueType? {

@@ -2,12 +2,32 @@ extension ExpressionTyping {
     /// The type of a name, or of a field of any expression.
     mutating func pathType(_ expression: Expression, mayBeMissing: Bool) -> ValueType? {
         guard let found = field(expression), found.type != .anything else { return nil }
+        if case .record = found.type, let path = expression.path, !checkWhole(path, at: expression.place) { return nil }
         guard let reason = found.mayBeMissing, !mayBeMissing, !scope.knowsOutcomes else { return found.type }
+        if let path = expression.path, scope.existing.contains(path) { return found.type }
         let name = expression.path?.joined(separator: ".") ?? "the value"
         report(
             .mayBeMissing, expression.place, "\(name) may be missing: \(reason)",
             help: "set a fallback: default(\(name), …)")
         return nil
+    }
+
+    /// Some names only group other names, and have no value of their own. Returns false after an error.
+    private mutating func checkWhole(_ path: [String], at place: Range<Int>) -> Bool {
+        let isNew = path == [KeyContent.secrets] || path.last == Scope.outer && path.allSatisfy { $0 == Scope.outer }
+        guard isNew || path == ["inputs"] || path == ["run"] || path[0] == "steps" && path.count <= 3 else {
+            return true
+        }
+        let name = path.joined(separator: ".")
+        let help = "use one of its fields: \(name).\(path.last == Scope.outer ? "item" : "NAME")"
+        if isNew {
+            report(.typeMismatch, place, "\(name) has no value of its own", help: help)
+        } else {
+            // Released playbooks can have such a name in a step that never runs.
+            let message = "\(name) has no value of its own, so the step can fail when it runs"
+            warnings.append(ExpressionProblem(.nameWithoutValue, place, message, help: help))
+        }
+        return !isNew
     }
 
     private mutating func field(_ expression: Expression, isAlone: Bool = true) -> FieldType? {
@@ -29,6 +49,12 @@ extension ExpressionTyping {
             report(.unknownName, place, "\"\(name)\" is a function", help: help)
             return nil
         }
+        guard name != KeyContent.secrets else {
+            report(
+                .expressionNotAllowed, place, "a secret can be used only inside the value of a key",
+                help: "use it in the value of put, txn or the keys of sync; a called playbook declares its own secrets")
+            return nil
+        }
         let names = (Array(scope.roots.keys) + scope.variables.keys).sorted()
         guard NearMiss.of(name, among: names) == nil else {
             reportUnknown(name, at: place, among: names)
@@ -43,13 +69,16 @@ extension ExpressionTyping {
     /// Suggests a full path for a name without its root: `steps.backup` for `backup`.
     private func whereItIs(_ name: String, isAlone: Bool) -> String? {
         switch name.lowercased() {
-        case "item": return "item is available only in for-each over a list"
+        case "item", "index": return "\(name.lowercased()) is available only in for-each over a list"
+        case Scope.outer: return "outer is available only in a for-each over a list that is inside another one"
         case "true", "yes", "on": return "write true"
         case "false", "no", "off": return "write false"
         case "null", "none", "nil": return "test for a value with exists(…)"
         default: break
         }
-        let holder = ["inputs", "steps", "cluster", "run", "member"].first { scope.roots[$0]?.fields[name] != nil }
+        let holder = ["inputs", "secrets", "steps", "cluster", "run", "member"].first {
+            scope.roots[$0]?.fields[name] != nil
+        }
         if let holder { return "write \(holder).\(name)" }
         return isAlone ? "if you mean the string, write it in quotes: \"\(name)\"" : nil
     }
@@ -94,6 +123,7 @@ extension ExpressionTyping {
     private func undeclared(_ name: String, in holder: String?) -> String {
         switch holder {
         case "inputs": "declare it: inputs: {\(name): {type: string}}"
+        case KeyContent.secrets: "declare it: secrets: {\(name): {env: \(name.uppercased())}}"
         case "steps": "no earlier step has an id"
         default: "it has no fields"
         }

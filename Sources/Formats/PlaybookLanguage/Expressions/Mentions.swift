@@ -10,6 +10,8 @@ package enum Mention: Sendable, Hashable {
     case secret(SecretReference)
     /// A reference to a secret that contains an expression, with the result if that is known.
     case composedSecret(SecretReference?)
+    /// A secret that the playbook has named, or that is the value of a key.
+    case secretOfValue(SecretReference)
     /// A condition without `${{ }}`, and the YAML value that has it.
     case condition(Expression, at: SourceRange)
 
@@ -24,12 +26,9 @@ package enum Mention: Sendable, Hashable {
         switch self {
         case .path(let path): path == "cluster" || path.hasPrefix("cluster.")
         case .function(let name): name == ExpressionFunction.member
-        case .field, .secret, .composedSecret, .condition: false
+        case .field, .secret, .composedSecret, .secretOfValue, .condition: false
         }
     }
-
-    /// Whether the value is another one in each run.
-    var isOfRun: Bool { [.path("run.id"), .path("run.stamp"), .path("run.started")].contains(self) }
 
     /// Whether the value depends on the result of a step.
     var isOfSteps: Bool {
@@ -40,6 +39,12 @@ package enum Mention: Sendable, Hashable {
     /// The secret, if it is one.
     var secret: SecretReference? {
         guard case .secret(let reference) = self else { return nil }
+        return reference
+    }
+
+    /// The same for a secret that goes into the value of a key.
+    var secretOfValue: SecretReference? {
+        guard case .secretOfValue(let reference) = self else { return nil }
         return reference
     }
 
@@ -55,7 +60,9 @@ package enum Mention: Sendable, Hashable {
     /// Whether the value follows from the inputs, the context and the playbook's own text.
     func isKnownBeforePlan(in scope: Scope) -> Bool {
         guard case .path(let path) = self else { return !isOfCluster }
-        if isOfItem { return scope.variables["item"]?.isFromRun != true }
+        if isOfItem {
+            return scope.loop(of: path.split(separator: ".").map(String.init))?.variables["item"]?.isFromRun != true
+        }
         guard isOfInputs else { return path == "run.context" }
         let inputs = scope.roots["inputs"]?.fields ?? [:]
         return !inputs.contains { $0.value.isFromRun && isOf(input: $0.key) }
@@ -64,7 +71,7 @@ package enum Mention: Sendable, Hashable {
     /// Whether the value depends on the current item of a loop.
     var isOfItem: Bool {
         guard case .path(let path) = self else { return false }
-        return path == "item" || path.hasPrefix("item.")
+        return Scope.loopNames.contains(String(path.prefix { $0 != "." }))
     }
 
     /// Whether the value depends on the current member of a loop.
@@ -117,9 +124,6 @@ extension Node {
     /// Whether an expression in `${{ }}` uses the cluster.
     package var mentionsCluster: Bool { holds { $0.mentions(\.isOfCluster) } }
 
-    /// Whether an expression in `${{ }}` uses the id or the time of the run.
-    package var mentionsRun: Bool { holds { $0.mentions(\.isOfRun) } }
-
     /// Whether an expression in `${{ }}` uses the item of a loop.
     var mentionsItem: Bool { holds { $0.mentions(\.isOfItem) } }
 
@@ -130,8 +134,6 @@ extension Node {
     func isKnownBeforePlan(in scope: Scope) -> Bool {
         !holds { node in node.mentions { !$0.isKnownBeforePlan(in: scope) } }
     }
-
-    fileprivate func mentions(path: String) -> Bool { holds { $0.mentions { $0 == .path(path) } } }
 
     /// Whether its expressions use no other names than inputs.
     var mentionsOnlyInputs: Bool {
@@ -178,15 +180,6 @@ extension Playbook {
         guard let id = step.id else { return false }
         return ["steps", "steps.\(id)", "steps.\(id).outputs", "steps.\(id).outputs.\(name)"].contains {
             mentionedResults.contains(.path($0))
-        }
-    }
-}
-
-extension Playbook {
-    /// Whether the arguments or the login of a step use this field of `run`.
-    package func mentions(run field: String) -> Bool {
-        allSteps.contains { step in
-            [step.arguments, step.login].contains { $0?.mentions(path: "run.\(field)") == true }
         }
     }
 }

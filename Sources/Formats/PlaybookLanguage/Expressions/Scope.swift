@@ -4,7 +4,7 @@ import YAMLSyntax
 package struct Scope: Sendable {
     /// The roots, by name: `inputs`, `run`, `steps`, `cluster`, `member`.
     package private(set) var roots: [String: RecordType] = [:]
-    /// Names that are not records, with their types: `item`.
+    /// Names that are not records, with their types: `item`, `index`, `outer`.
     package private(set) var variables: [String: FieldType] = [:]
     /// Whether missing values are detected by their values instead of their types: in a plan or run, the earlier steps
     /// have ended.
@@ -28,11 +28,12 @@ package struct Scope: Sendable {
     package var version = LanguageVersion.latest
     /// Why inputs have no text, by their names.
     package var emptyInputs: [String: EmptyCause] = [:]
-    /// The texts that a caller has passed, and that end with an expression without text. As a prefix, each would select
-    /// too many keys.
-    var shortenedTexts: Set<String> = []
+    /// The references that the playbook has named under `secrets:`, as they are written.
+    var secrets: [String: Node] = [:]
+    /// The inputs and the fields of the item that a `when` has tested with `exists`.
+    var existing: Set<[String]> = []
     var origins = NameOrigins()
-    /// Whether a prefix may be only `/` because of an empty default.
+    /// Whether an empty default may leave only `/` of a prefix, or shorten one in a loop's item or a call's input.
     private(set) var acceptsEmptyDefaults = true
 
     private enum Known: Sendable {
@@ -58,25 +59,48 @@ package struct Scope: Sendable {
         values[name] = nil
     }
 
-    /// Adds `item` for the value of a `for-each` over a list.
+    /// The names that a loop over a list declares. Those of the loop around it are the fields of `outer`.
+    static let loopNames = ["item", "index", outer]
+    static let outer = "outer"
+
+    /// Adds the names of a `for-each` over a list.
     mutating func declareItem(of forEach: Node) {
         var item = FieldType(LoopItems.itemType(forEach, in: self) ?? .anything)
         item.isFromRun = !forEach.isKnownBeforePlan(in: self)
-        origins.items = WrittenValue(forEach, in: self)
-        variables["item"] = item
-        values["item"] = nil
+        declareItem(item, of: WrittenValue(forEach, in: self))
     }
 
-    /// Sets `item` to an element of a loop.
+    private mutating func declareItem(_ item: FieldType, of items: WrittenValue) {
+        let around = items.scope.variables
+        variables["item"] = item
+        variables["index"] = FieldType(.integer)
+        variables[Self.outer] = around["item"] == nil ? nil : FieldType(.record(RecordType(around)))
+        values["item"] = nil
+        values["index"] = nil
+        origins.items = items
+        existing = existing.filter { $0.first == "inputs" }
+    }
+
+    /// Sets the declared `item` to an element of its list.
+    mutating func setItem(_ value: Value, at index: Int) {
+        set("item", value)
+        set("index", .integer(Int64(index)))
+    }
+
+    /// Declares the names of a loop, and sets `item` to one of its elements.
     ///
     /// - Parameter outside: the scope in which the loop has found its items.
-    package mutating func setItem(_ value: Value, of loop: StepLoop, from outside: Scope) {
-        declareVariable("item", loop.item ?? value.type)
-        set("item", value)
-        origins.items = WrittenValue(loop.node, in: outside)
+    package mutating func setItem(_ value: Value, at index: Int, of loop: StepLoop, from outside: Scope) {
+        declareItem(FieldType(loop.item ?? value.type), of: WrittenValue(loop.node, in: outside))
+        setItem(value, at: index)
     }
 
-    /// The same scope, in which an empty default is no reason for a prefix to be only `/`.
+    /// The scope of the loop that a path such as `outer.item.name` means.
+    func loop(of path: [String]) -> Scope? {
+        path.first == Self.outer ? origins.items?.scope.loop(of: Array(path.dropFirst())) : self
+    }
+
+    /// The same scope, in which an empty default does not excuse a prefix that selects too many keys.
     package var rejectingEmptyDefaults: Scope {
         var scope = self
         scope.acceptsEmptyDefaults = false
@@ -92,6 +116,8 @@ package struct Scope: Sendable {
         scope.variables = [:]
         scope.values = values.filter { $0.key == "cluster" || $0.key.hasPrefix("run.") }
         scope.emptyInputs = [:]
+        scope.secrets = names.secrets
+        scope.existing = []
         return scope
     }
 
@@ -100,7 +126,13 @@ package struct Scope: Sendable {
         roots[name] = other.roots[name]
         variables[name] = other.variables[name]
         values[name] = other.values[name]
-        if name == "item" { origins.items = other.origins.items }
+    }
+
+    /// Restores the names of a loop over a list from the scope outside of it.
+    package mutating func restoreItem(from other: Scope) {
+        for name in Self.loopNames { restore(name, from: other) }
+        origins.items = other.origins.items
+        existing = other.existing
     }
 
     /// The same scope with only one root.
@@ -124,6 +156,7 @@ package struct Scope: Sendable {
 
     /// The state of a dotted path.
     package func lookUp(_ path: [String]) -> Evaluation {
+        if path.first == Self.outer, let around = origins.items?.scope { return around.lookUp(Array(path.dropFirst())) }
         var length = path.count
         while length > 0 {
             switch values[path.prefix(length).joined(separator: ".")] {
@@ -170,6 +203,16 @@ extension Scope {
     package func withMember() -> Scope {
         var scope = self
         scope.declare("member", Self.memberFields)
+        return scope
+    }
+
+    /// The same scope for what runs only if a condition is true, so that what it has tested with `exists` is there.
+    func assuming(_ condition: Node?) -> Scope {
+        guard let text = condition?.scalar?.text,
+            let expression = try? ExpressionParser.parse(Array(text.unicodeScalars)[...], base: 0)
+        else { return self }
+        var scope = self
+        scope.existing.formUnion(expression.testedPaths.filter { $0[0] == "inputs" || Self.loopNames.contains($0[0]) })
         return scope
     }
 

@@ -4,6 +4,8 @@ import YAMLSyntax
 /// expressions name, and the values that such a reference or a called playbook does not accept.
 package struct Expansion {
     package private(set) var secrets: Set<SecretReference> = []
+    /// The secrets that it has found in the values of keys.
+    package private(set) var secretsOfValues: Set<SecretReference> = []
     private var findings: Set<Diagnostic> = []
     private let actions: [String: ActionDeclaration]
     private let leftOut: Set<Int>
@@ -67,7 +69,7 @@ package struct Expansion {
         guard let group = step.group else {
             guard let action = actions[step.action] else { return }
             if !readsArguments { countEntries(in: step.arguments, scope) }
-            return read(in: scope) { action.read(step.arguments, $0) }
+            return read(in: scope) { StepBatch.read(step.arguments, of: action, by: $0) }
         }
         let entered = group.call?.enter(from: scope)
         keep(entered?.errors ?? [])
@@ -101,6 +103,7 @@ package struct Expansion {
         let reader = ArgumentReader(scope: scope, pass: .bind)
         read(reader)
         for case .composedSecret(let reference?) in reader.mentions { secrets.insert(reference) }
+        secretsOfValues.formUnion(reader.mentions.compactMap(\.secretOfValue))
         keep(reader.findings)
     }
 

@@ -21,13 +21,19 @@ package struct Playbook: Sendable {
     package var mentionsBackupAge = false
     /// The names below `steps` that expressions use.
     var mentionedResults: Set<Mention> = []
-    /// The values that `cluster:`, `notify:` and `accept:` use.
+    /// The values that `cluster:`, `notify:`, `accept:` and `secrets:` use.
     package var usesOfSections: [ValueUse] = []
 
     /// All secrets that it refers to.
     package var secrets: Set<SecretReference>
     /// Whether a reference contains an expression. ``Expansion`` finds out what such references name.
     var composesSecrets = false
+    /// The value of `secrets:`.
+    var namedSecrets: Node?
+    /// Those of its secrets that are named there, or that are the value of a key.
+    package var secretsOfValues: Set<SecretReference> = []
+    /// False if no value of a key can have a secret.
+    package var mayWriteSecrets: Bool { composesSecrets || !secretsOfValues.isEmpty }
 
     /// All steps, including those inside groups, in the order of their numbers.
     package var allSteps: [PlaybookStep] { steps.flatMap(\.withInner) }

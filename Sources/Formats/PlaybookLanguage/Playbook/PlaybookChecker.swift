@@ -54,6 +54,7 @@ package struct PlaybookChecker: Sendable {
         }
         let head = PlaybookHead(root, declaringIn: &scope)
         var checker = StepsChecker(actions: actions, scope: scope, root: root, included: included)
+        if let secrets = root["secrets"], !secrets.isEmptyValue { checker.takeSecrets(secrets) }
         if let defaults = root["defaults"], !defaults.isEmptyValue { checker.takeDefaults(defaults) }
         if let steps = root["steps"] { checker.check(steps) }
         scope = checker.scope
@@ -67,6 +68,8 @@ package struct PlaybookChecker: Sendable {
             mentionsQuota: !mentions.isDisjoint(with: Mention.quota), secrets: Set(mentions.compactMap(\.secret)))
         playbook.accept = head.accept
         playbook.composesSecrets = mentions.contains { if case .composedSecret = $0 { true } else { false } }
+        playbook.namedSecrets = root["secrets"]
+        playbook.secretsOfValues = Set(mentions.compactMap(\.secretOfValue))
         playbook.mentionsBackupAge = mentions.contains(.path(Scope.backupAge))
         playbook.mentionedResults = mentions.filter(\.isOfSteps)
         if !findings.contains(where: \.isError) { ValueTracer.trace(&playbook, mentions, version: scope.version) }

@@ -6,6 +6,7 @@ struct PlaybookFields: ArgumentSet {
     @Argument("The playbook's name; you type it to confirm irreversible changes.") var name: Literal<String>
     @Argument("A description of the playbook.") var description: Literal<String>?
     @Argument("The inputs, which can be set for each run.") var inputs: AnyNode?
+    @Argument("Named secrets, which the values of keys can use as secrets.NAME.") var secrets: AnyNode?
     @Argument("The connection to the cluster.") var cluster: AnyNode?
     @Argument("The maintenance window: changes start only in this time of day.") var window: TimeWindow?
     @Argument("The run lock, which prevents two runs from changing the cluster at the same time.") var lock:

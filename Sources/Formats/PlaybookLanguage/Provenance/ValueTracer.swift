@@ -14,7 +14,8 @@ struct ValueTracer {
         var inputs: [String: ValueFlow] = [:]
         /// The numbers of its steps, by their IDs.
         var steps: [String: Int] = [:]
-        var item = ValueFlow()
+        /// The items of the loops and repeated entries around an expression, the innermost last.
+        var items: [ValueFlow] = []
     }
 
     /// The conditions without `${{ }}`, which only the declaration of an action tells from plain text.
@@ -39,6 +40,7 @@ struct ValueTracer {
         playbook.usesOfSections =
             tracer.uses(in: playbook.cluster, ["cluster"], names) + tracer.uses(in: playbook.notify, ["notify"], names)
             + tracer.uses(in: playbook.accept, ["accept"], names)
+            + tracer.uses(in: playbook.namedSecrets, [KeyContent.secrets], names)
         playbook.steps = playbook.steps.map { tracer.traced($0, names) }
         guard !tracer.items.isEmpty else { return }
         let visibility = OriginVisibility(playbook, version)
@@ -66,8 +68,8 @@ struct ValueTracer {
             let list = flow(of: loop.node, outer)
             step.uses = uses(of: list, [RepeatedEntry.key], at: loop.node.range)
             if loop.item != nil {
-                names.item = list.item
-                items[step.number] = names.item
+                names.items.append(list.item)
+                items[step.number] = names.items.last
             }
         }
         step.uses += usesOfSettings(of: step, names)
@@ -80,6 +82,9 @@ struct ValueTracer {
         if let call = group.call {
             let called = self.names(in: call, of: group, from: names)
             step.uses += uses(in: call.notify, ["notify"], called)
+            step.uses += uses(in: call.namedSecrets, [KeyContent.secrets], called)
+            // An input can reject the context of the run, even if no step uses it.
+            step.uses += uses(in: call.arguments, ["inputs"], names).filter { $0.origin.root == .run }
             callers.append(names)
             group.steps = group.steps.map { traced($0, called) }
             callers.removeLast()
@@ -107,7 +112,7 @@ struct ValueTracer {
     private func names(in call: PlaybookCall, of group: StepGroup, from caller: Names) -> Names {
         var names = Names(steps: Self.numbers(of: group.steps))
         for input in call.inputs {
-            let given = call.arguments[input.name].map { flow(of: $0, caller) } ?? input.flowOfDeclaration
+            let given = call.arguments[input.name].map { flow(of: $0, caller).passedOn } ?? input.flowOfDeclaration
             names.inputs[input.name] = ValueFlow([given, input.flowOfFields])
         }
         return names
@@ -123,7 +128,7 @@ struct ValueTracer {
             var found: [ValueUse] = []
             if let items = entry.items {
                 let list = flow(of: items, names)
-                inner.item = list.item
+                inner.items.append(list.item)
                 found = uses(of: list, keys + [RepeatedEntry.key], at: items.range)
             }
             found += uses(in: entry.condition, keys + [RepeatedEntry.conditionKey], inner)
@@ -137,7 +142,9 @@ struct ValueTracer {
 
     private func uses(of flow: ValueFlow, _ keys: [String], at range: SourceRange) -> [ValueUse] {
         flow.parts.map {
-            ValueUse(keys: keys, range: range, origin: $0.origin, form: $0.form, isFromItem: $0.isFromItem)
+            ValueUse(
+                keys: keys, range: range, origin: $0.origin, form: $0.form, isFromItem: $0.isFromItem,
+                arrivesInText: $0.arrivesInText)
         }
     }
 
@@ -172,7 +179,8 @@ struct ValueTracer {
         case .field(_, let name): return all.selecting(name)
         case .index: return ValueFlow([operands[0], operands[1].reduced(to: .computed)])
         case .call(let call) where call.function == "default": return all
-        case .call(let call) where call.function == "json": return all.reduced(to: .inText)
+        case .call(let call) where [ExpressionFunction.json, ExpressionFunction.join].contains(call.function):
+            return all.reduced(to: .inText)
         case .call(let call) where call.function == ExpressionFunction.member:
             return ValueFlow([ValueFlow(.cluster), all.reduced(to: .computed)])
         default: return all.reduced(to: .computed)
@@ -180,12 +188,15 @@ struct ValueTracer {
     }
 
     private func flow(ofPath path: [String], _ names: Names) -> ValueFlow {
-        var fields = path.dropFirst()
+        var fields = path.drop { $0 == Scope.outer }
+        let items = names.items.dropLast(path.count - fields.count)
         let root: ValueFlow =
-            switch path[0] {
+            switch fields.popFirst() {
             case "inputs": Self.select(fields.popFirst(), from: names.inputs) { $0 }
             case "steps": Self.select(fields.popFirst(), from: names.steps) { ValueFlow(.result(step: $0)) }
-            case "item": names.item
+            case "item": items.last ?? ValueFlow()
+            // A position reveals nothing of an item, and a secret is kept from every record anyway.
+            case "index", KeyContent.secrets: ValueFlow()
             case "run": ValueFlow(.run)
             case "member": ValueFlow(.member)
             default: ValueFlow(.cluster)

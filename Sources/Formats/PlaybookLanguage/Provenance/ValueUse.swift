@@ -56,6 +56,8 @@ package struct ValueUse: Sendable, Hashable {
     package var form: Form
     /// Whether the value arrives as the item of a loop or of a repeated entry.
     package var isFromItem: Bool
+    /// Whether it is a part of a text that was put together in the items of a `for-each`, or in the `with` of a call.
+    var arrivesInText = false
 
     /// How much of a value arrives; a later case is less.
     package enum Form: Sendable, Comparable {
@@ -83,15 +85,22 @@ package struct ValueUse: Sendable, Hashable {
     /// Whether it is in the URL or the body of a webhook.
     var isInWebhook: Bool { isInWebhookURL || keys == ["with", "body"] }
     /// Whether it is in the command that prints a password, whose arguments can be credentials themselves.
-    var isInSecretCommand: Bool { keys.suffix(2) == ["password", "command"] }
+    var isInSecretCommand: Bool {
+        keys.suffix(2) == ["password", "command"] || keys.first == KeyContent.secrets && keys.last == "command"
+    }
     /// Whether it is in a value that is written to a key, or compared with one.
-    var isInValue: Bool { isInArguments && keys.contains("value") && keys.last != "file" && !isInForEach }
+    var isInValue: Bool {
+        isInArguments && keys.contains("value") && keys.last != "file" && keys.last != "env" && !isInForEach
+    }
+    /// Whether it is one of these fields of `run`.
+    package func isOfRun(_ fields: [String]) -> Bool {
+        origin.root == .run && fields.contains(where: origin.fields.contains)
+    }
+    /// Whether it is the run's ID or time.
+    package var namesRun: Bool { isOfRun(["id", "stamp", "started"]) }
 }
 
 extension [ValueUse] {
-    /// The uses of the expressions in one YAML value.
-    package func within(_ node: Node) -> [ValueUse] { filter { $0.range == node.range } }
-
     /// The uses that share their expression with the value of a key, as in a condition that compares the two.
     package var besideValuesOfKeys: [ValueUse] {
         let ranges = Set(filter(\.origin.isValueOfKey).map(\.range))
@@ -102,43 +111,4 @@ extension [ValueUse] {
 extension Playbook {
     /// The uses of its sections and of all its steps.
     package var allUses: [ValueUse] { usesOfSections + allSteps.flatMap(\.uses) }
-}
-
-extension PlaybookStep {
-    /// Whether its arguments are known only at run time: they use the outcome of a step or the cluster, or name a file,
-    /// which an earlier step may write. Whether the items of a loop are known is a fact of that loop.
-    package var argumentsReadTheRun: Bool { arguments.namesAFile || readsTheRun(below: "with") }
-
-    /// The same for the items of its own loop.
-    package var itemsReadTheRun: Bool { loop?.node.namesAFile == true || readsTheRun(below: RepeatedEntry.key) }
-
-    private func readsTheRun(below key: String) -> Bool {
-        uses.contains { use in
-            guard use.keys.first == key, !use.isFromItem else { return false }
-            if case .result = use.origin.root { return true }
-            return use.origin.root == .cluster
-        }
-    }
-
-    /// Whether its arguments, or the conditions of their entries, use the state of the cluster.
-    package var argumentsUseCluster: Bool {
-        let inConditions = uses.filter { $0.isInArguments && $0.keys.last == RepeatedEntry.conditionKey }
-        return arguments.mentionsCluster || inConditions.contains { $0.origin.root == .cluster && !$0.isFromItem }
-    }
-
-    /// Whether it writes a value that an earlier step has read from a key.
-    package var copiesValueOfKey: Bool { uses.contains { $0.isInValue && $0.origin.isValueOfKey } }
-
-    /// The uses of the run's ID or time in its arguments.
-    package var argumentsNamingRun: [ValueUse] {
-        uses.filter { use in
-            let isOwnInEachRun = ["id", "stamp", "started"].contains(where: use.origin.fields.contains)
-            return use.isInArguments && !use.isInForEach && use.origin.root == .run && isOwnInEachRun
-        }
-    }
-
-    /// Whether its arguments use the size of a database, which every write changes.
-    package var argumentsUseSizes: Bool {
-        uses.contains { $0.isInArguments && $0.origin.fields.contains(where: Mention.sizeNames.contains) }
-    }
 }

@@ -14,6 +14,7 @@ package enum PlaybookSchema {
             fields: PlaybookFields.fields, constraints: PlaybookFields.allConstraints,
             overriding: [
                 "inputs": inputsSchema(&definitions),
+                "secrets": named(definitions.schema(for: SecretReference.shape)),
                 "cluster": definitions.schema(for: ClusterSettings.shape),
                 "defaults": defaultsSchema(&definitions),
                 "notify": definitions.schema(for: NotifySettings.shape),

@@ -15,7 +15,8 @@ struct SchemaDefinitions {
             ("not", .object([("type", .string("string")), ("pattern", .string("\\$\\{\\{"))])),
         ])
         definitions["secret"] = Self.secret
-        definitions["bytes"] = Self.bytes
+        definitions["bytes"] = Self.bytes()
+        definitions["value"] = Self.bytes(also: [("env", "An environment variable that contains a secret.")])
         return .object(definitions.sorted { $0.key < $1.key }.map { ($0.key, $0.value) })
     }
 
@@ -68,6 +69,7 @@ struct SchemaDefinitions {
         case .either(let shapes):
             .object([("anyOf", .array(shapes.map { schema(for: $0, takesExpressions: takesExpressions) }))])
         case .bytes: Self.reference("bytes")
+        case .valueOfKey: Self.reference("value")
         case .secret: Self.reference("secret")
         case .expression: Self.reference("condition")
         case .literal(let shape): Self.literal(schema(for: shape, bounds: bounds, takesExpressions: false))
@@ -171,26 +173,19 @@ struct SchemaDefinitions {
         ),
     ])
 
-    private static let bytes = JSONValue.object([
-        (
-            "anyOf",
-            .array([
-                text(nil),
-                .object([
-                    ("type", .string("object")), ("minProperties", .number("1")), ("maxProperties", .number("1")),
-                    ("additionalProperties", .bool(false)),
-                    (
-                        "properties",
-                        .object([
-                            ("base64", described("The bytes in base 64.", text(nil))),
-                            ("hex", described("The bytes in hexadecimal.", text(nil))),
-                            ("file", described("A file that contains the bytes.", text(nil))),
-                        ])
-                    ),
-                ]),
-            ])
-        )
-    ])
+    /// Text, or a mapping with one of the forms of bytes.
+    private static func bytes(also others: [(name: String, help: String)] = []) -> JSONValue {
+        let forms: [(name: String, help: String)] = [
+            ("base64", "The bytes in base 64."), ("hex", "The bytes in hexadecimal."),
+            ("file", "A file that contains the bytes."),
+        ]
+        let mapping = JSONValue.object([
+            ("type", .string("object")), ("minProperties", .number("1")), ("maxProperties", .number("1")),
+            ("additionalProperties", .bool(false)),
+            ("properties", .object((forms + others).map { ($0.name, described($0.help, text(nil))) })),
+        ])
+        return .object([("anyOf", .array([text(nil), mapping]))])
+    }
 
     private static func described(_ help: String, _ schema: JSONValue) -> JSONValue {
         guard case .object(let members) = schema else { return schema }

@@ -15,6 +15,8 @@ package struct PlaybookCall: Sendable {
     package let inputs: [InputDeclaration]
     /// Its `notify:`, which the run does not use.
     package let notify: Node?
+    /// Its `secrets:`.
+    let namedSecrets: Node?
     /// Its names with their types.
     let names: Scope
 
@@ -39,10 +41,6 @@ package struct PlaybookCall: Sendable {
                 scope.setMissing(path, because: "the input \"\(input.name)\" is not set")
             }
             if value?.hasNoText ?? true { scope.emptyInputs[input.name] = written == nil ? .notSet : .accident }
-        }
-        // This evaluates the arguments again, and without limits.
-        if !reader.findings.contains(where: { $0.code == .limit }) {
-            scope.shortenedTexts.formUnion(reader.shortenedTexts(in: arguments))
         }
         return (scope, reader.findings.filter(\.isError))
     }

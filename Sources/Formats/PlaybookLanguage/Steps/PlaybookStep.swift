@@ -9,7 +9,8 @@ package struct PlaybookStep: Sendable {
     /// The action's name; `block` for a group.
     package var action: String
     /// The value of `with:`; an empty mapping if it is missing.
-    package var arguments: Node
+    package var arguments: Node { didSet { argumentSummary = ArgumentSummary(arguments) } }
+    private(set) var argumentSummary: ArgumentSummary
     /// The steps inside; nil for an action.
     package var group: StepGroup?
     /// The loop of the step; nil if it runs once.
@@ -43,13 +44,15 @@ package struct PlaybookStep: Sendable {
     /// The position of the step, at its action's name.
     package var range: SourceRange
     /// The values that its own keys use, without those of the steps inside it.
-    package var uses: [ValueUse] = []
+    package var uses: [ValueUse] = [] { didSet { useSummary = UseSummary(uses) } }
+    private(set) var useSummary = UseSummary([])
 
     package init(number: Int = 1, id: String? = nil, action: String, arguments: Node, range: SourceRange) {
         self.number = number
         self.id = id
         self.action = action
         self.arguments = arguments
+        argumentSummary = ArgumentSummary(arguments)
         self.range = range
         needs = []
         onFailure = .stop

@@ -22,12 +22,12 @@ package enum StepBatch {
         case .invalid(let findings)?: return .invalid(findings)
         case .bound(.members)?, nil: values = []
         }
-        let arguments = Node(.mapping((node.entries ?? []).filter { $0.key != items }), range: node.range)
-        let itemType = node[items].flatMap { LoopItems.itemType($0, in: scope) }
-        var (scope, all) = (scope, [Arguments]())
-        for value in values {
-            scope.declareVariable("item", itemType ?? value.type)
-            scope.set("item", value)
+        let arguments = withoutItems(node)
+        var scope = scope
+        if let list = node[items] { scope.declareItem(of: list) }
+        var all: [Arguments] = []
+        for (index, value) in values.enumerated() {
+            scope.setItem(value, at: index)
             switch type.bind(arguments, in: scope) {
             case .bound(let one): all.append(one)
             case .unknown(let names): return .unknown(names)
@@ -35,6 +35,20 @@ package enum StepBatch {
             }
         }
         return .bound(all)
+    }
+
+    private static func withoutItems(_ node: Node) -> Node {
+        Node(.mapping((node.entries ?? []).filter { $0.key != items }), range: node.range)
+    }
+
+    /// Reads the arguments of any step for what the reader notes; those of a batch once for each item.
+    static func read(_ node: Node, of action: ActionDeclaration, by reader: ArgumentReader) {
+        guard let list = node[items] else { return action.read(node, reader) }
+        var withoutItem = reader.scope
+        withoutItem.declareItem(of: list)
+        for scope in LoopItems.scopes(list, in: reader.scope) ?? [withoutItem] {
+            reader.withScope(scope) { action.read(withoutItems(node), reader) }
+        }
     }
 
     /// Turns a step with a loop into a batch.
@@ -60,7 +74,7 @@ package enum StepBatch {
             Diagnostic(
                 .keyCombination, at: (node[key] ?? node).range.firstLine,
                 "with batch, all items run as one step, so \"\(key)\" cannot use item",
-                help: "use item only below with, or remove batch")
+                help: "use item, index and outer only below with, or remove batch")
         }
     }
 }

@@ -90,8 +90,8 @@ package enum LoopItems: ArgumentValue {
         guard case .bound(.values(let values)) = bind(node, in: outer) else { return nil }
         var scope = outer
         scope.declareItem(of: node)
-        return values.map { value in
-            scope.set("item", value)
+        return values.enumerated().map { index, value in
+            scope.setItem(value, at: index)
             return scope
         }
     }

@@ -24,7 +24,7 @@ extension StepsChecker {
         let callee = checkSteps(of: playbook, head, in: names)
         let call = PlaybookCall(
             number: number, name: site.name, arguments: site.arguments, inputs: head.inputs, notify: head.notify,
-            names: callee.scope)
+            namedSecrets: playbook["secrets"], names: callee.scope)
         var group = StepGroup(steps: callee.steps.map { $0.inside(call, login: login) })
         group.call = call
         return group
@@ -36,6 +36,7 @@ extension StepsChecker {
         callee.lastNumber = lastNumber
         callee.tags = tags
         callee.isTimed = isTimed
+        if let secrets = playbook["secrets"], !secrets.isEmptyValue { callee.takeSecrets(secrets) }
         if let defaults = playbook["defaults"], !defaults.isEmptyValue { callee.takeDefaults(defaults) }
         if let steps = playbook["steps"] { callee.checkSteps(steps) }
         lastNumber = callee.lastNumber

@@ -106,6 +106,9 @@ extension StepsChecker {
 /// The sections of a group, and which results they can use from each other.
 extension StepsChecker {
     mutating func checkParts(of node: Node, _ number: Int) -> StepGroup {
+        let existing = scope.existing
+        scope = scope.assuming(node["when"])
+        defer { scope.existing = existing }
         let start = ids.count
         let isTimed = self.isTimed
         self.isTimed = isTimed || node["timeout"] != nil
@@ -170,7 +173,7 @@ extension StepsChecker {
     /// Removes `item` or `member` again, and turns the outputs of the steps inside into lists.
     mutating func leave(_ open: OpenLoop) -> StepLoop {
         var loop = open.loop
-        scope.restore("item", from: open.outside)
+        scope.restoreItem(from: open.outside)
         scope.restore("member", from: open.outside)
         for id in ids[open.start...] {
             guard var step = earlier[id] else { continue }

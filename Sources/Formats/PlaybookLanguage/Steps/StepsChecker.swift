@@ -308,7 +308,7 @@ extension StepsChecker {
     /// Checks the value of `with:`. If it is missing, report only that, not each required argument; a misspelt `with`
     /// has already been reported.
     mutating func inspect(_ arguments: Node, of step: Node, _ action: ActionDeclaration) {
-        let inspection = action.inspect(arguments, scope)
+        let inspection = action.inspect(arguments, scope.assuming(step["when"]))
         mentions.formUnion(inspection.mentions)
         guard step["with"] == nil, let first = inspection.findings.first(where: \.isError) else {
             findings += inspection.findings

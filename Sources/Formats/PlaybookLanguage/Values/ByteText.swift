@@ -30,6 +30,11 @@ extension ByteText: PlaybookValue {
     }
 
     package static func read(_ node: Node, by reader: ArgumentReader) -> ByteText? {
+        read(node, by: reader, otherForms: [])
+    }
+
+    /// - Parameter otherForms: the forms that the caller reads itself, for the finding about an unknown one.
+    static func read(_ node: Node, by reader: ArgumentReader, otherForms: [String]) -> ByteText? {
         guard let entries = node.entries else { return readText(node, by: reader) }
         guard entries.count == 1, let entry = entries.first, let form = Form(rawValue: entry.key) else {
             reader.report(
@@ -37,7 +42,7 @@ extension ByteText: PlaybookValue {
                     .invalidText, at: (entries.first?.keyRange ?? node.range).firstLine,
                     "expected text, or a mapping with one key",
                     help: "to store JSON, put the whole value in single quotes, as in '{\"a\": 1}'",
-                    choices: .init("forms", Form.allCases.map(\.rawValue)))
+                    choices: .init("forms", Form.allCases.map(\.rawValue) + otherForms))
             )
             return nil
         }

@@ -27,7 +27,7 @@ package struct KeyArgument<Wrapped: KeySpelling>: ArgumentValue, Hashable {
         if let scalar = node.scalar {
             argument.emptyEnd = reader.emptyEnd(of: scalar)
             if !argument.isEmpty, argument.bytes.areSlashes, Template.isTemplate(scalar) {
-                let cause = EmptyValueTrace.cause(in: scalar, reader.scope)
+                let cause = TextSource.emptyCause(in: ExpressionEvaluator(scope: reader.scope, scalar: scalar))
                 argument.onlySlashes = reader.scope.acceptsEmptyDefaults ? cause : cause.map { _ in .accident }
             }
         } else if argument.isEmpty, let source = node.entries?.first, let scalar = source.value.scalar {
@@ -57,7 +57,7 @@ extension Sequence<UInt8> {
 
 extension Node {
     /// Whether it contains a text with expressions that has nothing but slashes around them.
-    package var mayBeOnlySlashes: Bool {
+    var mayBeOnlySlashes: Bool {
         guard let scalar else { return (items ?? entries?.map(\.value) ?? []).contains(where: \.mayBeOnlySlashes) }
         return Template.isTemplate(scalar) && Template.texts(of: scalar).allSatisfy(\.utf8.areSlashes)
     }
@@ -119,26 +119,10 @@ extension KeyArgument {
 extension ArgumentReader {
     /// Why a text with expressions, which all have values, ends with one without any text; nil if it does not.
     fileprivate func emptyEnd(of scalar: Scalar) -> EmptyCause? {
-        guard Template.isTemplate(scalar), case .expression(let last)? = Template.parse(scalar).template.parts.last,
-            case .value(let value) = ExpressionEvaluator(scope: scope, scalar: scalar).evaluate(last)
-        else { return nil }
-        guard value.hasNoText else { return value.text.map(scope.shortenedTexts.contains) == true ? .accident : nil }
-        guard !scope.version.has(.emptyDefault), last.paths.allSatisfy({ $0.count == 2 && $0[0] == "inputs" }) else {
-            return .accident
-        }
-        let causes = last.paths.compactMap { scope.emptyInputs[$0[1]] }
-        // If no input is empty, the expression has removed its text, or taken an empty element of a list.
-        return causes.max() ?? .accident
-    }
-
-    /// The texts in a value that are shorter than their author meant, because their last expression has no text.
-    func shortenedTexts(in node: Node) -> [String] {
-        guard let scalar = node.scalar else {
-            return (node.items ?? node.entries?.map(\.value) ?? []).flatMap(shortenedTexts)
-        }
-        guard emptyEnd(of: scalar) == .accident else { return [] }
-        let text = ArgumentReader(scope: scope, pass: .bind).evaluate(scalar, at: node.range, as: .string)?.text
-        return [text].compactMap(\.self)
+        let evaluator = ExpressionEvaluator(scope: scope, scalar: scalar)
+        guard let (last, value) = evaluator.lastInsertion else { return nil }
+        if value.hasNoText { return scope.causeOfEmpty(last, in: scope.version) }
+        return TextSource(of: last, evaluator).shortening(in: scope)
     }
 
     /// Warns of the syntax of another tool in a key, but not in the values of its expressions.

@@ -50,9 +50,9 @@ package struct RepeatedEntry {
         }
         var elements: [Element] = []
         var isComplete = true
-        for value in values {
+        for (index, value) in values.enumerated() {
             guard !reader.isFull, count(items, in: reader) else { return nil }
-            scope.set("item", value)
+            scope.setItem(value, at: index)
             let read = reader.withScope(scope) { readOnce(by: reader, readBody) }
             elements += read ?? []
             isComplete = isComplete && read != nil
@@ -74,7 +74,11 @@ package struct RepeatedEntry {
         case nil:
             reader.passOver()
             // An entry that may be left out must not fail the step with a value that it would then not need.
-            if reader.pass == .check { _ = readBody(body) } else { reader.notingOnlyMentions { _ = readBody(body) } }
+            if reader.pass == .check {
+                _ = reader.withScope(reader.scope.assuming(condition)) { readBody(body) }
+            } else {
+                reader.notingOnlyMentions { _ = readBody(body) }
+            }
             return nil
         }
     }

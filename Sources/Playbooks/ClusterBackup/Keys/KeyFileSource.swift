@@ -20,6 +20,14 @@ package struct KeyFileSource: Sendable {
     package private(set) var digest: ValueDigest
     /// Whether the file says that the cluster had more keys than it has; known after the last pairs.
     package private(set) var isCut = false
+    /// The keys that come from an encrypted file, without the added prefix.
+    private var decrypted = DecryptedKeys.listed([])
+
+    /// The keys whose values come from an encrypted file.
+    package var decryptedKeys: DecryptedKeys {
+        guard case .listed(let keys) = decrypted, !addedPrefix.isEmpty else { return decrypted }
+        return .listed(Set(keys.map { addedPrefix + $0 }))
+    }
 
     package init(_ from: String, _ reader: BackupReader) async throws(StepFailure) {
         let address = BackupAddress(from)
@@ -32,6 +40,7 @@ package struct KeyFileSource: Sendable {
         let fetched = try await StepFailure.wrapping { () async throws(BackupProblem) in try await reader.fetch(address)
         }
         try await self.init(fetched, name: from)
+        if fetched.wasEncrypted { decrypted = .all }
         // Saved plans have the digest of a file as it is stored.
         if let path { digest = ValueDigest(ofFile: LocalBackup(path: path)) }
     }
@@ -48,10 +57,13 @@ package struct KeyFileSource: Sendable {
         var places: [[UInt8]: Int] = [:]
         var size = 0
         var isCut = false
+        var decrypted: Set<[UInt8]> = []
         for var layer in layers {
+            let ofLayer = layer.decryptedKeys
             while let part = try await layer.next() {
                 for pair in part {
                     size += pair.key.count + pair.value.count
+                    if ofLayer.contains(pair.key) { decrypted.insert(pair.key) } else { decrypted.remove(pair.key) }
                     if let place = places[pair.key] {
                         pairs[place] = pair
                     } else {
@@ -68,6 +80,13 @@ package struct KeyFileSource: Sendable {
         var all = KeyPairs(pairs)
         all.isCut = isCut
         self.init(all, name: name)
+        self.decrypted = .listed(decrypted)
+    }
+
+    /// Leaves the values of some keys out of the digest of pairs that are in memory, because they have secrets.
+    package mutating func leaveOutOfDigest(_ keys: Set<[UInt8]>) {
+        guard let merged, !keys.isEmpty else { return }
+        digest = ValueDigest(ofPairs: merged, withoutValuesOf: keys)
     }
 
     /// Keys that are in memory, each of them once.

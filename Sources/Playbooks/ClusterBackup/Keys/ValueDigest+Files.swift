@@ -14,10 +14,12 @@ extension ValueDigest {
         self.init(once: { hasher throws(FileProblem) in try OpenFile(file.path).forEachPiece { hasher.update($0) } })
     }
 
-    package init(ofPairs pairs: KeyPairs) {
+    /// - Parameter secretKeys: the keys of which only the names count.
+    package init(ofPairs pairs: KeyPairs, withoutValuesOf secretKeys: Set<[UInt8]> = []) {
         self.init(once: { hasher in
             for pair in pairs {
-                hasher.update(Array("\(pair.key.count) \(pair.value.count) ".utf8) + pair.key + pair.value)
+                let value = secretKeys.contains(pair.key) ? [] : pair.value
+                hasher.update(Array("\(pair.key.count) \(value.count) ".utf8) + pair.key + value)
             }
         })
     }

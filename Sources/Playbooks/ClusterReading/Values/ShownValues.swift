@@ -8,7 +8,7 @@ package enum ShownValues: Sendable {
     case none
     /// Only new values that are one of these texts.
     case written(Set<[UInt8]>)
-    /// The values that steps write, but none that the cluster has.
+    /// The values that steps write, but none that the cluster or an encrypted file has.
     case new
     case all
 
@@ -40,10 +40,14 @@ package enum ShownValues: Sendable {
         guard !effect.contents.isSecret else { return nil }
         if showsAllNewValues, let keys = effect.contents.keys, keys.entries.contains(where: { $0.shown.new != nil }) {
             return keys.entries.prefix(ChangedKeys.mostShown).flatMap { entry in
-                let one = Effect(
+                var one = Effect(
                     "", .key(KeyText(entry.key)), contents: .init(old: entry.shown.old, new: entry.shown.new))
+                one.contents.decrypted = effect.contents.decrypted
                 return ["  \(KeyText(entry.key)):"] + (self.diff(of: one, hasOldValues: hasOldValues, redact) ?? [])
             }
+        }
+        if case .key(let key) = effect.change, effect.contents.decrypted.contains(key.bytes), hides(.stored([])) {
+            return nil
         }
         let old = hasOldValues ? effect.contents.old : nil
         let new = effect.contents.new

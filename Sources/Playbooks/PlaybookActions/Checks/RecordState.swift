@@ -14,7 +14,7 @@ struct RecordState: Action {
     static let summary = "Write a description of the cluster for plan --against, without values and passwords."
     static let discussion = """
         The file has the members with their versions, sizes and alarms, the users and roles, and the names and value \
-        hashes of the keys under the prefixes. A hash reveals a value that can be guessed, such as a short password.
+        hashes of the keys under the prefixes. A hash reveals which values are equal, and any value that can be guessed.
 
         Other parts that the user may not read are left out, with a warning. The step overwrites an existing file only \
         if it is a recorded state of the same context. A file holds up to 100,000 keys.

@@ -134,6 +134,6 @@ struct Import: Action, ReadsFiles, ReadsKeys {
             try await take(pairs)
         }
         let notes = file.isCut ? ["\(StepFailure.cut("\(from)").message); with version: 2, the step is refused"] : []
-        return PairWriter.Whole(digest: file.digest, notes: notes.asNotes)
+        return PairWriter.Whole(digest: file.digest, notes: notes.asNotes, decrypted: file.decryptedKeys)
     }
 }

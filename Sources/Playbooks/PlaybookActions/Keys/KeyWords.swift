@@ -8,8 +8,12 @@ package enum KeyWords {
     /// `5B`, `5B, lease 694d71ddacfda227`.
     static func size(_ pair: KeyValue) -> String {
         let size = pair.value == StandIn.value ? "a value \(StandIn.words)" : "\(ByteSize(Int64(pair.value.count)))"
-        guard pair.lease != 0 else { return size }
-        return "\(size), lease \(StandIn.isID(pair.lease) ? StandIn.words : LeaseID(pair.lease).text)"
+        return adding(lease: pair.lease, to: size)
+    }
+
+    fileprivate static func adding(lease: Int64, to value: String) -> String {
+        guard lease != 0 else { return value }
+        return "\(value), lease \(StandIn.isID(lease) ? StandIn.words : LeaseID(lease).text)"
     }
 
     /// The text for a pair before and after a write. The two texts differ if the pairs do.
@@ -54,6 +58,33 @@ extension KeyRangeArgument {
 extension KeyRange {
     /// The change that deletes the range.
     var deletion: Change { isSingleKey ? .key(KeyText(key)) : .keys(KeyText(key), end: KeyText(rangeEnd)) }
+}
+
+extension Effect {
+    /// The write of a value with a secret. It has neither the old nor the new value, nor their sizes or hashes.
+    static func secretWrite(_ id: String, of written: KeyValue, replacing found: KeyValue?) -> Effect {
+        var contents = Contents(replacing: found, with: [], lease: written.lease)
+        contents.old = nil
+        contents.new = nil
+        contents.facts = []
+        contents.isSecret = true
+        return Effect(
+            id, .key(KeyText(written.key)),
+            before: found.map { KeyWords.adding(lease: $0.lease, to: "a hidden value") },
+            after: KeyWords.adding(lease: written.lease, to: "a value with a secret"), contents: contents)
+    }
+}
+
+extension KeyValue {
+    /// The pair for the model of a plan, if its value has a secret. Later steps can then neither show nor hash it.
+    var withoutSecret: KeyValue { KeyValue(key: key, value: StandIn.value, lease: lease) }
+}
+
+extension Prediction {
+    /// Notes which new values come from an encrypted file.
+    mutating func mark(_ decrypted: DecryptedKeys) {
+        for index in effects.indices { effects[index].contents.decrypted = decrypted }
+    }
 }
 
 extension Effect.Contents {

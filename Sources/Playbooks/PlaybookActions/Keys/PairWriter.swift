@@ -35,12 +35,15 @@ struct PairWriter: Sendable {
     var lease: @Sendable (_ key: [UInt8]) -> Int64 = { _ in 0 }
     /// Whether a key that has its value, but another lease, is written.
     var comparesLeases = false
+    /// The keys whose values have secrets.
+    var secretKeys: Set<[UInt8]> = []
 
     /// What is known of a source after its last pair.
     struct Whole: Sendable, Equatable {
         /// The digest of all pairs.
         var digest = ValueDigest(of: [])
         var notes: [StepNote] = []
+        var decrypted = DecryptedKeys.listed([])
     }
 
     struct Observation: Sendable, Equatable {
@@ -67,7 +70,9 @@ struct PairWriter: Sendable {
             parts += 1
             seen.add(part)
             if seen.keys.limit > 0 {
-                for write in part.writes { seen.keys.add(write.pair.key, value: write.pair.value, found: write.found) }
+                for write in part.writes {
+                    seen.keys.add(write.pair.key, value: written(write.pair).value, found: write.found)
+                }
             }
             for index in part.writes.indices {
                 guard seen.edits.isKept else { break }
@@ -96,7 +101,7 @@ struct PairWriter: Sendable {
         into part: inout ImportPart
     ) {
         for (place, found) in zip(places, found) {
-            let isEqual = found.map { $0.value == pairs[place].value && (!comparesLeases || $0.lease == lease($0.key)) }
+            let isEqual = found.map { holds($0, pairs[place].value) && (!comparesLeases || $0.lease == lease($0.key)) }
             if isEqual == true || written.contains(place) {
                 part.equal += 1
                 part.unwritten.add(pairs.key(at: place))
@@ -107,6 +112,11 @@ struct PairWriter: Sendable {
                 part.writes.append(place, replacing: found)
             }
         }
+    }
+
+    /// A plan against a recorded state has not read the secrets, so it takes such a key for unchanged if it exists.
+    private func holds(_ found: KeyValue, _ value: [UInt8]) -> Bool {
+        found.value == value || secretKeys.contains(found.key) && value == StandIn.value
     }
 
     func predict(_ seen: Observation) throws(StepFailure) -> Prediction<WrittenKeys> {
@@ -128,6 +138,7 @@ struct PairWriter: Sendable {
         var prediction = Prediction(
             effects: effects, outputs: outputs, notes: seen.whole.notes + notes.asNotes, edits: seen.edits)
         (prediction.source, prediction.keepsOtherValues) = (seen.whole.digest, kept > 0)
+        prediction.mark(seen.whole.decrypted)
         // Another client may change the other keys before the writes.
         prediction.isCompared = summary.equal == 0 && kept == 0
         // Another client has written the key, so an earlier call may or may not have written it before.
@@ -238,12 +249,17 @@ struct PairWriter: Sendable {
         return .put(pair.key, pair.value, lease: lease(pair.key), found: write.found?.modRevision ?? 0)
     }
 
+    /// The pair as a plan knows it.
     private func written(_ pair: KeyFile.Pair) -> KeyValue {
-        KeyValue(key: pair.key, value: pair.value, lease: lease(pair.key))
+        let written = KeyValue(key: pair.key, value: pair.value, lease: lease(pair.key))
+        return secretKeys.contains(pair.key) ? written.withoutSecret : written
     }
 
     private func effect(_ write: ImportWrite) -> Effect {
         let pair = written(write.pair)
+        if secretKeys.contains(pair.key) {
+            return .secretWrite(Self.name(of: pair.key), of: pair, replacing: write.found)
+        }
         let words = KeyWords.change(from: write.found, to: pair)
         return Effect(
             Self.name(of: pair.key), .key(KeyText(pair.key)), before: words.before, after: words.after,

@@ -90,12 +90,20 @@ struct Put: Action, ReadsKeys, AcceptsStandIns, Batching {
 
     var reads: [Subject] { [.keys(fields.key.bytes, end: [])] + (fields.lease == nil ? [] : [.leases]) }
 
+    var secretValues: [SecretValue] { fields.secretValue.map { [$0] } ?? [] }
+
     func needsValues(_ cluster: ClusterReader) -> Bool { false }
 
     /// The current pair; nil if there is none.
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> KeyValue? {
         try await fields.lease?.expectGranted(cluster)
         let found = try await cluster.get(GetRequest(.key(fields.key.bytes))).keyValues.first
+        if var pair = found, fields.hasSecret, cluster.isRecorded {
+            // Such a plan has not read the secret, so it takes a key that exists for unchanged, as it does a password.
+            cluster.assumePasswords()
+            pair.value = fields.request.value
+            return pair
+        }
         return found.map { cluster.comparable($0, with: fields.request.value) }
     }
 
@@ -104,7 +112,7 @@ struct Put: Action, ReadsKeys, AcceptsStandIns, Batching {
             if let reason = try reasonToLeave(found) { return unchanged(found, because: reason) }
             throw .nothingToKeep(key)
         }
-        let isKnown = fields.ignoreValue || written.value != StandIn.value
+        let isKnown = fields.ignoreValue || fields.hasSecret || written.value != StandIn.value
         if let found, !always, isKnown, written.value == found.value, written.lease == found.lease {
             return unchanged(found)
         }
@@ -112,6 +120,11 @@ struct Put: Action, ReadsKeys, AcceptsStandIns, Batching {
         var outputs = Outputs()
         outputs.changed = true
         outputs.version = (found?.version ?? 0) &+ 1
+        guard !fields.hasSecret else {
+            return Prediction(
+                effects: [.secretWrite(Effect.onlyWriteID, of: written, replacing: found)], outputs: outputs,
+                edits: ModelEdits([.put(written.withoutSecret, replacing: found)]))
+        }
         let words = KeyWords.change(from: found, to: written)
         return Prediction(
             effects: [
@@ -219,7 +232,7 @@ extension StepFailure {
 /// What to write: the arguments that `put` shares with a put inside a transaction.
 struct PutFields: ArgumentSet {
     @Argument("The key to write.") var key: KeyArgument<ByteText>
-    @Argument("The value to write.") var value: ByteText?
+    @Argument("The value to write.") var value: KeyContent?
     @Argument("The lease of the key: the key is deleted when the lease expires.")
     var lease: LeaseID?
     @Argument("Keep the current value; the key must exist.") var ignoreValue = false
@@ -237,8 +250,11 @@ struct PutFields: ArgumentSet {
         return problems
     }
 
+    var hasSecret: Bool { value?.hasSecret == true }
+    var secretValue: SecretValue? { SecretValue(value, of: key.bytes) }
+
     var request: PutRequest {
-        var request = PutRequest(key: key.bytes, value: value?.bytes ?? [], lease: lease?.id ?? 0)
+        var request = PutRequest(key: key.bytes, value: value?.bytesOrStandIn ?? [], lease: lease?.id ?? 0)
         request.ignoreValue = ignoreValue
         request.ignoreLease = ignoreLease
         return request

@@ -24,6 +24,7 @@ struct PutBatch: Action, ReadsKeys {
     }
 
     var reads: [Subject] { puts.flatMap(\.reads) }
+    var secretValues: [SecretValue] { puts.flatMap(\.secretValues) }
 
     func needsValues(_ cluster: ClusterReader) -> Bool { false }
 
@@ -39,12 +40,15 @@ struct PutBatch: Action, ReadsKeys {
         if let lock = cluster.lockKey, requests[lock] != nil { throw .ownLock("\(KeyText(lock))") }
         for lease in Set(requests.values.map(\.lease)).sorted() { try await LeaseID(lease).expectGranted(cluster) }
         let pairs = KeyPairs(order.lazy.map { [requests] in KeyFile.Pair(key: $0, value: requests[$0]?.value ?? []) })
+        let secretKeys = secretValues.keys
+        if cluster.isRecorded, !secretKeys.isEmpty { cluster.assumePasswords() }
         var writer = PairWriter(
             source: "the loop", existing: keepsExisting ? .keep : .overwrite, batch: puts.first?.batch ?? 1
         ) { _, take throws(StepFailure) in
             try await take(pairs)
-            return PairWriter.Whole(digest: ValueDigest(ofPairs: pairs))
+            return PairWriter.Whole(digest: ValueDigest(ofPairs: pairs, withoutValuesOf: secretKeys))
         }
+        writer.secretKeys = secretKeys
         let leases = requests.filter { $0.value.lease != 0 }.mapValues(\.lease)
         (writer.lease, writer.comparesLeases) = ({ leases[$0] ?? 0 }, true)
         return Observation(writer: writer, pairs: try await writer.observe(cluster))

@@ -22,8 +22,7 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
         value. Each key is written once. Every layer must exist, and all of them must fit into memory. The entries of keys are the last \
         layer, or the only one.
 
-        The plan lists every change like a diff: + is added, ~ is changed, - is deleted. Values are shown only with \
-        show-values: true, or plan --show-values. If there are many changes, the plan also counts them by prefix, and more than 1,000 are \
+        The plan lists every change like a diff: + is added, ~ is changed, - is deleted. If there are many changes, the plan also counts them by prefix, and more than 1,000 are \
         reported together.
 
         The keys are written in transactions that check that they have not changed since they were read. If a run is \
@@ -73,7 +72,8 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
     static let constraints: [FieldConstraint] = [.atLeastOne(["from", "keys"]), .requires("add-prefix", ["from"])]
 
     var reads: [Subject] { [.keys(range.key, end: range.rangeEnd)] + sourceFiles.map(Subject.file) }
-    var secretReferences: [SecretReference] { place.secretReferences }
+    var secretReferences: [SecretReference] { place.secretReferences + secretValues.references }
+    var secretValues: [SecretValue] { keys?.compactMap { SecretValue($0.value.content, of: $0.key.bytes) } ?? [] }
 
     func validate() -> [FieldProblem] {
         if prefix.isEmpty { return [FieldProblem("prefix", "the prefix must not be empty")] }
@@ -92,10 +92,13 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
     /// The files with their added prefix, and over them the keys of the playbook.
     private func source(_ cluster: ClusterReader) async throws(StepFailure) -> KeyFileSource {
         guard let keys else { return try await place.keys(in: sourceFiles, adding: addPrefix, cluster) }
-        let own = KeyFileSource(keys.map { KeyFile.Pair(key: $0.key.bytes, value: $0.value.bytes) }, name: sourceName)
-        guard from != nil else { return own }
-        let files = try await place.keys(in: sourceFiles, adding: addPrefix, cluster)
-        return try await KeyFileSource(layers: [files, own], name: sourceName)
+        var all = KeyFileSource(keys.map { KeyFile.Pair(key: $0.key.bytes, value: $0.value.bytes) }, name: sourceName)
+        if from != nil {
+            let files = try await place.keys(in: sourceFiles, adding: addPrefix, cluster)
+            all = try await KeyFileSource(layers: [files, all], name: sourceName)
+        }
+        all.leaveOutOfDigest(secretValues.keys)
+        return all
     }
 
     func content(of file: String, _ cluster: ClusterReader) async throws(StepFailure) -> String {
@@ -113,10 +116,17 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> SyncChanges {
         var changes = SyncChanges(below: prefix.bytes, showsValues: cluster.showsValues, hiding: keys?.secretKeys ?? [])
+        let unhashed = secretValues.keys
+        changes.unhashedKeys = unhashed
         var edits = cluster.edits
-        changes.difference = try await compare(at: 0, cluster) { writes in
+        let source = try await source(cluster)
+        changes.decrypted = source.decryptedKeys
+        changes.difference = try await compare(source, at: 0, cluster) { writes in
             changes.add(writes)
-            for write in writes where edits.isKept { edits.add(write.edit(keepingLease: false)) }
+            for var write in writes where edits.isKept {
+                if unhashed.contains(write.key) { write.value = StandIn.value }
+                edits.add(write.edit(keepingLease: false))
+            }
         }
         changes.difference.edits = edits
         return changes
@@ -134,6 +144,7 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
         var prediction = Prediction(
             effects: seen.effects(in: range), outputs: outputs, notes: seen.notes, edits: difference.edits)
         prediction.source = difference.source
+        prediction.mark(seen.decrypted)
         return prediction
     }
 
@@ -154,7 +165,8 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
         } else {
             performer.beginParts(of: prediction.effects)
             // The same changes as in the prediction, because the keys are read at the same revision.
-            let again = try await compare(at: revision, performer.reader) { part throws(StepFailure) in
+            let again = try await compare(source(performer.reader), at: revision, performer.reader) {
+                part throws(StepFailure) in
                 let effects = { (part: ArraySlice<MirrorWrite>) in
                     prediction.effects.filter { effect in
                         part.contains { ($0.value == nil) == (effect.id == SyncChanges.deleting) }
@@ -173,7 +185,7 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
         _ prediction: Prediction<Outputs>, _ outputs: Outputs, _ cluster: ClusterReader
     ) async throws(StepFailure) -> [String] {
         guard !prediction.effects.isEmpty else { return [] }
-        let left = try await compare(at: 0, cluster) { _ in }
+        let left = try await compare(source(cluster), at: 0, cluster) { _ in }
         let count = left.writes + left.surplus
         return count == 0 ? [] : ["\(KeyWords.count(count)) changed by other clients since the step"]
     }
@@ -184,13 +196,14 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
     ///   - revision: the revision of the keys; 0 for the newest.
     ///   - take: gets the differences, some at a time.
     private func compare(
-        at revision: Int64, _ cluster: ClusterReader, _ take: ([MirrorWrite]) async throws(StepFailure) -> Void
+        _ source: KeyFileSource, at revision: Int64, _ cluster: ClusterReader,
+        _ take: ([MirrorWrite]) async throws(StepFailure) -> Void
     ) async throws(StepFailure) -> MirrorDifference {
         var request = GetRequest(range)
         request.countOnly = true
         let revision = revision == 0 ? try await cluster.get(request).header.revision : revision
         var comparison = MirrorComparison(
-            source: KeySource(try await source(cluster), below: prefix.bytes),
+            source: KeySource(source, below: prefix.bytes),
             target: KeySource(RangeReader(range, revision: revision), of: cluster),
             renaming: MirrorRenaming(from: [], to: []), leavingOut: cluster.lockKey)
         (comparison.comparable, comparison.changedKeys) = (cluster.comparable, cluster.changedKeys)

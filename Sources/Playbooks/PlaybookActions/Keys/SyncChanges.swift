@@ -21,6 +21,9 @@ struct SyncChanges: Sendable {
     private let showsValues: Bool
     /// The keys whose values are not shown even then.
     private let secretKeys: Set<[UInt8]>
+    /// Those of them with named secrets, which no digest has either.
+    var unhashedKeys: Set<[UInt8]> = []
+    var decrypted = DecryptedKeys.listed([])
 
     private struct Part {
         var (added, changed, deleted) = (0, 0, 0)
@@ -46,7 +49,7 @@ struct SyncChanges: Sendable {
             }
             parts[prefix + name] = part
             if let value = write.value {
-                digests.written.add(write.key, value)
+                digests.written.add(write.key, unhashedKeys.contains(write.key) ? [] : value)
             } else {
                 digests.deleted = SHA256Hasher.hash(digests.deleted + write.key)
                 if otherName == nil, prefix.contains(Self.slash), prefix.last != Self.slash, let next = rest.first,
@@ -66,6 +69,10 @@ struct SyncChanges: Sendable {
         if let writes { return writes.map(effect) }
         var effects: [Effect] = []
         if difference.writes > 0 {
+            var written = difference.written
+            for index in written.entries.indices where unhashedKeys.contains(written.entries[index].key) {
+                written.entries[index].value = nil
+            }
             effects.append(
                 Effect(
                     Self.writing, .keysWritten(KeyText(range.key), end: KeyText(range.rangeEnd)),
@@ -73,7 +80,7 @@ struct SyncChanges: Sendable {
                         ? nil : "\(KeyWords.count(difference.replaced)) with another value",
                     after: KeyWords.count(difference.writes), value: digests.written.value,
                     contents: .init(
-                        oldRevision: difference.newestReplaced, keys: difference.written,
+                        oldRevision: difference.newestReplaced, keys: written,
                         counts: [difference.replaced, difference.writes])))
         }
         if difference.surplus > 0 {
@@ -91,6 +98,9 @@ struct SyncChanges: Sendable {
         let key = KeyText(write.key)
         guard let value = write.value else {
             return .deletion(of: write.found ?? KeyValue(key: write.key, value: []), showsValues: showsValues)
+        }
+        if unhashedKeys.contains(write.key) {
+            return .secretWrite("put:\(key)", of: KeyValue(key: write.key, value: []), replacing: write.found)
         }
         var words = KeyWords.change(from: write.found, to: KeyValue(key: write.key, value: value))
         var contents = Effect.Contents(replacing: write.found, with: value)

@@ -8,25 +8,28 @@ struct SyncedKey: ArgumentSet {
     @Argument("The complete key, which must be under the prefix.") var key: KeyArgument<ByteText>
     @Argument("Its value. One from a file counts as a secret, and is never shown.") var value: Content
 
-    /// The bytes of a value, and whether they were read from a file.
+    /// A value, and whether it was read from a file.
     struct Content: ArgumentValue {
-        let bytes: [UInt8]
-        let isSecret: Bool
+        let content: KeyContent
+        var isFromFile = false
 
-        static var shape: ArgumentShape { ByteText.shape }
-        static var placeholder: Content { Content(bytes: [], isSecret: false) }
+        var bytes: [UInt8] { content.bytesOrStandIn }
+        var isSecret: Bool { isFromFile || content.hasSecret }
+
+        static var shape: ArgumentShape { KeyContent.shape }
+        static var placeholder: Content { Content(content: .placeholder) }
         static var absent: Content? { nil }
         var printed: Value { .string("") }
 
         static func read(_ node: Node, by reader: ArgumentReader) -> Content? {
-            guard let path = node["file"] else {
-                return ByteText.read(node, by: reader).map { Content(bytes: $0.bytes, isSecret: false) }
-            }
+            guard let path = node["file"] else { return KeyContent.read(node, by: reader).map { Content(content: $0) } }
             if reader.pass == .bind, !reader.scope.readsSecretFiles {
-                return String.read(path, by: reader).map { _ in Content(bytes: StandIn.value, isSecret: true) }
+                return String.read(path, by: reader).map { _ in
+                    Content(content: KeyContent(StandIn.value), isFromFile: true)
+                }
             }
             guard let bytes = ByteText.read(node, by: reader)?.bytes else { return nil }
-            guard bytes.isEmpty else { return Content(bytes: bytes, isSecret: true) }
+            guard bytes.isEmpty else { return Content(content: KeyContent(bytes), isFromFile: true) }
             // A secret manager that has failed leaves an empty file.
             reader.report(
                 Diagnostic(

@@ -113,9 +113,15 @@ struct Transaction: Action, ReadsKeys, HasMomentaryOutputs, AcceptsStandIns {
         }
     }
 
+    var secretValues: [SecretValue] { fields.writtenSecrets + fields.comparedSecrets }
+
     func needsValues(_ cluster: ClusterReader) -> Bool { fields.txn.hasRead }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
+        // Without the secret, a recorded state cannot tell which branch is taken.
+        if cluster.isRecorded, let reference = fields.comparedSecrets.references.first {
+            _ = try await cluster.secret(reference)
+        }
         let txn = fields.txn
         let response = try await cluster.evaluate(txn.probe, over: txn.ranges)
         let steps = txn.steps(response).map { step in
@@ -133,8 +139,14 @@ struct Transaction: Action, ReadsKeys, HasMomentaryOutputs, AcceptsStandIns {
     func predict(_ seen: Observation) throws(StepFailure) -> Prediction<Outputs> {
         var (effects, edits) = ([Effect](), [ModelEdits.Edit]())
         var wake = TransactionWake()
+        let secretKeys = fields.writtenSecrets.keys
         for step in seen.steps {
             guard let effect = try Self.effect(of: step, at: seen.revision, behind: &wake) else { continue }
+            if case .put(let written, let found)? = step.edit, secretKeys.contains(written.key) {
+                effects.append(.secretWrite(step.path, of: written, replacing: found))
+                edits.append(.put(written.withoutSecret, replacing: found))
+                continue
+            }
             effects.append(effect)
             edits += step.edit.map { [$0] } ?? []
         }
@@ -192,8 +204,17 @@ struct Transaction: Action, ReadsKeys, HasMomentaryOutputs, AcceptsStandIns {
         if last.isMade { return made(writes.filter { last.outcomes[$0.path] == .done }, last) }
         guard let seen = last.intent.seen else { return .open("it was started") }
         var traces = TransactionTraces()
+        let secretKeys = fields.writtenSecrets.keys
         for write in writes {
             traces[write.path] = try await TransactionTrace(of: write.operation, since: seen, cluster)
+            // The secret may have changed since the transaction was sent, and the journal does not have it.
+            guard traces[write.path] == .untouched, case .put(var request) = write.operation,
+                secretKeys.contains(request.key)
+            else { continue }
+            request.ignoreValue = true
+            if try await TransactionTrace(of: .put(request), since: seen, cluster) != .untouched {
+                traces[write.path] = .unknown("\(KeyText(request.key)) was written, but not with the present secret")
+            }
         }
         guard traces.allow(fields.txn) else { return .notMade }
         let courses = traces.courses(of: fields.txn)
@@ -286,6 +307,19 @@ struct TransactionFields: ArgumentSet {
         }
     }
 
+    /// The values with secrets that its branches write, also in nested transactions.
+    var writtenSecrets: [SecretValue] {
+        operations.flatMap { $0.txn?.writtenSecrets ?? $0.put?.secretValue.map { [$0] } ?? [] }
+    }
+
+    /// The same for the values that it compares keys with.
+    var comparedSecrets: [SecretValue] {
+        let own = (self.if ?? []).compactMap { SecretValue($0.value?.relation?.1, of: $0.range.range.key) }
+        return own + operations.flatMap { $0.txn?.comparedSecrets ?? [] }
+    }
+
+    private var operations: [OperationFields] { (then ?? []) + (self.else ?? []) }
+
     /// The transaction for the client.
     var txn: Txn {
         Txn(
@@ -335,7 +369,9 @@ struct ComparisonFields: ArgumentSet {
 
     /// The comparison for the client; nil before binding.
     var compare: Compare? {
-        if let value, let (relation, bytes) = value.relation { return compare(relation, .value(bytes.bytes)) }
+        if let value, let (relation, content) = value.relation {
+            return compare(relation, .value(content.bytesOrStandIn))
+        }
         if let version, let (relation, number) = version.relation { return compare(relation, .version(number)) }
         if let createRevision, let (relation, number) = createRevision.relation {
             return compare(relation, .createRevision(number))
@@ -375,10 +411,10 @@ extension RelationFields {
 
 /// A relation to a value, compared byte by byte.
 struct ValueRelation: RelationFields {
-    @Argument("Is equal to this.") var eq: ByteText?
-    @Argument("Is not equal to this.") var ne: ByteText?
-    @Argument("Comes after this in byte order.") var gt: ByteText?
-    @Argument("Comes before this in byte order.") var lt: ByteText?
+    @Argument("Is equal to this.") var eq: KeyContent?
+    @Argument("Is not equal to this.") var ne: KeyContent?
+    @Argument("Comes after this in byte order.") var gt: KeyContent?
+    @Argument("Comes before this in byte order.") var lt: KeyContent?
 }
 
 /// A relation to a version or a revision.

@@ -4,6 +4,7 @@ import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
 import PlaybookRecord
+import YAMLSyntax
 
 /// `watch`: waits until another client writes or deletes a key.
 struct Watch: Action {
@@ -47,7 +48,22 @@ struct Watch: Action {
     @Argument("The kind of event; both kinds by default.") var event: Kind?
     @Argument("The first revision to watch; only new events by default.", in: 1 ... .max) var fromRevision: Int64?
     @Argument("The value that must be written; other writes and deletions are ignored.")
-    var value: ByteText?
+    var value: AwaitedValue?
+
+    /// It can be `{env: NAME}`, as every value of a key can. Named secrets are only for the steps that write.
+    struct AwaitedValue: ArgumentValue {
+        let content: KeyContent
+
+        static var shape: ArgumentShape { KeyContent.shape }
+        static var placeholder: AwaitedValue { AwaitedValue(content: .placeholder) }
+        static var absent: AwaitedValue? { nil }
+        var printed: Value { .string("") }
+
+        static func read(_ node: Node, by reader: ArgumentReader) -> AwaitedValue? {
+            if node["env"] != nil { return KeyContent.read(node, by: reader).map(AwaitedValue.init) }
+            return ByteText.read(node, by: reader).map { AwaitedValue(content: KeyContent($0.bytes)) }
+        }
+    }
 
     enum Kind: String, PlaybookEnum {
         case put, delete
@@ -60,6 +76,8 @@ struct Watch: Action {
         var key: String?
         @Output("The value that was written; empty for a deletion.") var value: ByteText?
     }
+
+    var secretValues: [SecretValue] { SecretValue(value?.content, of: range.range.key).map { [$0] } ?? [] }
 
     func validate() -> [FieldProblem] {
         guard value != nil, event == .delete else { return [] }
@@ -111,7 +129,7 @@ struct Watch: Action {
     /// Whether this is the awaited event.
     func fits(_ event: WatchEvent) -> Bool {
         guard let kind = event.kind.action, awaited == nil || kind == awaited else { return false }
-        return value == nil || event.keyValue.value == value?.bytes
+        return value == nil || event.keyValue.value == value?.content.bytes
     }
 
     private var awaited: Kind? { value == nil ? event : .put }

@@ -37,7 +37,7 @@ package struct Approval: Sendable {
     /// Approves what is in a saved plan.
     package init(_ saved: SavedPlan, for run: RunSetting) {
         let plan = saved.plan.run
-        if run.playbook.allSteps.contains(where: { $0.arguments.mentionsRun || $0.loop?.node.mentionsRun == true }) {
+        if run.playbook.allUses.contains(where: \.namesRun) {
             // The ID contains the stamp, so it comes first.
             names.pairs = [
                 (run.runID, plan.id), (run.started.stamp, plan.started.stamp), ("\(run.started)", "\(plan.started)"),

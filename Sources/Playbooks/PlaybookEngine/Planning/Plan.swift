@@ -101,6 +101,8 @@ package struct PlannedStep: Sendable {
     @Indirect var emptyDefault: StepFailure?
     /// The password of its `as:`; nil if it has none, if it is skipped, or if the reference is not known yet.
     var password: SecretReference?
+    /// The secrets in the values that only the run can put together.
+    var secretsOfOpenValues: [SecretReference] = []
     /// Whether the step runs only after a failure.
     let isConditional: Bool
     /// The path of the step in the journal.

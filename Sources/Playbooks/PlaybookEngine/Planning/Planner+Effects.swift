@@ -87,7 +87,7 @@ extension Planner {
         let step = planned.step
         let happens = model.isComplete ? step.expectedError == nil : !place.isConditional
         let ofRun =
-            !step.argumentsNamingRun.isEmpty
+            step.argumentsNameRun
             ? [configuration.runID, configuration.started.stamp, "\(configuration.started)"] : []
         let isComplete = model.apply(
             happens ? ready.effects + possible : [], happens ? ready.edits : .unknown, of: step.title,
@@ -101,7 +101,7 @@ extension Planner {
     }
 
     /// A plan that shows only new values must not show those that a step copies from the cluster or from a backup, nor a
-    /// value from a file, which may be a password. Files of keys are configuration.
+    /// value from a file, which may be a password. Files of keys are configuration, unless they are encrypted.
     private func shownValues(of step: PlaybookStep) -> ShownValues {
         let shown = configuration.reporting.shownValues
         guard case .new = shown, let action = configuration.catalog.action(named: step.action) else { return shown }

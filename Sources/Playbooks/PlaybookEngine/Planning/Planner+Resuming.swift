@@ -55,6 +55,8 @@ extension Planner {
         guard !before.calls.isEmpty else { return false }
         var context = try context(of: step)
         context.recovery.before = before
+        // The prediction reports a missing secret.
+        guard (try? await action.revealSecrets(in: context)) != nil else { return false }
         guard let settlement = try? await action.settle(before.calls, ClusterReader(context)) else { return true }
         switch settlement {
         case .made: return true

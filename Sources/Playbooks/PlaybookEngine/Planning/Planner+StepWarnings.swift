@@ -6,7 +6,7 @@ import PlaybookRecord
 extension Planner {
     /// Why a step would fail if an empty default did not count as meant; nil if it would not.
     func emptyDefault(in step: PlaybookStep) -> StepFailure? {
-        guard changesCluster(step), step.arguments.mayBeOnlySlashes else { return nil }
+        guard step.mayHaveWidenedPrefix, changesCluster(step) else { return nil }
         var names = scope.current
         // Files are not read a second time for this.
         names.readFile = nil
@@ -16,7 +16,7 @@ extension Planner {
         return StepFailure(findings)
     }
 
-    /// One warning for each step whose prefix an empty default has reduced to `/`.
+    /// One warning for each step whose prefix an empty default has reduced to `/`, or shortened on its way to the step.
     var emptyDefaultWarnings: [String] {
         var warned: Set<Int> = []
         return planned.compactMap { planned in

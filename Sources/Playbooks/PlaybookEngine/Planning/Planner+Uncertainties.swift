@@ -39,11 +39,10 @@ extension Planner {
     private func doubt(about open: OpenValues, _ effects: [Effect], _ step: PlaybookStep) -> String? {
         guard !effects.isEmpty else { return nil }
         if let id = open.doubtfulStep { return "it uses a result of step \"\(id)\"" }
-        let mentionsRun = !step.argumentsNamingRun.isEmpty
         let mayBeEqual = effects.contains { effect in
             guard case .key = effect.change else { return open.mayBeOld }
             guard let old = effect.contents.old, effect.after != nil else { return false }
-            return open.mayBeOld || old == StandIn.value && (effect.contents.new == old || mentionsRun)
+            return open.mayBeOld || old == StandIn.value && (effect.contents.new == old || step.argumentsNameRun)
         }
         return mayBeEqual
             ? "it changes nothing if the cluster already has the value; the value is \(StandIn.words)" : nil
@@ -175,10 +174,9 @@ extension Planner {
 
     /// Why a value that the step writes may be another one in the run; nil if the run will write the planned one.
     func valueMayDiffer(_ step: PlaybookStep) -> String? {
-        let hasRun = step.argumentsNamingRun.contains { !$0.keys.contains("key") }
         let reason =
             argumentsMayDiffer(step)
-            ?? (hasRun ? "it contains the run's id or time" : nil)
+            ?? (step.valuesNameRun ? "it contains the run's id or time" : nil)
             ?? (step.argumentsUseCluster ? "it uses the cluster's state" : nil)
         return reason.map { "the value is \(StandIn.words): \($0)" }
     }

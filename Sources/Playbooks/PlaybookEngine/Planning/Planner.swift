@@ -82,6 +82,7 @@ package struct Planner: PlaybookWalk {
         if plan.failure == nil {
             configuration.consent.approval?.state?.begin(at: view?.revision ?? 0)
             _ = await walkSteps(configuration.playbook.steps, .top)
+            hideValuesOfSecretKeys()
             await finishComparison()
             if configuration.reporting.isSaved { plan.review = await review() }
         } else {
@@ -291,6 +292,7 @@ package struct Planner: PlaybookWalk {
         if planned.record.status == .skipped { scope.record(step, status: .skipped, outputs: [:]) }
         var planned = planned
         if planned.record.status != .skipped { planned.password = scope.password(of: step) }
+        planned.secretsOfOpenValues = secretsOfOpenValues(of: planned)
         self.planned.append(planned)
         if model.hasNewIDs { self.planned[self.planned.count - 1].record.hideStandIns() }
     }

@@ -232,7 +232,8 @@ package struct Runner: PlaybookWalk {
     private func missingSecret() async -> StepFailure? {
         let logins = plan.steps.filter { $0.record.status != .skipped }.compactMap { scope.login(of: $0.step)?.value }
         return await configuration.host.secrets.missing(
-            of: plan.steps.flatMap { $0.action?.secretReferences ?? [] } + logins.map(\.password))
+            of: plan.steps.flatMap { ($0.action?.secretReferences ?? []) + $0.secretsOfOpenValues }
+                + logins.map(\.password))
     }
 }
 

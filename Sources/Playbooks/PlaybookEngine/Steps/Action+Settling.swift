@@ -10,6 +10,7 @@ extension Action {
         guard !context.recovery.before.calls.isEmpty else { return nil }
         await logIn(after: context.recovery.before.calls.flatMap(\.intent.effects), context)
         do throws(StepFailure) {
+            try await revealSecrets(in: context)
             let settlement = try await settle(context.recovery.before.calls, ClusterReader(context))
             switch (settlement, context.recovery.assumption) {
             case (.lookAgain, _): return try await lookedAgain(in: context)

@@ -47,6 +47,8 @@ package protocol Action: ArgumentSet {
     func reads(in view: ClusterView?) -> [Subject]
     /// Secrets to resolve before the first change of the run.
     var secretReferences: [SecretReference] { get }
+    /// The values with secrets that it writes or compares. The engine reads these secrets for it.
+    var secretValues: [SecretValue] { get }
 
     /// Determines the outcome of changing calls that an interrupted process or an earlier attempt made; changes nothing.
     func settle(_ earlier: [EarlierIntent], _ cluster: ClusterReader) async throws(StepFailure) -> Settlement
@@ -84,7 +86,8 @@ extension Action {
     package static var isIdempotent: Bool { true }
     package var reads: [Subject] { [] }
     package func reads(in view: ClusterView?) -> [Subject] { reads }
-    package var secretReferences: [SecretReference] { [] }
+    package var secretReferences: [SecretReference] { secretValues.references }
+    package var secretValues: [SecretValue] { [] }
 
     package func predictAttempt(_ seen: Observation) throws(StepFailure) -> Prediction<Outputs> { try predict(seen) }
 

@@ -20,6 +20,8 @@ package protocol PlannedAction: Sendable {
     var sourceFiles: [String] { get }
     /// Secrets to resolve before the first change of the run.
     var secretReferences: [SecretReference] { get }
+    /// The keys whose values have secrets.
+    var secretKeys: Set<[UInt8]> { get }
     /// The operations of the step, other than its changes, that known bugs of etcd affect.
     var faultOccasions: Set<FaultOccasion> { get }
 
@@ -58,6 +60,7 @@ extension Action {
     }
 
     func plan(in context: StepContext) async throws(StepFailure) -> ActionPlan<Self> {
+        try await revealSecrets(in: context)
         let seen = try await observe(ClusterReader(context))
         let prediction = context.demand.expectsError ? try predictAttempt(seen) : try predict(seen)
         return ActionPlan(action: self, seen: seen, prediction: prediction)
@@ -180,6 +183,7 @@ struct ActionPlan<A: Action>: PlannedAction {
     var content: ValueDigest? { prediction.source }
     var sourceFiles: [String] { action.filesRead }
     var secretReferences: [SecretReference] { action.secretReferences }
+    var secretKeys: Set<[UInt8]> { action.secretValues.keys }
     var faultOccasions: Set<FaultOccasion> { (action as? any ReadsKeys)?.faultOccasions ?? [] }
 
     func possibleEffects(after earlier: EarlierSteps) -> [Effect] {

@@ -12,7 +12,7 @@ enum LoopRest: Sendable {
 
     init(_ values: [Value], of step: PlaybookStep, _ configuration: RunConfiguration) {
         let labels = ItemLabel.labels(of: values, in: step, configuration)
-        self = .items(zip(values, labels).map { LoopIteration(label: $1, value: $0) }[...])
+        self = .items(values.indices.map { LoopIteration(label: labels[$0], value: values[$0], index: $0) }[...])
     }
 
     var isEmpty: Bool {
@@ -37,6 +37,8 @@ struct LoopIteration: Sendable {
     var label: ItemLabel
     /// The value of `item` or `member`.
     var value: Value
+    /// The position of an item in its list.
+    var index = 0
     /// The state of the cluster before the iteration; nil if the loop iterates over a list.
     var view: ClusterView?
 }

@@ -108,7 +108,9 @@ package struct RunScope: Sendable {
     mutating func enter(_ loop: StepLoop, _ iteration: LoopIteration, from outside: RunScope) {
         for id in loop.outer.keys { reset(id) }
         for (id, type) in loop.inner { scope.declare("steps", id, type) }
-        guard let view = iteration.view else { return scope.setItem(iteration.value, of: loop, from: outside.scope) }
+        guard let view = iteration.view else {
+            return scope.setItem(iteration.value, at: iteration.index, of: loop, from: outside.scope)
+        }
         scope = scope.seeing(view).withMember()
         scope.set("member", iteration.value)
     }
@@ -126,7 +128,7 @@ package struct RunScope: Sendable {
     ///
     /// - Parameter results: the outputs of each iteration, by step id; nil if a plan cannot predict them.
     mutating func leave(_ loop: StepLoop, outside: RunScope, results: [String: [Value]]?) {
-        scope.restore("item", from: outside.scope)
+        scope.restoreItem(from: outside.scope)
         scope.restore("member", from: outside.scope)
         for (id, type) in loop.outer {
             reset(id)

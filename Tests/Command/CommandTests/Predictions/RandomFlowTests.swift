@@ -9,7 +9,7 @@ extension Command {
     struct RandomFlows {
         private static let seed = ProcessEnvironment.current["ETCD_PLAYBOOK_SOAK_SEED"].flatMap { Int($0) } ?? 0
         /// Each round is a test case of its own, so that the long lane does not take the test for one that hangs.
-        private static let seedsPerRound = 18
+        private static let seedsPerRound = 16
 
         @Test(
             "Hidden values stay hidden, and resume succeeds only with the right keys, through calls and loops",

@@ -52,6 +52,25 @@ extension Command {
             ended.expect(0, "scenes, 0 failed")
         }
 
+        @Test("Secrets in values, the names of loops, and the context of a saved plan")
+        func secretsAndLoops() async throws {
+            let suites = "\(DocumentedPage.root)/Tests/Suites"
+            let variables = "PYTHONPATH='\(suites)' ETCD_SANDBOX_ETCD='\(try EtcdBinary.system.resolve())'"
+            let script = "python3 -B '\(suites)/Plans/secrets_and_loops.py' \"$ETCD_PLAYBOOK\""
+            let ended = try await PlaybookFolder().shell("\(variables) \(script)", within: .seconds(540))
+            ended.expect(0, "scenes, 0 failed")
+        }
+
+        @Test("One exception among hundreds of similar effects has a line of its own in the text and in the Markdown")
+        func exceptions() async throws {
+            let suites = "\(DocumentedPage.root)/Tests/Suites"
+            let variables = "PYTHONPATH='\(suites)' ETCD_SANDBOX_ETCD='\(try EtcdBinary.system.resolve())'"
+            let seeds = Repetitions.first(1, of: 0..<12).count
+            let script = "python3 -B '\(suites)/Plans/exceptions.py' \(Self.seed) \(seeds)"
+            let ended = try await PlaybookFolder().shell("\(variables) \(script)", within: .seconds(180 * seeds))
+            ended.expect(0, "\(seeds) seeds, of which 0 failed")
+        }
+
         @Test("The calls of an action grow no faster than its work")
         func calls() async throws {
             var options = ClusterOptions.one

@@ -4,7 +4,7 @@ extension DiagnosticCode {
     static let ofExpressions = [
         expressionSyntax, unknownName, typeMismatch, wrongResultType, unitMismatch, mayBeMissing, constantCondition,
         bracesInBareExpression, unknownFunction, wrongArguments, laterStep, evaluation, expressionNotAllowed,
-        lookalikeExpression,
+        lookalikeExpression, nameWithoutValue,
     ]
 
     package static let expressionSyntax = error(
@@ -154,8 +154,8 @@ extension DiagnosticCode {
         """
         Some values must be written directly in the playbook, so that a reader can see them: the action, the name of \
         a step, and the beginning of a reference to a secret. The rest of such a reference can use only inputs, \
-        run.context and their items. The inputs of a call cannot use the cluster. To write the characters ${{ \
-        literally, double the dollar sign: $${{.
+        run.context and their items. The inputs of a call cannot use the cluster, and only the value of a key can \
+        use a secret. To write the characters ${{ literally, double the dollar sign: $${{.
         """,
         wrong: .steps("- action: check-health\n  name: Health at ${{ run.stamp }}"),
         right: .steps("- action: check-health\n  name: Health before anything is done"))
@@ -169,4 +169,10 @@ extension DiagnosticCode {
         """,
         wrong: .steps("- action: put\n  with: {key: /last-run, value: \"{{ run.id }}\"}"),
         right: .steps("- action: put\n  with: {key: /last-run, value: \"${{ run.id }}\"}"))
+
+    package static let nameWithoutValue = warning(
+        "EP0315", "a name that has no value of its own",
+        "inputs, run, a step and its outputs only group other names. Use one of their fields.",
+        wrong: .steps("- action: put\n  with: {key: /last-run, value: \"${{ json(run) }}\"}"),
+        right: .steps("- action: put\n  with: {key: /last-run, value: \"${{ json(run.id) }}\"}"))
 }

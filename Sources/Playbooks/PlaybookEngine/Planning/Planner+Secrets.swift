@@ -1,0 +1,32 @@
+import EtcdClient
+import PlaybookLanguage
+import PlaybookRecord
+
+/// What a plan does about the keys whose values have secrets.
+extension Planner {
+    /// The secrets in the values of a step whose prediction may lack them, because it lacks the values themselves.
+    func secretsOfOpenValues(of planned: PlannedStep) -> [SecretReference] {
+        let step = planned.step
+        guard configuration.playbook.mayWriteSecrets, [.planned, .may, .undetermined].contains(planned.record.status),
+            planned.action == nil || step.argumentsReadTheRun || model.hasNewIDs,
+            let action = configuration.catalog.action(named: step.action)
+        else { return [] }
+        return action.declaration.secretsOfValues(in: step.arguments, scope.names(of: step))
+    }
+
+    /// Hides the values of these keys in the other steps too, such as the old password in a step that deletes the key.
+    mutating func hideValuesOfSecretKeys() {
+        guard configuration.playbook.mayWriteSecrets else { return }
+        let ofSteps = planned.map { $0.action?.secretKeys ?? [] }
+        let all = Set(ofSteps.joined())
+        guard !all.isEmpty else { return }
+        for (step, own) in ofSteps.enumerated() {
+            for (index, effect) in planned[step].record.effects.enumerated() where effect.diff != nil {
+                let isSecret =
+                    effect.change.singleKey.map(all.contains)
+                    ?? all.subtracting(own).contains { effect.change.keyRange?.contains($0) == true }
+                if isSecret { planned[step].record.effects[index].diff = nil }
+            }
+        }
+    }
+}
