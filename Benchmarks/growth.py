@@ -169,7 +169,27 @@ def bench_plans(table, options, folder):
         return ("  - action: auth-bootstrap\n"
                 f"    with: {{enable: false, prune: true, roles: [{{{entry}}}], users: [{{{entry}, no-password: true}}]}}\n")
 
+    def one_loop(count):
+        items = [f"host-{i}" for i in range(count)]
+        return f"  - action: put\n    for-each: {items}\n    with: {{key: 'hosts/${{{{ item }}}}', value: x}}\n"
+
+    def one_list(count):
+        entry = f"for-each: {[f'host-{i}' for i in range(count)]}, key: 'hosts/${{{{ item }}}}', value: x"
+        return f"  - action: sync\n    with: {{prefix: hosts/, keys: [{{{entry}}}]}}\n"
+
+    def chain_of_calls(count):
+        """Calls can be nested only four deep, so the chain grows in length: each call needs the one before it."""
+        with open(f"{folder}/called.yaml", "w") as file:
+            file.write("version: 1\nname: called\ninputs: {key: {type: string}}\n"
+                       "steps: [{action: put, with: {key: '${{ inputs.key }}', value: x}}]\n")
+        return "".join(
+            f"  - {{id: c{i}, needs: {[f'c{i - 1}'] if i else []}, include: called.yaml, with: {{key: calls/{i}}}}}\n"
+            for i in range(count))
+
     for what, sizes, steps, flags in (
+            ("a plan of one loop with {:,} and {:,} written items", (100, 1000), one_loop, []),
+            ("a plan of one list with {:,} and {:,} repeated entries", (100, 1000), one_list, []),
+            ("a plan of a chain of {} and {} calls", (50, 500), chain_of_calls, []),
             ("a plan of {} and {} tenants in a loop of auth-bootstrap", (50, 500), bootstrap_loop, []),
             ("a plan of {} and {} tenants in one auth-bootstrap", (50, 500), bootstrap_entries, []),
             ("a plan of {:,} and {:,} steps", (100, 1000), lambda count: put_steps(count, "x"), []),
