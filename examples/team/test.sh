@@ -3,11 +3,11 @@
 set -euo pipefail
 
 check() {
-    local context=$1 user
+    local context=$1 name
     local flags=(--context "$context" --inputs env/common.yaml --inputs "env/$context.yaml")
     mkdir -p "secrets/$context" etcd-playbook
-    for user in root $(sed -n 's/^  - name: //p' "env/$context.yaml"); do
-        od -An -N16 -tx1 /dev/urandom | tr -d ' ' >"secrets/$context/$user"
+    for name in root database.password $(sed -n 's/^  - name: //p' "env/$context.yaml"); do
+        od -An -N16 -tx1 /dev/urandom | tr -d ' ' >"secrets/$context/$name"
     done
     cat >etcd-playbook/contexts.yaml <<END
 contexts:

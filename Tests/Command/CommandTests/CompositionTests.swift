@@ -404,7 +404,7 @@ extension Command {
             let line = "PATH=\"${ETCD_PLAYBOOK%/*}:\(etcd):$PATH\" '\(DocumentedPage.root)/examples/team/test.sh'"
             let ended = try await PlaybookFolder().shell(line, within: .seconds(480))
             let role = "role reports: readwrite on prefix /tenants/reports/, read on prefix /tenants/orders/"
-            ended.expect(0, role, "file secrets/production/reports")
+            ended.expect(0, role, "file secrets/production/reports", "key /config/database: a value with a secret")
         }
 
         @Test("The guide shows the files of the example as they are")

@@ -220,9 +220,9 @@ def keys(stage):
 def team(stage):
     stage.cluster(tls=False)
     shutil.copytree(REPOSITORY / "examples/team", stage.home, dirs_exist_ok=True)
-    for user in "root", "orders":
-        stage.write(f"secrets/staging/{user}", os.urandom(16).hex())
-        (stage.home / "secrets/staging" / user).chmod(0o600)
+    for name in "root", "orders", "database.password":
+        stage.write(f"secrets/staging/{name}", os.urandom(16).hex())
+        (stage.home / "secrets/staging" / name).chmod(0o600)
     endpoints = stage.environment.pop("ETCDCTL_ENDPOINTS")
     stage.write(".config/etcd-playbook/contexts.yaml", f"contexts:\n  staging:\n    endpoints: [{endpoints}]\n")
     stage.run("--inputs env/staging.yaml")

@@ -6,6 +6,8 @@ inputs:
     of:
       name: string
       reads: {type: list, of: string, default: []}
+secrets:
+  database: {file: "secrets/${{ run.context }}/database.password"}
 steps:
   - name: Tenants
     action: auth-bootstrap
@@ -26,5 +28,10 @@ steps:
           roles: ["${{ item.name }}"]
   - name: Configuration
     action: sync
-    with: {prefix: /config/, from: [config/base, "config/${{ run.context }}"]}
+    with:
+      prefix: /config/
+      from: [config/base, "config/${{ run.context }}"]
+      keys:
+        - key: /config/database
+          value: '{"user": "shop", "password": ${{ json(secrets.database) }}}'
   - include: ../migrations/001-schema.yaml

@@ -6,6 +6,9 @@
 # 2. Put runners on other hosts, with etcd and etcd-playbook but no passwords, into the group etcd-test.
 # 3. Create the environments staging and production with required reviewers. Otherwise GitHub creates them without
 #    rules, and every merge is deployed at once, with its deletions.
+#
+# In a private repository, steps 1 and 3 need GitHub Enterprise. Without it, keep only the job "test", register no
+# runner on a host with passwords, and run the commands of the other jobs there by hand.
 name: etcd
 on:
   pull_request:
