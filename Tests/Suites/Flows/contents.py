@@ -15,7 +15,8 @@ class NamedSecret(Confidential):
 
     def add_flow(self):
         self.secret, self.earlier = self.mark() + '"\\', self.mark()
-        self.source = self.random.choice([{"env": "PASSWORD_DB"}, {"file": "password"}, {"command": ["cat", "password"]}])
+        sources = [{"env": "PASSWORD_DB"}, {"file": "password"}, {"command": ["cat", "password"]}]
+        self.source = self.random.choice(sources)
         self.flags = ["--allow-command"]
         self.plan_flags = self.random.choice([[], ["--show-values"], ["--show-new-values"]])
         self.inputs["user"], self.values["user"] = {"type": "string"}, "shop"
@@ -39,21 +40,26 @@ class NamedSecret(Confidential):
         return in_steps(lambda user, place: write(place, value(user)))
 
     def writer(self):
+        def in_put(place, value):
+            return [put(f"{place}/secret", value)]
+
         def in_transaction(place, value):
             key = f"/{place}/secret"
-            return [step("txn", then=[{"put": {"key": key, "value": value}}, {"put": {"key": key + "2", "value": "2"}}])]
+            writes = [{"put": {"key": key, "value": value}}, {"put": {"key": key + "2", "value": "2"}}]
+            return [step("txn", then=writes)]
 
         def in_sync(place, value):
-            keys = [{"key": f"/{place}/sync/secret", "value": value}]
-            return [step("sync", prefix=f"/{place}/sync/", keys=keys, add_prefix=f"/{place}/sync/", **{"from": "a.yaml"})]
+            prefix = f"/{place}/sync/"
+            keys = [{"key": prefix + "secret", "value": value}]
+            return [step("sync", prefix=prefix, keys=keys, add_prefix=prefix, **{"from": "a.yaml"})]
 
         def in_batch(place, value):
             # The batch is a loop of its own, so it would hide the item that the route has come with.
             if "item" in json.dumps([place, value]):
-                return [put(f"{place}/secret", value)]
+                return in_put(place, value)
             return [{"for-each": ["secret"], **put(f"{place}/{inserted('item')}", value, batch=10)}]
 
-        return self.random.choice([lambda place, value: [put(f"{place}/secret", value)], in_transaction, in_sync, in_batch])
+        return self.random.choice([in_put, in_transaction, in_sync, in_batch])
 
     def files(self, is_composed):
         for playbook in self.sections, *self.called.values():
@@ -69,7 +75,7 @@ class NamedSecret(Confidential):
 
 
 class EncryptedLayer(Confidential):
-    """The route carries the name of an encrypted file. A plan that shows new values shows only those of other layers."""
+    """The route carries the name of an encrypted file. A plan shows only the new values of other layers."""
 
     def add_flow(self):
         self.secret = self.mark()
@@ -88,7 +94,8 @@ class EncryptedLayer(Confidential):
             return [step(action, add_prefix=f"/{place}/keys/", **arguments)]
 
         depth = self.depth() if self.count == 1 else 0
-        self.add_marked(Cargo("string", [in_steps(steps)], False), [lambda cargo: self.add_input("layer", cargo, "m", depth)])
+        shapes = [lambda cargo: self.add_input("layer", cargo, "m", depth)]
+        self.add_marked(Cargo("string", [in_steps(steps)], False), shapes)
 
     def prepare(self, folder, is_current=True):
         if (folder / "age.key").exists():
@@ -102,7 +109,7 @@ class EncryptedLayer(Confidential):
 
 
 class EmptyValue(Flow):
-    """A prefix is put together in a written item, a record, a call or a repeated entry, from an input that may be empty.
+    """A prefix is put together in an item, a record, a call or a repeated entry, from an input that may be empty.
 
     The written form has the same text directly in the step.
     """

@@ -154,7 +154,8 @@ class Trial:
 
     def ending(self, code, leaks):
         keys = {key: value for key, value in self.servers.etcd.keys().items() if not key.startswith("/etcd-playbook/")}
-        return Ending(code, keys, list(self.servers.webhook.paths), leaks, " ".join(" ".join(self.printed.values()).split()))
+        words = " ".join(self.printed.values()).split()
+        return Ending(code, keys, list(self.servers.webhook.paths), leaks, " ".join(words))
 
     def contents(self, pattern):
         files = [path for path in sorted(self.folder.glob(pattern)) if path.is_file()]

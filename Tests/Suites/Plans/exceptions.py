@@ -72,7 +72,8 @@ class Scene:
         def sync(pairs):
             return step("sync", prefix="/config/", keys=[{"key": key, "value": value} for key, value in pairs])
 
-        self.before.append(sync([(key(name, "quota"), "100") for name in changed] + [(at, "x") for at in deleted.values()]))
+        quotas = [(key(name, "quota"), "100") for name in changed]
+        self.before.append(sync(quotas + [(at, "x") for at in deleted.values()]))
         self.after.append(sync(
             [(key(name, "quota"), value) for name, value in changed.items()]
             + [(key(name, "cache"), value) for name, value in added.items()]))

@@ -29,7 +29,8 @@ def secrets_elsewhere(scene):
             step("put", key=f"/{SECRET}", value="1"), step("put", key="/a", value={"file": f"files/{SECRET}"}),
             {**FIRST, "name": SECRET}, {**FIRST, "when": "len(secrets.database) > 8"}, {**FIRST, "confirm": SECRET},
             call("called", given=SECRET), each([SECRET], FIRST), step("watch", key="/a", value=SECRET),
-            step("notify", url="http://127.0.0.1:1/", message=SECRET), step("put", key="/a", value="${{ secrets.other }}"),
+            step("notify", url="http://127.0.0.1:1/", message=SECRET),
+            step("put", key="/a", value="${{ secrets.other }}"),
             step("put", key="/a", value="${{ json(secrets) }}")):
         scene.write("main", [wrong], secrets=SECRETS)
         scene.expect(65, "validate", "main.yaml")
@@ -66,14 +67,14 @@ def saved_plans_write_the_present_secret(scene):
     for writer in writers(DOCUMENT):
         scene.etcd.put("/shop/db", OLDER)
         scene.write("main", [writer], secrets=SECRETS)
-        scene.expect(0, "plan", "main.yaml", "--show-values", "--out", "p", omits=[OLDER, "reviewed"], DATABASE="reviewed")
+        scene.expect(0, "plan", "main.yaml", "--show-values", "--out=p", omits=[OLDER, "1st-try"], DATABASE="1st-try")
         scene.expect(0, "run", "p", "--confirm", "main", omits=[OLDER, PASSWORD], DATABASE=PASSWORD)
         assert json.loads(scene.etcd.keys()["/shop/db"]) == {"password": PASSWORD}
         if writer["action"] == "txn":
             continue
         scene.expect(0, "plan", "main.yaml", "--detailed-exitcode", DATABASE=PASSWORD)
         # The key already has what the secret has by the time of the run.
-        scene.expect(0, "plan", "main.yaml", "--out", "p", DATABASE="reviewed")
+        scene.expect(0, "plan", "main.yaml", "--out=p", DATABASE="1st-try")
         scene.expect(0, "run", "p", "--confirm", "main", DATABASE=PASSWORD)
 
 
@@ -111,7 +112,8 @@ def names_of_loops(scene):
     ]})], inputs={"sites": {"type": "list", "of": site, "default": sites}})
     scene.expect(0, "run", "main.yaml")
     assert scene.etcd.keys() == {
-        "/hosts/eu/0": "0a", "/hosts/eu/1": "0a", "/hosts/us/0": "1b", "/all/0": "a,a", "/all/1": "b", "/owners/eu": "ann"}
+        "/hosts/eu/0": "0a", "/hosts/eu/1": "0a", "/hosts/us/0": "1b",
+        "/all/0": "a,a", "/all/1": "b", "/owners/eu": "ann"}
     scene.write("main", [each(["a"], step("put", key="/${{ outer.item }}", value="1"))])
     scene.expect(65, "validate", "main.yaml", says=["inside another one"])
 
