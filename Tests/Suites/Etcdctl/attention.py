@@ -216,7 +216,7 @@ def outlets(job, code):
     }
 
 
-def matrix(first=0, count=len(TROUBLES)):
+def matrix(first=0, count=8):
     silent = {}
     for number in range(first, first + count):
         plant = TROUBLES[number % len(TROUBLES)]

@@ -101,7 +101,7 @@ def jobs(cluster, circumstance):
     return all_jobs
 
 
-def calm_nights(first=0, count=len(SHAPES) * len(CIRCUMSTANCES)):
+def calm_nights(first=0, count=15):
     for seed in range(first, first + count):
         rng = random.Random(seed)
         # Fifteen seeds in a row have each pair once.
