@@ -118,6 +118,15 @@ def names_of_loops(scene):
     scene.expect(65, "validate", "main.yaml", says=["inside another one"])
 
 
+def old_value_beside_an_open_one(scene):
+    scene.etcd.put("/shop/db", OLDER)
+    read = {"id": "read", **step("lease-grant", ttl="1m")}
+    writer = step("put", key="/shop/db", value=SECRET + "${{ steps.read.outputs.id }}")
+    scene.write("main", [step("delete", key="/shop/db"), read, writer], secrets=SECRETS)
+    scene.expect(0, "plan", "main.yaml", "--show-values", "--report", "json=plan.json", DATABASE=PASSWORD)
+    assert OLDER not in (scene.folder / "plan.json").read_text()
+
+
 def context_of_a_saved_plan(scene):
     (scene.folder / ".config/etcd-playbook").mkdir(parents=True)
     (scene.folder / ".config/etcd-playbook/contexts.yaml").write_text(
@@ -135,4 +144,4 @@ if __name__ == "__main__":
     main([
         secrets_elsewhere, secrets_are_not_read_without_the_cluster, missing_secrets,
         saved_plans_write_the_present_secret, variables_as_values, encrypted_layer, names_of_loops,
-        context_of_a_saved_plan])
+        old_value_beside_an_open_one, context_of_a_saved_plan])

@@ -106,7 +106,7 @@ package struct SingleStep {
         if field.shape.isText, argument.text.contains(/^\s*\{\s*(base64|hex|file|env)\s*:.*\}\s*$/) {
             warnings.append(
                 """
-                \(argument.name) is treated as literal text, including the braces; base64, hex and file are decoded only \
+                \(argument.name) is treated as literal text, including the braces; base64, hex, file and env are decoded only \
                 in playbooks. For the text of a file, write \(argument.name)="$(cat FILE)"
                 """)
         }

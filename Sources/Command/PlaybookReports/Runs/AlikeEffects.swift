@@ -26,6 +26,8 @@ enum AlikeEffects {
         // The lines that folding saves are shared out as names, so the list tells as much as one that is only cut.
         let remaining = lines.count - groups.values.reduce(0) { $0 + $1.count - 1 }
         let share = max((most - remaining) / max(groups.count, 1), 2)
+        // A list that is only cut begins with the deletions, so they keep all the names that it would have.
+        let shareOfDeletions = max(most / max(groups.values.count { lines[$0[0]].record.isDeletion }, 1), share)
         return lines.indices.compactMap { index in
             guard let form = forms[index], let same = groups[form.text] else { return lines[index] }
             guard index == same.first else { return nil }
@@ -33,7 +35,8 @@ enum AlikeEffects {
             line.count = same.count
             line.spansSteps = same.contains { lines[$0].step != line.step }
             let others = same.dropFirst().compactMap { forms[$0]?.name }.sorted()
-            let first = others.count <= most ? most : line.record.isShownAddition ? 2 : share
+            let own = line.record.isDeletion ? shareOfDeletions : line.record.isShownAddition ? 2 : share
+            let first = others.count <= most ? most : own
             let names = HumanValue.sample(others, first: first)
             line.record.append("likewise \(others.count) more, with their names in place of \(form.name): \(names)")
             return line
@@ -67,6 +70,8 @@ enum AlikeEffects {
 }
 
 extension EffectRecord {
+    fileprivate var isDeletion: Bool { kind == .destructive || before != nil && after == nil }
+
     /// Whether it adds a user, a role, a grant, or a key whose value is shown.
     fileprivate var isShownAddition: Bool { access != nil || before == nil && diff != nil }
 

@@ -43,7 +43,8 @@ package enum ShownValues: Sendable {
                 var one = Effect(
                     "", .key(KeyText(entry.key)), contents: .init(old: entry.shown.old, new: entry.shown.new))
                 one.contents.decrypted = effect.contents.decrypted
-                return ["  \(KeyText(entry.key)):"] + (self.diff(of: one, hasOldValues: hasOldValues, redact) ?? [])
+                let lines = self.diff(of: one, hasOldValues: hasOldValues, redact)
+                return ["  \(KeyText(entry.key))" + (lines == nil ? "" : ":")] + (lines ?? [])
             }
         }
         if case .key(let key) = effect.change, effect.contents.decrypted.contains(key.bytes), hides(.stored([])) {

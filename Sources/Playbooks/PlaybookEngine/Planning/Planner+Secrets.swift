@@ -17,7 +17,11 @@ extension Planner {
     /// Hides the values of these keys in the other steps too, such as the old password in a step that deletes the key.
     mutating func hideValuesOfSecretKeys() {
         guard configuration.playbook.mayWriteSecrets else { return }
-        let ofSteps = planned.map { $0.action?.secretKeys ?? [] }
+        let ofSteps = planned.map { step in
+            // The prediction of an open value does not know which of its keys get the secret.
+            let open = step.secretsOfOpenValues.isEmpty ? [] : step.record.effects.compactMap(\.change.singleKey)
+            return Set(open).union(step.action?.secretKeys ?? [])
+        }
         let all = Set(ofSteps.joined())
         guard !all.isEmpty else { return }
         for (step, own) in ofSteps.enumerated() {
