@@ -41,6 +41,16 @@ package struct Certificate: Sendable, Equatable {
     /// False if its extended key usage excludes clientAuth.
     var suitsClients: Bool { fields.suitsClients }
 
+    /// The host names for which it is valid, which may begin with a wildcard.
+    var hostNames: [String] { fields.hostNames }
+
+    /// Whether one of its host names matches this one.
+    func isFor(host: String) -> Bool {
+        let host = host.lowercased()
+        let wildcard = "*" + host.drop { $0 != "." }
+        return hostNames.contains { [host, wildcard].contains($0.lowercased()) }
+    }
+
     /// What is wrong with its dates, as the rest of a sentence; nil if it is valid at this time.
     func dateProblem(at now: Timestamp = .now()) -> String? {
         let starts = Timestamp(milliseconds: fields.starts * 1000)

@@ -4,7 +4,7 @@ import PlaybookRecord
 /// The certificate that has made a TLS handshake of this client fail. The error of the handshake does not say which.
 package struct RejectedCertificate: Sendable, Equatable {
     private enum Fault: Sendable, Equatable {
-        case authorityDates, memberDates, memberIssuer, clientDates, clientIssuer, acceptedIssuer
+        case authorityDates, memberDates, memberIssuer, memberName, clientDates, clientIssuer, acceptedIssuer
     }
 
     private let fault: Fault
@@ -25,6 +25,7 @@ package struct RejectedCertificate: Sendable, Equatable {
             check this host's clock. If it is right, renew the certificate in --cert-file on each affected host. etcd \
             reads a new certificate without a restart
             """
+        case .memberName: "pass one of the certificate's host names with --server-name, or use an address that it lists"
         case .clientDates: "check this host's clock. If it is right, renew the client certificate"
         case .clientIssuer: "use a client certificate from a CA in the members' --trusted-ca-file"
         case .acceptedIssuer:
@@ -59,6 +60,13 @@ package struct RejectedCertificate: Sendable, Equatable {
         if let problem = own.dateProblem() { problems.append("the certificate of \(address) \(problem)") }
         guard !problems.isEmpty else { return nil }
         message = problems.joined(separator: ", and ")
+    }
+
+    /// A certificate of a trusted CA, with the right dates, that has other names than the client expects.
+    fileprivate init?(misnamed own: Certificate?, at host: String, _ error: EtcdError, _ client: EtcdClient) {
+        guard let own, !own.hostNames.isEmpty, client.hasServerName || !own.isFor(host: host) else { return nil }
+        fault = .memberName
+        message = "\(error.message); its host names are \(own.hostNames.joined(separator: ", "))"
     }
 
     /// - Parameter accepted: the encoded names of the CAs that the member accepts.
@@ -107,5 +115,6 @@ extension ClusterObserver {
         }
         let chain = Certificate.all(pem: greeting?.certificate ?? "")
         return RejectedCertificate(ofMember: chain, at: endpoint.address, error, client)
+            ?? RejectedCertificate(misnamed: chain.first, at: endpoint.host, error, client)
     }
 }

@@ -30,7 +30,8 @@
     DO(X509_get_subject_name) DO(X509_get_issuer_name) DO(X509_NAME_get0_der) DO(X509_get_ext_d2i) \
     DO(ASN1_STRING_get0_data) DO(ASN1_STRING_length) DO(ASN1_STRING_to_UTF8)                       \
     DO(ASN1_OCTET_STRING_free) DO(AUTHORITY_KEYID_free) DO(d2i_X509_NAME) DO(X509_NAME_free)       \
-    DO(X509_NAME_get_index_by_NID) DO(X509_NAME_get_entry) DO(X509_NAME_ENTRY_get_data)
+    DO(X509_NAME_get_index_by_NID) DO(X509_NAME_get_entry) DO(X509_NAME_ENTRY_get_data)       \
+    DO(OPENSSL_sk_num) DO(OPENSSL_sk_value) DO(GENERAL_NAMES_free)
 
 #define FIELD(name) __typeof__(&name) name;
 static struct { FOR_EACH_FUNCTION(FIELD) } library;
@@ -195,11 +196,26 @@ static size_t copy_string(const ASN1_STRING *text, unsigned char *room, size_t s
     return text ? copy(library.ASN1_STRING_get0_data(text), (size_t)library.ASN1_STRING_length(text), room, size) : 0;
 }
 
+static size_t copy_host_names(void *certificate, unsigned char *room, size_t size) {
+    GENERAL_NAMES *names = library.X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
+    size_t count = 0;
+    for (int index = 0; names && index < library.OPENSSL_sk_num((OPENSSL_STACK *)names); index++) {
+        const GENERAL_NAME *name = library.OPENSSL_sk_value((OPENSSL_STACK *)names, index);
+        if (name->type != GEN_DNS || count + 1 >= size) continue;
+        count += copy_string(name->d.dNSName, room + count, size - count - 1);
+        room[count++] = ' ';
+    }
+    library.GENERAL_NAMES_free(names);
+    return count;
+}
+
 size_t crypto_shim_certificate_field(void *certificate, crypto_shim_field field, unsigned char *room, size_t size) {
     if (field == CRYPTO_SHIM_SUBJECT) return copy_name(library.X509_get_subject_name(certificate), room, size);
     if (field == CRYPTO_SHIM_ISSUER) return copy_name(library.X509_get_issuer_name(certificate), room, size);
     size_t count;
-    if (field == CRYPTO_SHIM_KEY_ID) {
+    if (field == CRYPTO_SHIM_HOST_NAMES) {
+        count = copy_host_names(certificate, room, size);
+    } else if (field == CRYPTO_SHIM_KEY_ID) {
         ASN1_OCTET_STRING *id = library.X509_get_ext_d2i(certificate, NID_subject_key_identifier, NULL, NULL);
         count = copy_string(id, room, size);
         library.ASN1_OCTET_STRING_free(id);

@@ -11,6 +11,8 @@ package struct X509Fields: Sendable, Equatable {
     /// The identifiers of their keys; empty if the certificate does not have them.
     package let keyID: [UInt8]
     package let issuerKeyID: [UInt8]
+    /// The host names among its subject alternative names; addresses are left out.
+    package let hostNames: [String]
     /// False if its extended key usage excludes clientAuth.
     package let suitsClients: Bool
 
@@ -28,6 +30,8 @@ package struct X509Fields: Sendable, Equatable {
             }
         }
         suitsClients = unsafe crypto_shim_certificate_suits_clients(certificate) == 1
+        hostNames = field(CRYPTO_SHIM_HOST_NAMES).split(separator: UInt8(ascii: " "))
+            .map { String(decoding: $0, as: UTF8.self) }
         starts = start
         expires = end
         (subject, issuer) = (field(CRYPTO_SHIM_SUBJECT), field(CRYPTO_SHIM_ISSUER))

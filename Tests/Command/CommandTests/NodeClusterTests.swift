@@ -40,6 +40,19 @@ extension Command {
                 (try await run("run", "put.yaml", "--yes", "--context", "this-node")).expect(0, found)
                 (try await run("context", "show", "this-node")).expect(0, cluster.endpoints[0], "ca.crt")
 
+                // A printed command must also work with --yes.
+                try await withEtcdClient(cluster.clientConfiguration) { client in
+                    try await client.put("settings/mode", "green")
+                    _ = try await client.delete("settings/mode")
+                }
+                let listed = try await run("undelete")
+                let offered = try #require(listed.output.firstMatch(of: /etcd-playbook (undelete .*)/), "\(listed)").1
+                let words = offered.split(separator: " ").map(String.init) + ["--yes"]
+                (try await folder.run(words, environment: ["ETCD_PLAYBOOK_TEST_ROOT": folder.file("node")])).expect(0)
+
+                (try await run("health", "--context", "this-node", "--server-name", "other.test"))
+                    .expect(69, "its host names are localhost", "with --server-name")
+
                 // The section applies only if the input has a value.
                 let inputs = "inputs: {endpoints: {type: list, of: url, required: false}}\n"
                 let section = "cluster: {endpoints: '${{ inputs.endpoints }}', trusted-ca-file: /nowhere}\n"

@@ -17,12 +17,12 @@ extension OnRealClusters {
         /// Runs the steps on a cluster of which no answer comes once the call is sent.
         ///
         /// - Parameter heals: whether answers come again once the member is waited for.
-        private func run(heals: Bool, _ journal: DyingJournal) async throws -> RunRecord {
+        private func run(_ steps: String = steps, heals: Bool, _ journal: DyingJournal) async throws -> RunRecord {
             let cluster = try TestCluster.current
             let proxy = try FaultProxy(to: cluster.endpoints[0])
             defer { proxy.stop() }
             return try await withEtcdClient(EtcdConfiguration(endpoints: [proxy.url])) { client in
-                let planned = try await PlaybookSession(client: client).plan(Self.steps)
+                let planned = try await PlaybookSession(client: client).plan(steps)
                 var setting = planned.setting
                 setting.journal = MutingJournal(journal, proxy)
                 setting.log = RunLog { event in
@@ -48,6 +48,26 @@ extension OnRealClusters {
             #expect(record.verdict == .done, "\(record.problems)")
             #expect(record.steps.first?.effects.first?.outcome == .done)
             #expect(try await defragmentations() == before + 1)
+        }
+
+        @Test("On a control plane, a block of over ten seconds names its consequence, and a short one does not")
+        func controllers() async throws {
+            let cluster = try TestCluster.current
+            try await withEtcdClient(cluster.clientConfiguration) { client in
+                try await client.put("/registry/namespaces/default", "x")
+                for timeout in ["2s", "11s"] {
+                    try await cluster.fill(keys: 400, valueBytes: 10_000, prefix: "third/")
+                    try await cluster.fragment(prefix: "third/")
+                    let record = try await run(Self.steps.replacing("2s", with: timeout), heals: true, DyingJournal())
+                    let blocked = try #require(record.steps.first?.effects.first?.time?.seconds)
+                    let warnings = record.steps.flatMap(\.notes).filter { $0.text.contains("lose their leadership") }
+                    #expect(record.verdict == .done, "\(record.problems)")
+                    #expect(timeout == "2s" || blocked > 10)
+                    #expect(warnings.map(\.isWarning) == (blocked > 10 ? [true] : []), "\(blocked)s: \(warnings)")
+                    #expect(warnings.allSatisfy { $0.attention == nil })
+                }
+                _ = try await client.delete("/registry/namespaces/default")
+            }
         }
 
         @Test("Where the member does not respond in time either its outcome is unknown; resuming finds that it is done")

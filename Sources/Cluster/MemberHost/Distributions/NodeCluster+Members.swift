@@ -1,19 +1,57 @@
 import ClusterObservation
-import EtcdClient
+package import EtcdClient
 import EtcdSnapshot
 import Glibc
 
 extension NodeCluster {
     /// The client URLs of the other members, if the only endpoint is the member of this host and that is down.
     ///
-    /// While it runs, it tells the others itself, and the files may name hosts that are gone.
+    /// While it responds, it tells the others itself, and the files may name hosts that are gone.
     package var substitutes: [String] {
-        guard let member, endpoints.count == 1, let own = try? EtcdEndpoint(endpoints[0]),
-            localURLs(of: member.clientListeners).contains(own.description), own.isClosed
-        else { return [] }
-        let others = member.knownClientURLs.compactMap { try? EtcdEndpoint($0) }
+        guard let own = onlyLocalEndpoint, own.isClosed else { return [] }
+        return others(than: own).map(\.description)
+    }
+
+    /// Turns a client to the other members, if the only endpoint is the member of this host and that is blocked.
+    ///
+    /// A member accepts connections during its defragmentation, so only a read shows the block. That read uses the
+    /// connection which the client needs anyway.
+    package func addSubstitutes(to client: EtcdClient) async {
+        guard let own = onlyLocalEndpoint, client.endpoints == [own], await client.isBlocked() else { return }
+        let others = others(than: own)
+        guard !others.isEmpty else { return }
+        client.setEndpoints([own] + others)
+        client.avoid([own])
+    }
+
+    private var onlyLocalEndpoint: EtcdEndpoint? {
+        guard let member, endpoints.count == 1, let own = try? EtcdEndpoint(endpoints[0]) else { return nil }
+        return localURLs(of: member.clientListeners).contains(own.description) ? own : nil
+    }
+
+    private func others(than own: EtcdEndpoint) -> [EtcdEndpoint] {
+        guard let member else { return [] }
+        let known = member.knownClientURLs.compactMap { try? EtcdEndpoint($0) }
         let local = (localURLs(of: member.clientListeners) + member.clientURLs).compactMap { try? EtcdEndpoint($0) }
-        return others.filter { $0.usesTLS == own.usesTLS && !local.contains($0) }.map(\.description).sorted()
+        return known.filter { $0.usesTLS == own.usesTLS && !local.contains($0) }
+            .sorted { $0.description < $1.description }
+    }
+}
+
+extension EtcdClient {
+    /// Whether a read of the member's own database gets no response. An error of the server or of TLS is a response.
+    fileprivate func isBlocked() async -> Bool {
+        var request = GetRequest(key: "health")
+        request.serializable = true
+        request.countOnly = true
+        var options = CallOptions.timeout(.seconds(2))
+        options.maxRetries = 0
+        do {
+            _ = try await get(request, options: options)
+            return false
+        } catch {
+            return error.isSilent || error.isUnreachable || error.code == .deadlineExceeded
+        }
     }
 }
 

@@ -21,6 +21,8 @@ package struct ConnectionPlan: Sendable {
 
     /// Why the operator's login is not used, and what to do; nil if it is used, or if there is none.
     private(set) var loginHelp: String?
+    /// The etcd of this host, if its files provide the endpoints.
+    private var node: NodeCluster?
 
     /// For commands without a playbook.
     package init(
@@ -33,6 +35,7 @@ package struct ConnectionPlan: Sendable {
             if let node = try ContextFile.node(context.name, environment) {
                 file = ConnectionSettings(node.settings)
                 announcement = node.announcement
+                if !flags.hasPlace { self.node = node }
                 if node.isBundled { bundler = node.owner }
             } else {
                 (file, warnings) = try ContextFile(environment).settings(of: context.name, redactor)
@@ -55,6 +58,17 @@ package struct ConnectionPlan: Sendable {
                 warnings.append(choice)
             }
         } catch { throw SessionFailure(error) }
+    }
+
+    /// A client with the resolved settings, which the caller closes. It connects with its first call, or at once to the
+    /// member of a Kubernetes node.
+    package func client(with configuration: EtcdConfiguration) async throws(StepFailure) -> EtcdClient {
+        let client: EtcdClient
+        do { client = try EtcdClient(configuration) } catch {
+            throw StepFailure(.configuration, error.message, help: error.advice)
+        }
+        await node?.addSubstitutes(to: client)
+        return client
     }
 
     /// Which cluster is used, if a context and a variable name two.

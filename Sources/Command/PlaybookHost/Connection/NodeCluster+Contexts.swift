@@ -46,6 +46,11 @@ extension NodeCluster {
     }
 }
 
+extension ContextChoice {
+    /// Whether this is the etcd of this host, which nobody has named. A command that writes must name it.
+    package var isFoundOnNode: Bool { name == NodeCluster.context && !isFixed }
+}
+
 private let nameCluster = "specify a cluster, for example with --endpoints"
 
 extension SessionFailure {

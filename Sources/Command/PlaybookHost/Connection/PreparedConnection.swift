@@ -13,12 +13,10 @@ package final class PreparedConnection: Sendable {
     /// What to do if the cluster denies a call because the operator's login was held back; nil if it was not.
     package let loginHelp: String?
 
-    /// Resolves the secrets of the settings. The client connects with its first call.
+    /// Resolves the secrets of the settings.
     static func make(_ plan: ConnectionPlan, _ secrets: SecretStore) async throws(StepFailure) -> PreparedConnection {
         let configuration = try await plan.settings.configuration(secrets)
-        do throws(EtcdError) { return PreparedConnection(try EtcdClient(configuration), configuration, plan) } catch {
-            throw StepFailure(.configuration, error.message, help: error.advice)
-        }
+        return PreparedConnection(try await plan.client(with: configuration), configuration, plan)
     }
 
     private init(_ client: EtcdClient, _ configuration: EtcdConfiguration, _ plan: ConnectionPlan) {

@@ -35,7 +35,8 @@ enum SecretFile {
         return Content(bytes: bytes, warning: warning(about: path, status))
     }
 
-    /// A warning if other users can read a file with a secret; nil if they cannot, or if there is no such file.
+    /// A warning if other users can read a file with a secret; nil if they cannot, if there is no such file, or if
+    /// Kubernetes has mounted it from a Secret.
     static func warning(about path: String) -> String? {
         var status = stat()
         return stat(path, &status) == 0 ? warning(about: path, status) : nil
@@ -43,7 +44,7 @@ enum SecretFile {
 
     private static func warning(about path: String, _ status: stat) -> String? {
         let isOpen = status.st_mode & S_IFMT == S_IFREG && status.st_mode & 0o066 != 0
-        return isOpen ? tooOpen(path, status.st_mode) : nil
+        return isOpen && !KubernetesSecret.isMounted(at: path) ? tooOpen(path, status.st_mode) : nil
     }
 
     private static func content(_ descriptor: Int32, _ path: String) throws(StepFailure) -> [UInt8] {

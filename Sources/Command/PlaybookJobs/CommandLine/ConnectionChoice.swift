@@ -187,9 +187,7 @@ extension ConnectionPlan {
         do throws(StepFailure) {
             let configuration = try await settings.configuration(SecretStore(output.environment, output.redactor))
             for warning in warnings + configuration.warnings { output.warn(warning) }
-            do throws(EtcdError) { return try EtcdClient(configuration) } catch {
-                throw StepFailure(.configuration, error.message, help: error.advice)
-            }
+            return try await client(with: configuration)
         } catch { throw SessionFailure(error) }
     }
 }

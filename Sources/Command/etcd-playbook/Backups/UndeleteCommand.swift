@@ -4,6 +4,7 @@ import EtcdClient
 import PlaybookHost
 import PlaybookJobs
 import PlaybookRecord
+import PlaybookReports
 
 /// `undelete`: lists what was deleted, and brings it back.
 struct UndeleteCommand: ClusterCommand {
@@ -150,6 +151,9 @@ struct UndeleteCommand: ClusterCommand {
         let code: Int32
         do throws(SessionFailure) {
             let (flags, reader) = (typed.connection.settings(output), try backups.decryption.reader(output))
+            let context = try typed.connection.oneContext(output.environment, readsOnly: !yes)
+            // The printed commands must also work with --yes.
+            if let context, context.isFoundOnNode { output.invocation.connection?.append(["--context", context.name]) }
             var job = UndeleteJob(keys: keys, prefix: prefix, output)
             (job.from, job.keyFile) = (
                 from.map { BackupSource($0, at: backups.moment, reader) }, backups.decryption.keyFile
@@ -158,7 +162,6 @@ struct UndeleteCommand: ClusterCommand {
             job.incident = incident
             if from == nil { job.revision = backups.revision }
             (job.isConfirmed, job.onlyPlans, job.limit) = (yes, dryRun, limit)
-            let context = try typed.connection.oneContext(output.environment, readsOnly: !yes)
             let client = try await typed.connection.client(output, readsOnly: !yes, flags: flags)
             defer { client.close() }
             code = try await job.run(client, typed.output.ofRun, state.value) { path in

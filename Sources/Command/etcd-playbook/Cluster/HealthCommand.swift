@@ -67,7 +67,7 @@ struct HealthCommand: ClusterCommand {
     private func observe(_ plan: ConnectionPlan, _ secrets: SecretStore) async throws(SessionFailure) -> HealthRecord {
         do throws(StepFailure) {
             let configuration = try await plan.settings.configuration(secrets)
-            let client = try Self.client(configuration)
+            let client = try await plan.client(with: configuration)
             defer { client.close() }
             let start = ContinuousClock.now
             var view = try await Self.view(of: client)
@@ -107,12 +107,6 @@ struct HealthCommand: ClusterCommand {
             var remedy = problem.remedy
             remedy.meaning = problem.figures
             throw failure.advising(remedy)
-        }
-    }
-
-    private static func client(_ configuration: EtcdConfiguration) throws(StepFailure) -> EtcdClient {
-        do { return try EtcdClient(configuration) } catch {
-            throw StepFailure(.configuration, error.message, help: error.advice)
         }
     }
 }

@@ -31,7 +31,12 @@ extension Defragment {
         let largest = seen.targets.compactMap(\.status?.dbSizeInUse).max() ?? 0
         let disk: StepNote = "each member needs up to \(ByteSize(largest)) of free disk for a second copy"
         return (seen.isForPlan ? [disk] : []) + openSnapshots(seen) + poorGain(seen) + clientsNote(seen)
-            + historyNote(seen)
+            + controllersWarning(seen) + historyNote(seen)
+    }
+
+    /// Whether the notes differ for a Kubernetes control plane.
+    static func notesDependOnKubernetes(_ seen: Observation) -> Bool {
+        seen.longHistory != nil || seen.targets.contains { seconds(for: $0) >= 1 }
     }
 
     /// Why `min-reclaim-share` does not skip some members.
@@ -94,7 +99,9 @@ extension Defragment {
     /// How clients could avoid a member while it is blocked, if that takes long enough to be felt.
     private static func clientsNote(_ seen: Observation) -> [StepNote] {
         let silent = seen.targets.filter { $0.announcesDefragmentation != true && seconds(for: $0) >= 1 }
-        guard seen.view.voters.count > 1, let member = silent.first, let version = member.version,
+        // An API server usually has only the member of its own node, so it could not avoid that member.
+        guard !seen.servesKubernetes, seen.view.voters.count > 1, let member = silent.first,
+            let version = member.version,
             ServerVersion.has(["3.5.14"], version)
         else { return [] }
         let flag =
@@ -106,9 +113,40 @@ extension Defragment {
         return ["clients of a blocked member wait; start etcd with \(flag), and use gRPC health checks in clients"]
     }
 
+    /// The warning of a plan that a block may restart the controllers of Kubernetes.
+    private static func controllersWarning(_ seen: Observation) -> [StepNote] {
+        let longest = (seen.targets.map(seconds).max() ?? 0) * (seen.remainingShare ?? 1)
+        guard seen.isForPlan, seen.servesKubernetes, HumanValue.longestDowntime(longest) > renewDeadline else {
+            return []
+        }
+        return [.warning("a member may be blocked for \(HumanValue.downtime(longest)). \(controllersRestart)")]
+    }
+
+    /// The warning of a run that a block may have restarted them.
+    static func warnOfLongBlock(of member: MemberView, _ performer: Performer) async {
+        let blocked = performer.duration(of: effectID(of: member)) / .seconds(1)
+        guard blocked > renewDeadline, await performer.reader.isKnownToServeKubernetes() else { return }
+        performer.reader.warn(
+            "\(member.reference) was blocked for \(HumanValue.duration(blocked)). \(controllersRestart)")
+    }
+
+    /// The seconds after which the controller manager and the scheduler give up renewing their leadership, by default.
+    private static let renewDeadline = 10.0
+
+    private static let controllersRestart = """
+        Above about 10s, the Kubernetes controller manager and scheduler that use this member can lose their \
+        leadership, and restart; defragment at a time at which that is acceptable
+        """
+
     /// The note that a compaction should come first.
     static func historyNote(_ seen: Observation) -> [StepNote] {
         guard let history = seen.longHistory else { return [] }
+        // On Kubernetes, `compact` refuses unless the cluster is out of space.
+        if seen.servesKubernetes, !seen.view.hasAlarm(.noSpace) {
+            return [
+                "\(history.text); a later run can reclaim the space of old revisions, once the API server has compacted them"
+            ]
+        }
         return ["\(history.text); run compact first to reclaim the space of old revisions"]
     }
 }

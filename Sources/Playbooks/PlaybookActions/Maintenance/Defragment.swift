@@ -139,6 +139,8 @@ struct Defragment: Action {
         var compacting: Set<UInt64> = []
         /// What the members are doing with their databases, by their IDs.
         var work: [UInt64: DatabaseWork] = [:]
+        /// Whether the cluster belongs to a Kubernetes control plane. It is read only if a note depends on it.
+        var servesKubernetes = false
         /// Nil if no member may be defragmented.
         var leases: LeaseSurvey?
         /// Only a plan on the live cluster has it. A run reads the leases just before the leader's turn, and a recorded
@@ -189,6 +191,7 @@ struct Defragment: Action {
             if !mayQualify { seen.leftAlone.append("\(member.reference): \(reason)\(doubt)") }
         }
         seen.work = work
+        if Self.notesDependOnKubernetes(seen) { seen.servesKubernetes = await cluster.isKnownToServeKubernetes() }
         if view.members.contains(where: seen.mayDefragment) {
             seen.leases = await LeaseSurvey(cluster, readingTimes: cluster.isPlanning)
         }
@@ -284,6 +287,7 @@ struct Defragment: Action {
             let result = try await defragment(next, view, performer)
             done.append(result)
             result.add(to: performer.reader)
+            await Self.warnOfLongBlock(of: next, performer)
             if let compacted = seen.compacted {
                 await performer.reader.defragmentationCache?.add(next, of: view, compactedTo: compacted)
             }

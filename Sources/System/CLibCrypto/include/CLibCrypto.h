@@ -67,6 +67,8 @@ typedef enum {
     /// Identifiers of keys.
     CRYPTO_SHIM_KEY_ID,
     CRYPTO_SHIM_ISSUER_KEY_ID,
+    /// The host names among its subject alternative names, each followed by a space.
+    CRYPTO_SHIM_HOST_NAMES,
 } crypto_shim_field;
 
 /// Writes a field of a certificate, and returns its length; 0 if it has none.

@@ -88,6 +88,14 @@ final class ControlPlane: Sendable {
         for node in some { await processes.withLock { $0[node.name] }?.kill() }
     }
 
+    /// Pauses the member of a node meanwhile. Its port still accepts connections.
+    func blocking(_ node: ControlPlaneNode, _ body: () async throws -> Void) async throws {
+        let process = try #require(processes.withLock { $0[node.name] })
+        process.signal(SIGSTOP)
+        defer { process.signal(SIGCONT) }
+        try await body()
+    }
+
     /// The URL at which a node's own programs reach its member.
     func url(_ node: ControlPlaneNode) -> String { distribution.localURL(of: node) }
 

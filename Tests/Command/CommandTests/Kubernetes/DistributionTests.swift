@@ -75,6 +75,24 @@ struct DistributionTests {
         }
     }
 
+    @Test("If the member of the node is blocked, backups and health use the others", .startsProcesses)
+    func localMemberBlocked() async throws {
+        try await ControlPlane.with(.kubeadm, nodes: 3) { plane in
+            let last = plane.nodes[2]
+            try await plane.blocking(last) {
+                try await eventually("the others have a leader") {
+                    let write = try? await plane.client(plane.nodes[0]) {
+                        try await $0.put(PutRequest(key: "a", value: "b"), options: .timeout(.seconds(2)))
+                    }
+                    return write != nil
+                }
+                let save = "etcd-playbook snapshot save /var/backup.db --context this-node"
+                (try await plane.run(save, on: last)).expect(0, "saved 1 file")
+                (try await plane.run("etcd-playbook health", on: last)).expect(1, "2 of 3 members healthy")
+            }
+        }
+    }
+
     @Test("The weekly playbook sends a message before the quota is reached, and fails only if asked", .startsProcesses)
     func quota() async throws {
         let hook = try WebhookStub()
