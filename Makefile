@@ -41,7 +41,7 @@ export SWIFT_BUILD = swift build -c release --static-swift-stdlib --disable-loca
 COMMIT := $(shell git describe --always --dirty --abbrev=12 --exclude '*' 2>/dev/null)
 COMMIT_OBJECT := $(addprefix .build/static/commit-,$(addsuffix .o,$(COMMIT)))
 
-.PHONY: help demo check test test-servers test-all test-hosts soak build install package package-host portable-libraries image test-packages lint docs examples fuzz planted-faults sanitize bench bench-quick bench-diagnosis generate check-generated libraries linters dependencies test-tools tools clean
+.PHONY: help demo check test test-servers test-all test-hosts test-chart soak build install package package-host portable-libraries image test-packages lint docs examples fuzz planted-faults sanitize bench bench-quick bench-diagnosis generate check-generated libraries linters dependencies test-tools tools clean
 .NOTPARALLEL:
 
 help:
@@ -53,6 +53,7 @@ help:
 	@echo 'make test-all  the slow tests before a release; continues with the parts that have not passed'
 	@echo '               (PARTS="long examples": only these parts; SINCE=COMMIT: accept earlier passes)'
 	@echo 'make test-hosts  run the documented commands on five test hosts with systemd (needs root)'
+	@echo 'make test-chart  lint and render the Helm chart, and test its alerts (needs Helm or micromamba)'
 	@echo 'make soak      the long random tests with a new seed, and 100 restarts (slow; SECONDS=$(SECONDS), SEED=…)'
 	@echo 'make build     build the command, optimised, into .build/release'
 	@echo 'make install   build it if necessary, and copy it to $$DESTDIR$$PREFIX/bin (PREFIX=$(PREFIX))'
@@ -90,6 +91,9 @@ test-all: tools
 
 test-hosts: tools
 	@scripts/test/test-hosts.sh $(TEST)
+
+test-chart: test-tools
+	@scripts/test/test-chart.sh $(TEST)
 
 # What the tests do for a few seconds, for long; another seed each time unless SEED= names one.
 soak: tools

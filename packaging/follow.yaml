@@ -1,4 +1,4 @@
-# A continuous backup, with the image and the Secret of the CronJob in docs/schedule.md.
+# A continuous backup, with the container image. The Secret etcd-client has ca.crt, tls.crt and tls.key.
 # Without a persistent volume, each start begins a new history with a new snapshot.
 apiVersion: apps/v1
 kind: Deployment
