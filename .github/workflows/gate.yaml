@@ -13,6 +13,33 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
+  # The first result of a pull request. It waits for no other job, and none waits for it.
+  check:
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    container:
+      image: swift:6.3-bookworm
+      options: --privileged --init
+    steps:
+      - run: apt-get update -q && apt-get install -y -q --no-install-recommends make
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: make dependencies
+      - run: make check
+
+  # The container of the gate has no Helm, but the runner has.
+  chart:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - run: helm version
+      - run: scripts/test/test-chart.sh --without-command
+
   gate:
     runs-on: ubuntu-latest
     timeout-minutes: 90

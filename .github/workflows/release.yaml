@@ -56,4 +56,5 @@ jobs:
           pattern: packages-*
           path: built
       - run: buildah login --username "$GITHUB_ACTOR" --password-stdin "$REGISTRY" <<<"$GH_TOKEN"
+      - run: helm registry login --username "$GITHUB_ACTOR" --password-stdin "$REGISTRY" <<<"$GH_TOKEN"
       - run: scripts/package/publish.sh "$GITHUB_REF_NAME" "$REGISTRY/$GH_REPO" built/packages-amd64 built/packages-arm64

@@ -2,6 +2,7 @@
 # Writes what people install, with checksums, to .build/packages:
 #   etcd-playbook_VERSION_amd64.deb            for Debian 12 and newer
 #   etcd-playbook-VERSION-linux-x86_64.tar.gz  one file for any Linux with glibc 2.31 or newer
+#   Package.resolved                           the versions and commits of the Swift packages in both
 # On arm64, their names have arm64 and aarch64. Expects what `make package` has built and fetched.
 #
 #   scripts/package/package.sh COMMIT-OBJECT
@@ -20,7 +21,7 @@ architecture=$(dpkg --print-architecture)
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 mkdir -p "$output"
-rm -f "$output"/{etcd-playbook[_-]*,SHA256SUMS}
+rm -f "$output"/{etcd-playbook[_-]*,Package.resolved,SHA256SUMS}
 
 # Everything but the command itself, below /usr/share.
 put_shared_files() {
@@ -113,6 +114,7 @@ build_archive() {
 build_debian
 [ "${1:-}" != --debian ] || exit 0
 build_archive "$@"
+install -m 644 Package.resolved "$output"
 (cd "$output" && sha256sum -- * >SHA256SUMS)
 echo "In $output:"
 ls -l "$output"

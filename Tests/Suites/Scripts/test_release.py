@@ -1,9 +1,10 @@
 """What `make package` checks before it compiles, and what a tag publishes."""
 
 import platform
+import shutil
 import unittest
 
-from checkout import Checkout
+from checkout import REPOSITORY, Checkout
 
 
 @unittest.skipUnless(platform.machine() in ("x86_64", "aarch64"), "no packages are built on this architecture")
@@ -34,7 +35,11 @@ class Publishing(Checkout):
             (self.root / architecture).mkdir()
             for name in f"-V-linux-{machine}.tar.gz", f"_V_{architecture}.deb", "-V-image.tar":
                 (self.root / architecture / ("etcd-playbook" + name.replace("V", self.version))).write_text(machine)
-            self.shell(f"cd {architecture} && sha256sum etcd-playbook* >SHA256SUMS")
+            (self.root / architecture / "Package.resolved").write_text(machine)
+            self.shell(f"cd {architecture} && sha256sum * >SHA256SUMS")
+        shutil.copytree(REPOSITORY / "packaging/chart", self.root / "packaging/chart")
+        # Its package has only the line with the image.
+        self.stand_in("bin/helm", '[ "$1" = push ] || grep "^  repository:" "$2/values.yaml" >"$8/etcd-playbook-$4.tgz"')
         self.stand_in("bin/buildah")
         self.stand_in("bin/gh", 'mkdir assets; for word; do [ ! -f "$word" ] || cp "$word" assets; done')
 
@@ -47,9 +52,15 @@ class Publishing(Checkout):
         self.assertEqual(assets, {
             "etcd-playbook-linux-x86_64.tar.gz": "x86_64", "etcd-playbook-linux-aarch64.tar.gz": "aarch64",
             "etcd-playbook_amd64.deb": "x86_64", "etcd-playbook_arm64.deb": "aarch64",
-            "etcd-playbook-image-amd64.tar": "x86_64", "etcd-playbook-image-arm64.tar": "aarch64"})
-        self.assertEqual(self.shell("cd assets && sha256sum --check SHA256SUMS").count(": OK"), 6)
-        pushed = [call.split()[-1] for call in self.calls() if call.startswith("buildah manifest push")]
+            "etcd-playbook-image-amd64.tar": "x86_64", "etcd-playbook-image-arm64.tar": "aarch64",
+            "etcd-playbook-Package-amd64.resolved": "x86_64", "etcd-playbook-Package-arm64.resolved": "aarch64",
+            "etcd-playbook-chart.tgz": "  repository: registry.example/team/tool\n"})
+        self.assertEqual(self.shell("cd assets && sha256sum --check SHA256SUMS").count(": OK"), 9)
+        calls = self.calls()
+        package, push = (call for call in calls if call.startswith("helm"))
+        self.assertIn(f"--version {self.version} --app-version {self.version}", package)
+        self.assertTrue(push.endswith("-chart.tgz oci://registry.example/team/charts"), push)
+        pushed = [call.split()[-1] for call in calls if call.startswith("buildah manifest push")]
         self.assertEqual(pushed, [f"docker://registry.example/team/tool:{tag}" for tag in (self.version, "latest")])
 
     def test_a_wrong_tag_or_file_publishes_nothing(self):
@@ -61,4 +72,10 @@ class Publishing(Checkout):
     def test_no_release_is_created_without_its_image(self):
         self.stand_in("bin/buildah", '[ "$2" != push ]')
         self.publish(self.version, code=1)
+        self.assertFalse((self.root / "assets").exists())
+
+    def test_no_release_is_created_without_its_chart(self):
+        self.stand_in("bin/helm", '[ "$1" != push ] && touch "$8/etcd-playbook-$4.tgz"')
+        self.publish(self.version, code=1)
+        self.assertIn("helm push", self.calls()[-2])
         self.assertFalse((self.root / "assets").exists())
