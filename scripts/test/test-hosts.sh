@@ -3,12 +3,13 @@
 #
 #   scripts/test/test-hosts.sh [TRIAL]…            on five hosts with etcd.service; by default all trials
 #   scripts/test/test-hosts.sh kubeadm [TRIAL]…    on three control plane nodes with real kubelets
-#   scripts/test/test-hosts.sh pods [TRIAL]…       a StatefulSet on those nodes
+#   scripts/test/test-hosts.sh pods [TRIAL]…       a StatefulSet and the Helm chart on those nodes
 #   scripts/test/test-hosts.sh reports [--keep FOLDER] [writing | counting | calm | TRIAL]…
 #       rebuilds thirty public reports, and counts how often `diagnose` names the cause. Some use etcd 3.6, which is
 #       downloaded unless ETCD_SANDBOX_ETCD_36 has its path. The calm trial needs KUBE_APISERVER.
 #
-# The package has the command of the tests' build, or the one in ETCD_PLAYBOOK.
+# The package has the command of the tests' build, or the one in ETCD_PLAYBOOK. The trials of the chart use the image of
+# `make image`, or the archive in ETCD_PLAYBOOK_IMAGE.
 #
 # Without root or micromamba, the kubeadm trials are left out, with exit code 77. They use etcd 3.5, or the program in
 # ETCD_PLAYBOOK_TEST_ETCD. HOST_SCRIPT names a file to use instead of the built-in copy of hosts/kubeadm.sh.
@@ -41,6 +42,13 @@ if [ "$trials" != Hosts/main ]; then
     if [ -n "${HOST_SCRIPT:-}" ]; then cp "$HOST_SCRIPT" "$FILES/host-script"; fi
 else
     cp "$etcd" "$FILES/etcd-3.5"
+fi
+if [[ $trials == Hosts/pods && ( $# == 0 || " $*" == *" ch"* ) ]]; then
+    scripts/setup/install-helm.sh
+    scripts/setup/install-stores.sh
+    [ -n "${ETCD_PLAYBOOK_IMAGE:-}" ] || make image
+    cp "${ETCD_PLAYBOOK_IMAGE:-.build/packages/etcd-playbook-$(scripts/package/version.sh)-image.tar}" "$FILES/image.tar"
+    cp -rL packaging .tools/helm/bin/helm .tools/stores/bin/minio "$(command -v age-keygen)" "$FILES"
 fi
 if [ "${1:-}" = reports ]; then
     shift

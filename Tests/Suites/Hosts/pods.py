@@ -1,16 +1,19 @@
 #!/usr/bin/env python3
-"""The trials of `scripts/test/test-hosts.sh pods`: docs/helm.md on a StatefulSet whose image has no shell.
+"""The trials of `scripts/test/test-hosts.sh pods`: docs/helm.md on a StatefulSet whose image has no shell, and
+docs/chart.md.
 
 Arguments are prefixes of names. The trials share the StatefulSet, so the first failure ends the run.
 """
 
 import contextlib
+import functools
 import json
 import re
 import statistics
 import sys
 import time
 
+import charts
 from pod_rebuilds import Rebuilds
 
 from hosts import MEMBERS, block, each, eventually, expect, install_package, on, write
@@ -227,6 +230,7 @@ def tls_restore():
     Rebuilds(LOGIN, "--context shop").at_root_of_volume()
 
 
+@functools.cache
 def passwords():
     """The client of the earlier trials has no password."""
     job(f"{LOGIN} etcd-playbook run {PLAYBOOKS}/auth-bootstrap.yaml {PODS} --confirm auth-bootstrap")
@@ -236,7 +240,8 @@ def passwords():
     assert re.search("Health: OK", job(f"{LOGIN} etcd-playbook health --context shop"))
 
 
-def tls():
+@functools.cache
+def require_certificates():
     """It comes last, because the pods keep their mTLS. Their certificate has no address of loopback."""
     on("m1", f"""
         issue() {{ openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=$1 -keyout $1.key -out $1.pem "${{@:2}}"; }}
@@ -256,6 +261,10 @@ def tls():
             key-file: /root/client.key
             username: root
             password: {env: ETCD_ROOT_PASSWORD}""")
+
+
+def tls():
+    require_certificates()
     tool = f"{LOGIN} etcd-playbook"
     expect(job(f"{tool} health --context shop"), "3 of 3 members healthy", "certificates are valid")
     expect(on("m1", f"{tool} health --context shop --cacert other-ca.pem", 69), "is not signed by a CA")
@@ -282,10 +291,23 @@ def resume_restart(tool):
     assert before.isdisjoint(after) and set(on("m1", "cat /run/pods").split()) == before | after
 
 
+def chart_control_plane():
+    charts.set_up()
+    charts.control_plane()
+
+
+def chart_application():
+    """Passwords and certificates are turned on here, unless their own trials have run."""
+    passwords()
+    require_certificates()
+    charts.set_up()
+    charts.application(f"{LOGIN} etcd-playbook", "the-secret-of-ROOT")
+
+
 if __name__ == "__main__":
     set_up()
     for trial in (jobs, overhead, mistakes, restart, replace, causes, restore, restore_killed, passwords, tls,
-                  tls_restore):
+                  tls_restore, chart_control_plane, chart_application):
         if trial.__name__.startswith(tuple(sys.argv[1:] or [""])):
             start = time.monotonic()
             trial()
