@@ -57,7 +57,8 @@ class Release:
     """What `helm install` would create."""
 
     def __init__(self, *values, name="etcd", namespace="shop"):
-        done = helm("install", name, CHART, "--namespace", namespace, "--dry-run=client", "--output=json", values=values)
+        flags = "--namespace", namespace, "--dry-run=client", "--output=json"
+        done = helm("install", name, CHART, *flags, values=values)
         assert done.returncode == 0, done.stdout
         result = json.loads(done.stdout[done.stdout.index('{"name"'):])
         self.notes = result["info"]["notes"]

@@ -35,7 +35,8 @@ class Alerts(unittest.TestCase):
             Path(folder, "rules.json").write_text(json.dumps(rule["spec"]))
             Path(folder, "test.json").write_text(
                 json.dumps({"rule_files": ["rules.json"], "evaluation_interval": f"{STEP}s", "tests": [test]}))
-            done = subprocess.run(["promtool", "test", "rules", "test.json"], cwd=folder, capture_output=True, text=True)
+            done = subprocess.run(
+                ["promtool", "test", "rules", "test.json"], cwd=folder, capture_output=True, text=True)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
     def test_a_job_on_time_is_silent_even_if_a_run_is_late_and_slow(self):

@@ -17,7 +17,8 @@ class Commands(unittest.TestCase):
         command = os.environ["ETCD_PLAYBOOK"]
         release = Release(APPLICATION, CLAIM, ENCRYPTED, jobs(
             backup={"inputs": {"keep": 14, "detect_mass_deletion": False}}, own=OWN_JOB,
-            weekly={"playbook": "rolling-defragmentation", "schedule": "@weekly", "inputs": {"min_reclaim_share": "10%"}}))
+            weekly={"playbook": "rolling-defragmentation", "schedule": "@weekly",
+                    "inputs": {"min_reclaim_share": "10%"}}))
         (root / "playbooks").symlink_to(REPOSITORY / "playbooks")
         (root / "own").mkdir()
         (root / "own/own.yaml").write_text(release.of_kind("ConfigMap")[0]["data"]["playbook.yaml"])
@@ -27,9 +28,10 @@ class Commands(unittest.TestCase):
             self.assertNotIn("$", "".join(pod.container["args"]).replace("$$", ""))
             words = [re.sub("(^|=)/", rf"\1{root}/", word).replace("$$", "$") for word in pod.container["args"]]
             lines.append(shlex.join([command, *words, "--state-dir", f"{root}/state"]))
+        sandbox = [command, "sandbox", "--tls", "--etcd", os.environ["ETCD_SANDBOX_ETCD"]]
         done = subprocess.run(
-            [command, "sandbox", "--tls", "--etcd", os.environ["ETCD_SANDBOX_ETCD"], "--", "sh", "-ec", "\n".join(lines)],
-            stdin=subprocess.DEVNULL, capture_output=True, text=True)
+            [*sandbox, "--", "sh", "-ec", "\n".join(lines)], stdin=subprocess.DEVNULL, capture_output=True, text=True)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         saved = {str(file.parent.relative_to(root)): file.read_bytes()[:18] for file in root.glob("backups/**/*.db")}
-        self.assertEqual(saved, dict.fromkeys(["backups/shop/etcd-backup", "backups/shop/etcd-own"], b"age-encryption.org"))
+        folders = "backups/shop/etcd-backup", "backups/shop/etcd-own"
+        self.assertEqual(saved, dict.fromkeys(folders, b"age-encryption.org"))

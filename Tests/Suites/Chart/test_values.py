@@ -95,7 +95,8 @@ class Rendering(unittest.TestCase):
 
     def test_only_jobs_with_backups_are_bound_to_the_node(self):
         pods = Release(CONTROL_PLANE, NODE, jobs(weekly=DEFRAGMENT)).pods
-        required = pods["etcd-backup"].spec["affinity"]["nodeAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"]
+        affinity = pods["etcd-backup"].spec["affinity"]["nodeAffinity"]
+        required = affinity["requiredDuringSchedulingIgnoredDuringExecution"]
         self.assertEqual(required["nodeSelectorTerms"][0]["matchFields"][0]["values"], ["node-1"])
         self.assertNotIn("affinity", pods["etcd-weekly"].spec)
 

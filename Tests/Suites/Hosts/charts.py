@@ -40,7 +40,8 @@ def run_now(notes, cronjob, state="Complete"):
     log = on("m1", commands)
     namespace = re.search(r"-n (\S+)", commands)[1]
     name = re.search(r"(job\.batch/\S+) condition met", log)[1]
-    eventually("m1", f"kubectl -n {namespace} get {name} | grep -w {state} || {{ cat <<'END'\n{log}\nEND\nfalse; }}", 30)
+    ended = on("m1", f"kubectl -n {namespace} wait {name} --for condition={state} --timeout 30s", None)
+    assert "condition met" in ended, log
     return log
 
 
@@ -114,7 +115,8 @@ def application(tool, password):
         kubectl -n shop create secret generic etcd-urls --from-literal webhook=http://10.0.0.1:8080/token-of-webhook \
             --from-literal heartbeat=http://10.0.0.1:8080/token-of-heartbeat
         kubectl -n shop create secret generic etcd --from-literal etcd-root-password={password}
-        kubectl -n shop create secret generic etcd-client --from-file ca.crt=ca.pem,tls.crt=client.pem,tls.key=client.key
+        kubectl -n shop create secret generic etcd-client \
+            --from-file ca.crt=ca.pem,tls.crt=client.pem,tls.key=client.key
         kubectl label namespace shop pod-security.kubernetes.io/enforce=restricted
         {tool} put precious first --context shop""")
     install = block(PAGE, "helm upgrade").rstrip()

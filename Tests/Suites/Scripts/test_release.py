@@ -39,7 +39,7 @@ class Publishing(Checkout):
             self.shell(f"cd {architecture} && sha256sum * >SHA256SUMS")
         shutil.copytree(REPOSITORY / "packaging/chart", self.root / "packaging/chart")
         # Its package has only the line with the image.
-        self.stand_in("bin/helm", '[ "$1" = push ] || grep "^  repository:" "$2/values.yaml" >"$8/etcd-playbook-$4.tgz"')
+        self.stand_in("bin/helm", '[ $1 = push ] || grep "^  repository:" "$2/values.yaml" >"$8/etcd-playbook-$4.tgz"')
         self.stand_in("bin/buildah")
         self.stand_in("bin/gh", 'mkdir assets; for word; do [ ! -f "$word" ] || cp "$word" assets; done')
 
