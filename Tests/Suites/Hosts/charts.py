@@ -5,7 +5,7 @@ import json
 import re
 import subprocess
 
-from hosts import HERE, MEMBERS, block, each, eventually, expect, on, write
+from hosts import HERE, MEMBERS, block, each, eventually, on, write
 
 PAGE = "chart.md"
 STORE = "AWS_ACCESS_KEY_ID=lab AWS_SECRET_ACCESS_KEY=secret-of-the-store AWS_REGION=us-east-1"
@@ -67,18 +67,18 @@ def control_plane():
     notes = on("m1", WITH_STORE + install)
     assert "WARNING" not in notes, notes
     on("m1", "kubectl -n kube-system get prometheusrule etcd")
-    expect(run_now(notes, "etcd-backup"), "Run: done")
+    run_now(notes, "etcd-backup")
 
     write("m1", "own.yaml", OWN_PLAYBOOK)
     upgrade = "helm upgrade etcd packaging/chart -n kube-system --reuse-values"
     notes = on("m1", f"""{upgrade} --set jobs.backup.inputs.keep=1 --set-file jobs.own.playbookText=own.yaml \
         --set jobs.own.schedule=@daily,jobs.weekly.schedule=@weekly,jobs.weekly.playbook=kubeadm-weekly""")
     for job in "etcd-weekly", "etcd-own", "etcd-backup":
-        expect(run_now(notes, job), "Run: done")
+        run_now(notes, job)
     folders = re.findall(r"go to (s3://\S+)", notes)
     notes = on("m1", f"{upgrade} --set backups.bucket=,backups.node=node-m2")
     for _ in range(2):
-        expect(run_now(notes, "etcd-weekly"), "Run: done")
+        run_now(notes, "etcd-weekly")
     assert "secret-of-the-store" not in on("m1", "helm get all etcd -n kube-system")
 
     on("m1", "helm uninstall etcd -n kube-system --wait")
@@ -124,14 +124,13 @@ def application(tool, password):
     assert notes.count("nobody will hear of it") == 1, notes
     for job in "maintenance-backup", "maintenance-weekly":
         log = run_now(notes, job)
-        expect(log, "Run: done")
         assert not re.search(f"other users can read|token-of|{password}", log), log
     assert on("m1", "grep -c token-of-heartbeat /run/urls").strip() == "1"
 
     # The job fails with another user's name, so only the webhook is called.
     run_now(on("m1", install + " --set etcd.user=nobody"), "maintenance-backup", "Failed")
     on("m1", "grep token-of-webhook /run/urls; [ $(grep -c token-of-heartbeat /run/urls) = 1 ]")
-    expect(run_now(on("m1", install), "maintenance-backup"), "Run: done")
+    run_now(on("m1", install), "maintenance-backup")
     shown = on("m1", "kubectl -n shop get cronjob,configmap -o yaml")
     assert "token-of" not in shown and password not in shown
 
