@@ -160,6 +160,12 @@ public final class EtcdDatabase: Sendable {
         return builder.summary
     }
 
+    /// The same for the data directory of a member that runs. If the member writes meanwhile, the result can be an
+    /// error or outdated, so it is only a hint.
+    package static func summarizeCluster(inUse path: String) throws(SnapshotError) -> DatabaseSummary {
+        try EtcdDatabase(BoltFile(DatabasePlace(path).database, isInUse: true)).summarizeCluster()
+    }
+
     /// The top-level buckets, in order.
     func buckets(_ walk: inout BoltWalk) throws(SnapshotError) -> [DatabaseBucket] {
         var buckets: [DatabaseBucket] = []

@@ -84,12 +84,14 @@ class Rendering(unittest.TestCase):
             self.assertEqual(pod.spec["securityContext"], model["securityContext"])
 
     def test_no_two_jobs_share_a_folder_and_all_are_encrypted(self):
-        for place, start in (BUCKET, "s3://backups/prod/"), (CLAIM, "/backups/"), (NODE, "/backups/"):
+        for place, start in (BUCKET, "s3://backups/prod/"), (CLAIM, "/backups/"), (NODE, "/var/backups/etcd/"):
             values = CONTROL_PLANE, place, ENCRYPTED, jobs(weekly=WEEKLY, own=OWN_JOB)
             releases = Release(*values), Release(*values, name="other"), Release(*values, namespace="other")
             pods = [pod for release in releases for pod in release.pods.values()]
             folders = {pod.inputs.get("folder") or pod.inputs["backups"] for pod in pods}
             self.assertEqual(len(folders), 9)
+            mounts = {mount["name"]: mount["mountPath"] + "/" for mount in pods[0].container["volumeMounts"]}
+            self.assertEqual(mounts.get("backups"), None if place is BUCKET else start)
             self.assertIn(start + "shop/etcd-weekly", folders)
             self.assertEqual([json.loads(pod.inputs["encrypt_for"]) for pod in pods], [[PUBLIC_KEY]] * 9)
 

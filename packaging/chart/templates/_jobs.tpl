@@ -19,7 +19,7 @@ The enabled jobs as JSON, by their names in the values. Beside its values, each 
     {{- end -}}
     {{- $_ := set $job "folder" "" -}}
     {{- if $job.takes.folder -}}
-      {{- $place := $.Values.backups.bucket | trimSuffix "/" | default "/backups" -}}
+      {{- $place := $.Values.backups.bucket | default (include "etcd-playbook.backupsMount" $.Values.backups) | trimSuffix "/" -}}
       {{- $_ := set $job "folder" (printf "%s/%s/%s" $place $.Release.Namespace $job.name) -}}
     {{- end -}}
     {{- if $job.heartbeat -}}
@@ -29,6 +29,11 @@ The enabled jobs as JSON, by their names in the values. Beside its values, each 
   {{- end -}}
 {{- end -}}
 {{- toJson $jobs -}}
+{{- end -}}
+
+{{/* Where a pod has the claim or the node's directory. The latter keeps its path, so that the log names real files. */}}
+{{- define "etcd-playbook.backupsMount" -}}
+{{- ternary "/backups" .path (empty .node) -}}
 {{- end -}}
 
 {{/* Which of the chart's inputs the playbookText of a job declares, as JSON. */}}

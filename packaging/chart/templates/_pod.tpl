@@ -66,7 +66,7 @@
 - {name: tls, mountPath: /tls, readOnly: true}
 {{- end }}
 {{- if and .job.folder (not .root.Values.backups.bucket) }}
-- {name: backups, mountPath: /backups}
+- {name: backups, mountPath: {{ include "etcd-playbook.backupsMount" .root.Values.backups | quote }}}
 {{- end }}
 {{- if .job.playbookText }}
 - {name: playbook, mountPath: /own/{{ .job.id }}.yaml, subPath: playbook.yaml, readOnly: true}

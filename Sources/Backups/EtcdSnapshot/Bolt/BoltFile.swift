@@ -31,8 +31,10 @@ final class BoltFile: Sendable {
     /// - Parameters:
     ///   - name: how messages call the file; nil for its path.
     ///   - isDamaged: whether the file is opened even if its first pages or its end are missing.
+    ///   - isInUse: whether the file is opened without its lock, so that a member may write to it meanwhile.
     init(
-        _ path: String, _ progress: SnapshotProgress? = nil, named name: String? = nil, isDamaged: Bool = false
+        _ path: String, _ progress: SnapshotProgress? = nil, named name: String? = nil, isDamaged: Bool = false,
+        isInUse: Bool = false
     ) throws(SnapshotError) {
         let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
         guard descriptor >= 0 else {
@@ -41,6 +43,7 @@ final class BoltFile: Sendable {
         var source = descriptor
         do throws(SnapshotError) {
             var facts = try Self.facts(descriptor, path)
+            if !isInUse { try Self.lock(descriptor, path) }
             // File systems can have times that no calendar has.
             let seconds = min(max(Int64(facts.st_mtim.tv_sec), 0), Self.lastSecond)
             modified = seconds * 1000 + Int64(facts.st_mtim.tv_nsec) / 1_000_000
@@ -105,12 +108,15 @@ final class BoltFile: Sendable {
         guard facts.st_mode & S_IFMT == S_IFREG else {
             throw SnapshotError(.unreadable, "\(path) is not a regular file", advice: checkPath)
         }
-        // A member locks its database while it runs. On a file system without locks, this check passes.
+        return facts
+    }
+
+    /// A member locks its database while it runs. On a file system without locks, this check passes.
+    private static func lock(_ descriptor: Int32, _ path: String) throws(SnapshotError) {
         guard flock(descriptor, LOCK_SH | LOCK_NB) == 0 || errno != EWOULDBLOCK else {
             throw SnapshotError(
                 .inUse, "a running process uses \(path)", advice: "take a snapshot of that member, or stop it first")
         }
-        return facts
     }
 
     /// Like `meta`, without pages that the file does not have. If both meta pages are damaged, the root is unknown.

@@ -66,7 +66,8 @@ func localURLs(of listeners: [String]) -> [String] {
 extension MemberSettings {
     /// The voters as its data has them, or else `--initial-cluster`, which lacks those that joined later.
     fileprivate var knownClientURLs: [String] {
-        let stored = (try? EtcdDatabase(path: dataFolder).summarizeCluster().members) ?? []
+        let stopped = try? EtcdDatabase(path: dataFolder).summarizeCluster()
+        let stored = (stopped ?? (try? EtcdDatabase.summarizeCluster(inUse: dataFolder)))?.members ?? []
         guard !stored.isEmpty else { return initialCluster.compactMap { clientURL(ofPeer: $0.url) } }
         return stored.filter { !$0.isLearner }.compactMap {
             $0.clientURLs.first ?? $0.peerURLs.first.flatMap(clientURL)

@@ -78,17 +78,18 @@ struct DistributionTests {
     @Test("If the member of the node is blocked, backups and health use the others", .startsProcesses)
     func localMemberBlocked() async throws {
         try await ControlPlane.with(.kubeadm, nodes: 3) { plane in
-            let last = plane.nodes[2]
-            try await plane.blocking(last) {
+            // The files of the first node name no others, and its member holds the lock of its database.
+            let first = plane.nodes[0]
+            try await plane.blocking(first) {
                 try await eventually("the others have a leader") {
-                    let write = try? await plane.client(plane.nodes[0]) {
+                    let write = try? await plane.client(plane.nodes[2]) {
                         try await $0.put(PutRequest(key: "a", value: "b"), options: .timeout(.seconds(2)))
                     }
                     return write != nil
                 }
                 let save = "etcd-playbook snapshot save /var/backup.db --context this-node"
-                (try await plane.run(save, on: last)).expect(0, "saved 1 file")
-                (try await plane.run("etcd-playbook health", on: last)).expect(1, "2 of 3 members healthy")
+                (try await plane.run(save, on: first)).expect(0, "saved 1 file")
+                (try await plane.run("etcd-playbook health", on: first)).expect(1, "2 of 3 members healthy")
             }
         }
     }
