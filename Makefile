@@ -53,7 +53,7 @@ help:
 	@echo 'make test-all  the slow tests before a release; continues with the parts that have not passed'
 	@echo '               (PARTS="long examples": only these parts; SINCE=COMMIT: accept earlier passes)'
 	@echo 'make test-hosts  run the documented commands on five test hosts with systemd (needs root)'
-	@echo 'make test-chart  lint and render the Helm chart, and test its alerts (needs Helm or micromamba)'
+	@echo 'make test-chart  lint and render the Helm chart, and test its alerts (needs Helm 4 or micromamba)'
 	@echo 'make soak      the long random tests with a new seed, and 100 restarts (slow; SECONDS=$(SECONDS), SEED=…)'
 	@echo 'make build     build the command, optimised, into .build/release'
 	@echo 'make install   build it if necessary, and copy it to $$DESTDIR$$PREFIX/bin (PREFIX=$(PREFIX))'

@@ -29,7 +29,7 @@ jobs:
       - run: make dependencies
       - run: make check
 
-  # The container of the gate has no Helm, but the runner has.
+  # The container of the gate has neither Helm nor micromamba, so it skips these tests.
   chart:
     runs-on: ubuntu-24.04
     timeout-minutes: 15
@@ -37,7 +37,9 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - run: helm version
+      - uses: azure/setup-helm@v4
+        with:
+          version: v4.2.0
       - run: scripts/test/test-chart.sh --without-command
 
   gate:

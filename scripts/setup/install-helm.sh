@@ -5,5 +5,6 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
 if [ ! -x .tools/helm/bin/helm ] && command -v micromamba >/dev/null; then
     echo "Installing Helm into .tools/helm"
-    micromamba create --quiet --yes --prefix "$PWD/.tools/helm" --channel conda-forge --no-deps kubernetes-helm </dev/null
+    micromamba create --quiet --yes --prefix "$PWD/.tools/helm" --channel conda-forge --no-deps \
+        'kubernetes-helm>=4' </dev/null
 fi

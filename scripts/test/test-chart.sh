@@ -9,8 +9,9 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
 scripts/setup/install-helm.sh
 PATH=$PWD/.tools/helm/bin:$PATH
-if ! command -v helm >/dev/null; then
-    echo "Skipped: the tests of the chart, because neither Helm nor micromamba is installed"
+# Helm 3 needs a cluster to show the notes of a release.
+if [[ $(helm version --short 2>/dev/null) != v[4-9]* ]]; then
+    echo "Skipped: the tests of the chart, because neither Helm 4 nor micromamba is installed"
     exit 0
 fi
 # Debian has promtool only in the package of the server.
