@@ -170,6 +170,19 @@ def weekly():
     on("m1", f"{KUBECTL} delete secret later")
 
 
+def blocked():
+    """The member of the first node is paused. Its manifest lists no other member, and those joined as learners."""
+    member = "$(pgrep -f '^etcd .*--name=node-m1')"
+    on("m1", f"kill -STOP {member}")
+    try:
+        eventually("m2", "etcd-playbook put written meanwhile --context this-node")
+        expect(on("m1", "etcd-playbook snapshot save blocked.db --context this-node"), "saved 1 file")
+        expect(on("m1", "etcd-playbook health", 1), "2 of 3 members healthy")
+    finally:
+        on("m1", f"kill -CONT {member}", None)
+    eventually("m1", f"{KUBECTL} delete secret later --ignore-not-found")
+
+
 def lost_quorum():
     """The kubelet of the survivor has restarted in the outage, so it would not stop etcd. The others return later."""
     for host in "m2", "m3":
@@ -199,7 +212,7 @@ def run(trial):
 
 
 if __name__ == "__main__":
-    trials = [weekly, *[restore] * 5, corrupt, give_up, resume, by_hand, *[lost_quorum] * 5]
+    trials = [weekly, blocked, *[restore] * 5, corrupt, give_up, resume, by_hand, *[lost_quorum] * 5]
     chosen = [trial for trial in trials if trial.__name__.startswith(tuple(sys.argv[1:] or [""]))]
     if not chosen:
         sys.exit("There is no such trial. Choose from: " + ", ".join({trial.__name__ for trial in trials}))

@@ -69,7 +69,9 @@ extension MemberSettings {
         let stopped = try? EtcdDatabase(path: dataFolder).summarizeCluster()
         let stored = (stopped ?? (try? EtcdDatabase.summarizeCluster(inUse: dataFolder)))?.members ?? []
         guard !stored.isEmpty else { return initialCluster.compactMap { clientURL(ofPeer: $0.url) } }
-        return stored.filter { !$0.isLearner }.compactMap {
+        // The database of older etcd 3.5 versions keeps a promoted member as a learner, and kubeadm adds learners.
+        let voters = stored.filter { !$0.isLearner }
+        return (voters.count > 1 ? voters : stored).compactMap {
             $0.clientURLs.first ?? $0.peerURLs.first.flatMap(clientURL)
         }
     }
