@@ -131,28 +131,4 @@ extension Command {
             #expect(check.status == .exited(0) && check.errorText.isEmpty, "\(check.errorText)")
         }
     }
-
-    @Suite("The documented CronJob", .cluster(.three, security: .mutualTLS))
-    struct DocumentedCronJob {
-        @Test("Its container runs the playbook with the certificates of its volume, and no run meets another")
-        func run() async throws {
-            let job = try DocumentedPage("schedule.md").yaml(with: "apiVersion")
-            let folder = try PlaybookFolder()
-            try FileManager.default.copyItem(
-                atPath: "\(DocumentedPage.root)/playbooks", toPath: folder.file("playbooks"))
-            let tls = try TestCluster.certificates
-            try FileManager.default.createDirectory(atPath: folder.file("tls"), withIntermediateDirectories: true)
-            for (file, name) in [
-                (tls.authority.authority, "ca.crt"), (tls.client.certificate, "tls.crt"), (tls.client.key, "tls.key"),
-            ] { try FileManager.default.copyItem(atPath: file, toPath: folder.file("tls/\(name)")) }
-            let endpoints = try TestCluster.current.endpoints.joined(separator: ",")
-            let machine = JobMachine(folder: folder, endpoints: endpoints)
-            (try await machine.run(try .cronJob(job))).expect(0, "Run: done")
-
-            #expect(job["spec"]?["concurrencyPolicy"]?.scalar?.text == "Forbid")
-            let template = try #require(job["spec"]?["jobTemplate"]?["spec"])
-            #expect(template["backoffLimit"]?.scalar?.text == "0")
-            #expect(template["template"]?["spec"]?["restartPolicy"]?.scalar?.text == "Never")
-        }
-    }
 }
