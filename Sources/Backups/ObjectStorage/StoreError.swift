@@ -90,7 +90,7 @@ extension StoreError {
             self.init(
                 .damaged, "\(what): \(place) received data that differs from the data that was sent", isTemporary: true)
         case "XMinioStorageFull", "InsufficientStorage", "QuotaExceeded", "ServiceQuotaExceeded",
-            _ where response.status == 507:
+            _ where response.status == 507 || response.saysFull:
             self.init(.full, "\(what): \(place) has no space left", advice: "free space there, or use another bucket")
         case "XMinioAdminBucketQuotaExceeded":
             self.init(

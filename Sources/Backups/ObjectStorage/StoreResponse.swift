@@ -16,6 +16,12 @@ struct StoreResponse {
         return line.isEmpty ? "no reason is given" : String(line.prefix(300))
     }
 
+    /// Whether only its text says that the store is full: MinIO rejects a part with status 500, and B2 with 403.
+    var saysFull: Bool {
+        let words = text(of: "Message")?.lowercased() ?? ""
+        return ["no space left on device", "storage cap exceeded"].contains { words.contains($0) }
+    }
+
     func value(of field: String) -> String? { fields.value(of: field) }
 
     /// The text of the first element with this name.

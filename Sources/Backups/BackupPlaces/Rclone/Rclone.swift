@@ -140,7 +140,8 @@ struct Rclone: Sendable {
                     define the remote with rclone config, or set RCLONE_CONFIG to the config file that defines the \
                     remote
                     """)
-        } else if says("no space left", "quota exceeded", "insufficient storage", "storagefull") {
+        } else if says("no space left", "quota exceeded", "insufficient storage", "storagefull", "storage cap exceeded")
+        {
             return BackupProblem(full: words)
         } else if says("knownhosts:", "x509:", "private key file", "failed to load config", "decrypt configuration") {
             return BackupProblem(.configuration, words, advice: "correct the remote with rclone config")
