@@ -150,13 +150,20 @@ extension Places {
         try await each(backups) { backup async throws(BackupProblem) in try await self.identity(of: backup) }
     }
 
-    /// The same without decompressing a file that has notes. Its revision is then the one that it contains at least.
-    func notedIdentities(of backups: [BackupAddress]) async throws(BackupProblem) -> [BackupIdentity] {
+    /// The same with the facts of each file, and without decompressing one that has notes. Its revision is then the one
+    /// that it contains at least.
+    func notedIdentities(
+        of backups: [BackupAddress]
+    ) async throws(BackupProblem) -> [(identity: BackupIdentity, facts: StoredFacts?)] {
         try await each(backups) { backup async throws(BackupProblem) in
-            guard let path = self.path(of: backup),
-                let notes = await FileThread.shared.run({ BackupNotes(endOf: path) })
-            else { return try await self.identity(of: backup) }
-            return Self.identity(of: backup, try await self.facts(of: backup), notes)
+            let facts = try await self.facts(of: backup)
+            guard let path = self.path(of: backup) else {
+                return (Self.identity(of: backup, facts, BackupNotes(facts?.metadata ?? [:])), facts)
+            }
+            guard let notes = await FileThread.shared.run({ BackupNotes(endOf: path) }) else {
+                return (try await self.identity(of: backup), facts)
+            }
+            return (Self.identity(of: backup, facts, notes), facts)
         }
     }
 

@@ -37,7 +37,7 @@ package actor BackupWriter {
     private var sending: Task<Void, Never>?
     private var hasMore = false
     /// Why the place has not taken the file.
-    private(set) var failure: BackupProblem?
+    private var failure: BackupProblem?
 
     init(
         _ address: BackupAddress, in place: any Place, replacing: Bool, _ encoding: BackupEncoding,

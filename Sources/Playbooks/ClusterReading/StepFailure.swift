@@ -23,6 +23,8 @@ package struct StepFailure: Error, Sendable, Hashable {
     package var isOutsideCluster = false
     /// Whether that service is the store of a backup.
     package var isOfStore = false
+    /// Whether a write has failed because that store or disk has no space left.
+    package var isFull = false
 
     /// Whether every endpoint listens, and a certificate prevents the connection.
     package var isOfCertificates = false

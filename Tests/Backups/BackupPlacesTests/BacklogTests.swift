@@ -42,11 +42,14 @@ struct BacklogTests {
         let server = try BucketServer { !isGood && $0.query["partNumber"] == "2" ? status : nil }
         let places = Places(environment: server.environment)
         let pieces = (0..<20).map { [UInt8](repeating: $0, count: 1_000_000) }
-        let written = try? await places.write(BackupAddress("s3://backups/a.db"), replacing: false, spools: true) {
-            file async throws(BackupProblem) in
-            for piece in pieces { try await file.write(piece) }
-        }
+        var problem: BackupProblem?
+        do throws(BackupProblem) {
+            try await places.write(BackupAddress("s3://backups/a.db"), replacing: false, spools: true) {
+                file async throws(BackupProblem) in
+                for piece in pieces { try await file.write(piece) }
+            }
+        } catch { problem = error }
         let isStored = server.objects["a.db"]?.bytes == (isGood ? pieces.flatMap { $0 } : nil)
-        #expect(isStored && (written != nil) == isGood && places.wasFull != isGood && server.openUploads == 0)
+        #expect(isStored && problem?.isFull == (isGood ? nil : true) && server.openUploads == 0)
     }
 }

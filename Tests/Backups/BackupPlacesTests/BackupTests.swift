@@ -76,8 +76,8 @@ struct BackupTests {
 
         let series = try #require(BackupSeries(BackupAddress("s3://backups/\(folder)etcd-20261224T020000Z.db")))
         func surplus(_ retention: Retention) async throws -> [String] {
-            try await series.surplus(keeping: retention, beside: BackupNotes(members: [5, 9], revision: 10), places)
-                .files.map { surplus in
+            try await series.policy(keeping: retention, beside: BackupNotes(members: [5, 9], revision: 10), places)
+                .surplus.map { surplus in
                     String("\(surplus.address)".dropFirst("s3://backups/\(folder)etcd-".count).prefix(8 + 3))
                 }
         }

@@ -65,8 +65,10 @@ struct RcloneTests {
             about) echo '{"free": 1}' ;;
             esac
             """)
-        await #expect(throws: BackupProblem.self) { try await places.write([1, 2], to: BackupAddress("rclone:nas:a")) }
-        #expect(places.wasFull)
+        let problem = await #expect(throws: BackupProblem.self) {
+            try await places.write([1, 2], to: BackupAddress("rclone:nas:a"))
+        }
+        #expect(problem?.isFull == true)
     }
 
     @Test("A closed folder is named, and the others are listed")

@@ -114,11 +114,11 @@ extension RealStoreTests {
         }
         let missing = top.appending("etcd-20261224T020000Z.db")
         let series = try #require(BackupSeries(missing))
-        let surplus = try await series.surplus(
+        let policy = try await series.policy(
             keeping: Retention(newest: 2), beside: BackupNotes(members: [7], revision: 9), places)
         // In a folder, only the header of an encrypted file says what such bytes are.
         let known = places.path(of: top) == nil ? written : written.suffix(2)
-        #expect(surplus.files.map(\.address) == known.dropLast())
+        #expect(policy.surplus.map(\.address) == known.dropLast())
         if places.path(of: top) == nil {
             let problem = await #expect(throws: BackupProblem.self) { try await reader.fetch(missing) }
             #expect(problem?.kind == .missing)

@@ -80,6 +80,26 @@ struct StoreHabitTests {
         withExtendedLifetime(server) {}
     }
 
+    @Test(
+        "A full store is called full, whatever its status",
+        arguments: [
+            ("500 Internal Server Error", "InternalError", "please try again.: cause(no space left on device)", true),
+            ("403 Forbidden", "AccessDenied", "Cannot upload files, storage cap exceeded.", true),
+            ("403 Forbidden", "AccessDenied", "Access Denied", false),
+        ])
+    func full(status: String, code: String, message: String, isFull: Bool) async throws {
+        let body = "<Error><Code>\(code)</Code><Message>\(message)</Message></Error>"
+        let server = try RawServer { connection in
+            guard connection.readHead() != nil else { return }
+            connection.write("HTTP/1.1 \(status)\r\nContent-Length: \(body.utf8.count)\r\n\r\n\(body)")
+        }
+        let settings = try BucketSettings(
+            name: "backups", endpoint: "http://127.0.0.1:\(server.port)", region: "a", keys: BucketServer.keys)
+        let error = await #expect(throws: StoreError.self) { try await Bucket(settings).put("a", [], replaces: true) }
+        #expect((error?.kind == .full) == isFull && error?.advice.hasPrefix("free space") == isFull)
+        withExtendedLifetime(server) {}
+    }
+
     @Test("A busy store and a missing object are no damage")
     func troubles() async throws {
         let server = try BucketServer { $0.name == "busy.db" ? "503 Slow Down" : nil }
@@ -106,17 +126,15 @@ struct StoreHabitTests {
                 revisions[twin] = twin == 0 && day == wipe ? 1 : revisions[twin] + Int64(random.number(0...20))
                 let address = BackupAddress("s3://backups/etcd-202612\(day)T0\(twin)0000Z.db")
                 let notes = BackupNotes(members: [7], revision: revisions[twin], marks: [UInt64(twin)])
-                let surplus = try await #require(BackupSeries(address)).surplus(keeping: rule, beside: notes, places)
-                try await places.write(address, replacing: false, notes: notes) { _ async throws(BackupProblem) in }
-                for file in surplus.files.map(\.address) {
+                let job = try await PlaceJob(backingUp: address, notes, keeping: rule, places)
+                for file in job.deleted {
                     #expect(files.removeValue(forKey: file) == twin && file != precious, "day \(day): \(file)")
-                    try await places.delete(file)
                 }
                 files[address] = twin
                 if twin == 0, day == wipe - 1 { precious = address }
                 let own = files.count { $0.value == twin }
                 #expect(
-                    own <= 7 && (own <= max(rule.newest, rule.daily) + rule.newest - 1 || !surplus.notes.isEmpty),
+                    own <= 7 && (own <= max(rule.newest, rule.daily) + rule.newest - 1 || !job.notes.isEmpty),
                     "day \(day)")
             }
         }

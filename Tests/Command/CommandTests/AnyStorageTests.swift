@@ -134,15 +134,18 @@ extension Command {
             let isFull = Flag()
             let server = try BucketServer { isFull.isSet && $0.method == "PUT" ? "507 Insufficient Storage" : nil }
             func save(_ day: Int, keep: Int) async throws -> Ended {
-                try await folder.run(
-                    "snapshot", "save", "s3://backups/etcd-2020010\(day)T000000Z.db", "keep=\(keep)",
-                    environment: connection.merging(server.environment) { $1 })
+                // After a deletion, the step waits for the store as long as its timeout allows.
+                let arguments = "to: 's3://backups/etcd-2020010\(day)T000000Z.db', keep: \(keep)"
+                let timeout = keep < 4 ? "40s" : "1h"
+                try folder.playbook("full", "  - {action: snapshot, with: {\(arguments)}, timeout: \(timeout)}")
+                return try await folder.run(
+                    "run", "full.yaml", environment: connection.merging(server.environment) { $1 })
             }
             for day in 1...4 { (try await save(day, keep: 4)).expect(0) }
             isFull.isSet = true
             (try await save(5, keep: 4)).expect(1, "no space left")
             #expect(server.objects.count == 4)
-            (try await save(5, keep: 2)).expect(1, "has now deleted 2 old snapshots")
+            (try await save(5, keep: 2)).expect(1, "has deleted 2 old snapshots")
             #expect(server.objects.keys.sorted() == ["etcd-20200103T000000Z.db", "etcd-20200104T000000Z.db"])
         }
     }

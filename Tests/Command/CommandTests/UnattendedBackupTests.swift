@@ -17,6 +17,6 @@ struct UnattendedBackupTests {
         try await EtcdctlTrial.run("year \(EtcdctlTrial.seed + seed) 1 \(Repetitions.first(14, of: 0..<365).count)")
     }
 
-    @Test("The files of older losses give way to a new backup, if that makes enough room", .needs(.v35))
+    @Test("Backups give way to a new one as the rules of retention say", .needs(.v35))
     func room() async throws { try await EtcdctlTrial.run("room") }
 }

@@ -55,7 +55,7 @@ def retention():
         for _ in range(3):
             notes, now = night(cluster)
         for before, files, note in zip(good, now, notes, strict=True):
-            assert files[0] == before[-1] and len(files) == 4 and before[-1].name in note, (files, note)
+            assert files[0] == before[-1] and len(files) == 3 and before[-1].name in note, (files, note)
 
         for form, files in zip(list(FORMS)[:3], now, strict=False):
             both = f"{form}/{files[0].name} has 30 keys without a lease, and {form}/{files[-1].name} has 0"

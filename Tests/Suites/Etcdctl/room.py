@@ -6,13 +6,17 @@ import os
 import random
 import shutil
 import socket
-from datetime import datetime, timezone
 
 from lost_writes import Relay
 from Releases.web import Web
 from retention import RECIPIENT, fill
 from volume import Volume, add_ballast, mounting, space
 from world import TOOL, Cluster
+
+
+def step_of(ended):
+    report = json.loads(ended.stdout)
+    return report["steps"][0] | {"told": {entry["code"]: entry["message"] for entry in report.get("attention", [])}}
 
 
 class Series:
@@ -28,7 +32,7 @@ class Series:
         return sorted(int(path.name[-13:-11]) for path in self.volume.path.glob(f"{self.name}-2020*"))
 
     def save(self, day, *more, queue=None, code=0):
-        """Returns the step of the report."""
+        """Returns the step of the report, with the entries of the run under "told"."""
         if queue:
             fill(self.cluster, "/jobs/", 40)
         elif queue is not None:
@@ -36,41 +40,44 @@ class Series:
         words = "do", "snapshot", f"to={self.path(day)}", *self.arguments, *more, "--format", "json"
         ended = self.cluster.run(TOOL, *words)
         assert ended.returncode == code, ended
-        return json.loads(ended.stdout)["steps"][0]
+        return step_of(ended)
 
-    def lose_twice(self):
+    def lose_twice(self, remain=(1, 3, 5, 6)):
         """The queue is drained after the days 1 and 3. Afterwards, half a backup fits on the disk."""
         self.volume.hold(32 << 20)
         for day in range(1, 7):
             self.save(day, queue=day not in (2, 4))
-        assert self.days() == [1, 2, 3, 4, 5, 6], self.days()
+        assert self.days() == list(remain), self.days()
         self.leave(0.5, like=6)
 
     def leave(self, share, like):
         self.volume.leave(share * space(self.path(like)))
 
 
-def warnings(step):
-    return " ".join(note for note in step["notes"] if note.startswith("warning: room is short"))
-
-
-def in_order(series, is_predicted):
-    """The older loss goes first. The newest is remembered without the file after it, although the queue is full."""
+def in_order(series, refusal):
+    """What would go anyway goes first, then the backup of the older loss. At least `keep` files remain."""
     series.lose_twice()
-    for day, goes, remain in (7, 2, [1, 3, 4, 6, 7]), (8, 1, [3, 4, 7, 8]), (9, 4, [3, 8, 9]), (10, 8, [3, 9, 10]):
+    for day, goes, remain in (7, 5, [1, 3, 6, 7]), (8, 1, [3, 7, 8]), (9, 7, [3, 8, 9]):
+        if day == 8:
+            series.path(6).unlink()
         series.leave(0.5, like=day - 1)
-        planned = series.save(day, "--dry-run")["effects"]
+        planned = series.save(day, "--dry-run")
+        assert not planned["told"] and f"holds {series.path(3)}" in " ".join(planned["notes"]), planned
         step = series.save(day)
         assert series.days() == remain, (series.days(), step)
-        assert (series.path(goes).name in warnings(step)) == (day < 10), step
-        announced, made = ([effect["id"] for effect in effects] for effects in (planned, step["effects"]))
-        assert announced == made if is_predicted else set(made) <= set(announced), (announced, made)
+        assert list(step["told"]) == ["deleted-for-room"] * (goes == 1), step
+        assert series.path(goes).name in (step["told"].get("deleted-for-room") or step["notes"][-1]), step
+        announced, made = ([effect["id"] for effect in one["effects"]] for one in (planned, step))
+        assert announced == made, (announced, made)
+    series.path(8).unlink()
+    series.leave(0.5, like=9)
+    assert series.path(3).name in series.save(10, code=refusal)["error"]["message"] and series.days() == [3, 9]
     series.volume.hold(32 << 20)
-    assert series.path(3).name in " ".join(series.save(11)["notes"]) and series.days() == [3, 10, 11]
+    assert series.path(3).name in " ".join(series.save(11)["notes"]) and series.days() == [3, 9, 11]
 
 
 def left_over(cluster, volume):
-    """The file after a loss is surplus once the file before it has gone, and must not stop a compressed backup."""
+    """A queue that is drained every other night must not stop a compressed backup."""
     series = Series(cluster, volume, "left", "keep=2", "compress=true")
     volume.hold(32 << 20)
     for day in range(1, 6):
@@ -84,14 +91,15 @@ def only_if_enough(cluster, volume):
     series = Series(cluster, volume, "linked", "keep=2")
     series.lose_twice()
     volume.hold(32 << 20)
-    for day in 1, 2, 4, 5:
+    for day in 1, 5, 6:
         os.link(series.path(day), volume.path / f"link-{day}")
     shutil.copyfile(series.path(1), volume.path / "other-20200101T000000Z.db")
     (volume.path / "linked-20191231T000000Z.db").write_bytes(b"x" * 1_000_000)
     series.leave(0.5, like=6)
     before = set(os.listdir(volume.path))
-    message = series.save(7, code=3)["error"]["message"]
-    assert all(series.path(day).name in message for day in (1, 2, 3, 4)), message
+    error = series.save(7, code=3)["error"]
+    assert all(series.path(day).name in error["message"] for day in (1, 3)), error
+    assert "delete or move" in error["help"] and "detect-mass-deletion: false" in error["help"], error
     assert set(os.listdir(volume.path)) == before
 
 
@@ -101,8 +109,7 @@ def after_kill(cluster, volume):
     volume.hold(32 << 20)
     for day in range(1, 5):
         series.save(day, queue=day != 2)
-    for day in 2, 3:
-        series.path(day).unlink()
+    series.path(3).unlink()
     shutil.copyfile(series.path(4), volume.path / f".{series.path(5).name}.1.1.part")
     series.leave(0.5, like=4)
     series.save(6)
@@ -120,7 +127,7 @@ def after_kill(cluster, volume):
 def periods(cluster, volume):
     """The backups of the days that are asked for stay, although they are also those of an older loss."""
     series = Series(cluster, volume, "daily", "keep-daily=7")
-    series.lose_twice()
+    series.lose_twice(remain=range(1, 7))
     series.save(7, code=3)
     assert series.days() == [1, 2, 3, 4, 5, 6]
 
@@ -131,7 +138,6 @@ def replaced_in_period(cluster, volume):
     volume.hold(32 << 20)
     for day in 1, 2, 12, 13, 14:
         series.save(day, queue=day != 2)
-    series.path(2).unlink()
     series.leave(0.5, like=14)
     series.save(15, code=3)
     assert series.days() == [1, 12, 14], series.days()
@@ -150,28 +156,32 @@ class CutsDownloads(Relay):
 
 
 def only_one(cluster, volume):
-    """With keep=1, the newest backup gives way if a snapshot can be received, and the run warns of that."""
+    """With keep=1, the newest backup gives way. The run tells that, also if it fails afterwards."""
     series = Series(cluster, volume, "one", "keep=1")
     volume.hold(32 << 20)
     for day in 1, 2:
         series.save(day, queue=day == 1)
     series.leave(0.5, like=2)
+    told = series.save(3)["told"]
+    assert f"the newest backup, {series.path(2)}" in told.pop("deleted-for-room") and not told, told
+    assert series.days() == [1, 3], series.days()
     relay = CutsDownloads(cluster.urls, random.Random(0))
-    ended = cluster.run(TOOL, "do", "snapshot", f"to={series.path(3)}", "keep=1", "--endpoints", relay.url)
-    assert ended.returncode == 69 and series.days() == [1, 2], ended
-    warning = warnings(series.save(3))
-    assert "the newest backup" in warning and series.path(2).name in warning and series.days() == [1, 3], warning
+    words = "do", "snapshot", f"to={series.path(4)}", "keep=1", "--endpoints", relay.url, "--format", "json"
+    ended = cluster.run(TOOL, *words)
+    step = step_of(ended)
+    assert ended.returncode == 69 and series.days() == [1], ended
+    assert "deleted-for-room" in step["told"] and "has deleted 1 old snapshot" in step["error"]["message"], step
 
 
 def slow_decline(cluster, volume):
-    """The gap between the days 2 and 6 looks like a second loss, which must not take the place of the real one."""
+    """A slow decline after a loss is no second loss."""
     series = Series(cluster, volume, "slow", "keep=2")
     volume.hold(32 << 20)
     for day, keys in enumerate([100, 40, 34, 28, 22, 16, 16, 16], start=1):
         cluster.ctl("del", "--prefix", "/jobs/")
         fill(cluster, "/jobs/", keys)
         series.save(day)
-    assert series.days() == [1, 2, 6, 7, 8], series.days()
+    assert series.days() == [1, 7, 8], series.days()
     assert [path.name for path in volume.path.glob(".slow-*")] == [f".{series.path(1).name}.before-mass-deletion"]
     for day in range(9, 13):
         series.leave(0.5, like=day - 1)
@@ -180,50 +190,39 @@ def slow_decline(cluster, volume):
 
 
 def unmarked_loss(cluster, volume):
-    """The backup after the second purge is taken by hand, without retention. That loss is the newest all the same."""
+    """The backup after the second purge is taken by hand, without retention. It tells the loss, and a later one marks it."""
     series = Series(cluster, volume, "hand", "keep=3")
     volume.hold(32 << 20)
     for day in range(1, 10):
         taker = Series(cluster, volume, "hand") if day == 6 else series
-        taker.save(day, queue=day not in (2, 6))
+        told = taker.save(day, queue=day not in (2, 6))["told"]
+        assert list(told) == ["mass-deletion"] * (day in (2, 6)), (day, told)
     for day in range(10, 15):
         series.leave(0.5, like=day - 1)
         series.save(day)
-    assert series.days() == [5, 12, 13, 14], series.days()
+    assert series.days() == [1, 5, 12, 13, 14], series.days()
 
 
-def spanning_loss(cluster, volume):
-    """One deletion is under way during the second backup. A purge weeks later is a loss of its own."""
+def fullest(cluster, volume):
+    """The only complete backup outlasts a purge in stages and a drained queue, even if the job fails for it."""
 
-    def play(name, counts, room=3.5):
-        series = Series(cluster, volume, name, "keep=2")
+    def play(series, counts, room, code=0):
         for day, keys in counts.items():
             cluster.ctl("del", "--prefix", "/jobs/")
             fill(cluster, "/jobs/", keys)
-            older = set(volume.path.iterdir())
-            series.save(day)
-            moment = datetime(2020, 1, day, tzinfo=timezone.utc).timestamp()
-            for path in set(volume.path.iterdir()) - older:
-                os.utime(path, (moment, moment))
-            volume.hold(room * space(series.path(day)))
+            series.save(day, code=code)
+            volume.hold(room * space(series.path(series.days()[-1])))
         return series.days()
 
     volume.hold(32 << 20)
-    assert play("nightly", {1: 120, 2: 40, 3: 5, 4: 5, 5: 5}) == [1, 4, 5]
-    assert play("nightly", {20: 40, 21: 40, 22: 5, 23: 5, 24: 5}) == [21, 23, 24]
+    series = Series(cluster, volume, "two", "keep=2")
+    assert play(series, {1: 120, 2: 40, 3: 5, 4: 5, 5: 5}, room=3.5) == [1, 2, 5]
+    assert play(series, {20: 40, 21: 40, 22: 5, 23: 5, 24: 5}, room=3.5) == [1, 21, 24]
     for path in volume.path.iterdir():
         path.unlink()
-    assert play("weekly", {1: 120, 8: 40, 15: 5, 22: 5, 29: 5}) == [1, 22, 29]
-    for path in volume.path.iterdir():
-        path.unlink()
-    # The backup of day 16 is outside the schedule.
-    assert play("extra", {1: 120, 8: 40, 15: 5, 16: 5, 22: 5}) == [1, 16, 22]
-    for path in volume.path.iterdir():
-        path.unlink()
-    # A purge on Monday and another in the weekend become neighbours when the backups between them have gone.
-    # The older loss gives way first.
-    weekdays = {6: 120, 7: 50, 8: 50, 9: 50, 10: 50, 13: 5, 14: 5, 15: 5}
-    assert play("weekdays", weekdays, room=4.5) == [10, 13, 14, 15]
+    series = Series(cluster, volume, "one", "keep=1")
+    assert play(series, {1: 120, 2: 40}, room=2.5) == [1, 2]
+    assert play(series, {3: 5}, room=2.5, code=3) == [1, 2]
 
 
 def without_markers(cluster, volume):
@@ -256,48 +255,49 @@ class Bucket:
         return sorted(int(name[17]) for name in self.store.objects if name.endswith(".zst"))
 
     def save(self, day, keep=2, code=0):
-        """Returns the output, on one line."""
+        """Returns the step of the report. A run that is to fail has only the time for one short pause."""
         settings = (
             f"AWS_ENDPOINT_URL=http://127.0.0.1:{self.store.server_address[1]}", "AWS_REGION=us-east-1",
             "AWS_ACCESS_KEY_ID=mockid", "AWS_SECRET_ACCESS_KEY=mocksecret", "AWS_EC2_METADATA_DISABLED=true",
         )
         name = f"backups/e-2020010{day}T000000Z.db.zst"
-        words = "do", "snapshot", f"to=s3://{name}", f"keep={keep}", "compress=true"
-        ended = self.cluster.run("env", *settings, TOOL, *words)
+        arguments = f"to: 's3://{name}', keep: {keep}, compress: true"
+        step = f"{{action: snapshot, with: {{{arguments}}}, timeout: {'40s' if code else '1h'}}}"
+        (self.cluster.folder / "bucket.yaml").write_text(f"version: 2\nname: bucket\nsteps: [{step}]\n")
+        ended = self.cluster.run("env", *settings, TOOL, "run", "bucket.yaml", "--yes", "--format", "json")
         assert ended.returncode == code, ended
         if code == 0:
             self.store.quota = 3.5 * len(self.store.objects[name].data)
-        return " ".join((ended.stdout + ended.stderr).decode().split())
+        return step_of(ended)
+
+
+def undeletable(cluster, _volume):
+    """A store that denies a deletion is told, and so is the test upload of release 0.8.0 if it cannot be removed."""
+    series, probe = Bucket(cluster), "backups/.e-room-probe"
+    store = series.store
+    series.save(1, keep=1)
+    (first,) = store.undeletable = set(store.objects)
+    assert list(series.save(2, keep=1, code=77)["told"]) == ["retention-failed"] and series.days() == [1, 2]
+    store.objects[probe], store.undeletable, store.quota = store.objects[first], {probe}, float("inf")
+    assert "room-probe" in series.save(3, keep=1)["told"]["retention-failed"] and series.days() == [3]
+    store.undeletable = set()
+    assert not series.save(4, keep=1)["told"] and len(store.objects) == 1, list(store.objects)
+    store.stop()
 
 
 def bucket(cluster, _volume):
-    """After a purge, each night still has its backup. No file goes unless the test upload has succeeded."""
-    series, probe = Bucket(cluster), "backups/.e-room-probe"
-    store = series.store
+    """After a purge, each night still has its backup. If others use up the quota, `keep` files remain."""
+    series = Bucket(cluster)
     fill(cluster, "/jobs/", 40)
     for day in range(1, 7):
-        series.save(day)
+        assert list(series.save(day)["told"]) == ["mass-deletion"] * (day == 2)
         cluster.ctl("del", "--prefix", "/jobs/")
-    # Others have used up the quota, so no deletion would help.
-    usual, store.quota = store.quota, 0
-    series.save(7, code=1)
-    assert series.days() == [1, 5, 6] and probe not in store.objects, list(store.objects)
-
-    store.quota = usual
-    store.undeletable = {probe}
-    said = series.save(7, code=1)
-    assert "the test for free space has failed" in said and ".e-room-probe" in said, said
-    assert series.days() == [1, 5, 6] and probe in store.objects, list(store.objects)
-    store.quota = float("inf")
-    store.undeletable = set()
-    series.save(7)
-    # With enough room, a backup from after the loss stays too.
-    assert series.days() == [1, 5, 6, 7] and probe not in store.objects, list(store.objects)
-
-    store.quota = 0
-    said = series.save(8, keep=1, code=1)
-    assert "deleted 1 old backup" in said and series.days() == [1, 5, 7], said
-    store.stop()
+    series.store.quota = 0
+    for day in 7, 8:
+        error = series.save(day, code=1)["error"]
+        assert series.days() == [1, 6] and ("has deleted 1 old snapshot" in error["message"]) == (day == 7), error
+        assert "e-20200101" in error["message"] and "wait" not in error["help"], error
+    series.store.stop()
 
 
 def minio_quota(cluster, _volume):
@@ -307,16 +307,17 @@ def minio_quota(cluster, _volume):
     store.quota_error = 400, b"<Error><Code>XMinioAdminBucketQuotaExceeded</Code></Error>"
     fill(cluster, "/jobs/", 40)
     for day in range(1, 6):
-        series.save(day, keep=1)
+        series.save(day)
         cluster.ctl("del", "--prefix", "/jobs/")
     assert series.days() == [1, 4, 5], series.days()
 
-    for stored in store.objects.values():
-        stored.metadata["x-amz-version-id"] = "3HL4kqtJ"
-    assert "quota" in series.save(6, keep=1, code=1) and series.days() == [1, 4, 5], series.days()
+    # The older objects are from before versioning was enabled.
+    newest = store.objects["backups/e-20200105T000000Z.db.zst"]
+    newest.metadata["x-amz-version-id"] = "3HL4kqtJ"
+    error = series.save(6, keep=1, code=1)["error"]
+    assert "quota" in error["message"] and "noncurrent" in error["help"] and series.days() == [1, 4, 5], error
 
-    for stored in store.objects.values():
-        stored.metadata["x-amz-version-id"] = "null"
+    newest.metadata["x-amz-version-id"] = "null"
     store.quota -= len(store.objects.pop("backups/e-20200104T000000Z.db.zst").data)
     series.save(6, keep=1, code=1)
     assert series.days() == [1, 5], series.days()
@@ -334,14 +335,6 @@ def late_count(cluster, _volume):
         series.save(day)
         cluster.ctl("del", "--prefix", "/jobs/")
     assert series.days() == [1, 3, 4], series.days()
-
-    # A lower keep makes the backup of day 4 surplus, but deleting a versioned object frees nothing.
-    series.store.quota = float("inf")
-    series.save(5)
-    for stored in series.store.objects.values():
-        stored.metadata["x-amz-version-id"] = "3HL4kqtJ"
-    series.store.quota = 0
-    assert "noncurrent versions" in series.save(6, keep=1, code=1)
     series.store.stop()
 
 
@@ -356,11 +349,11 @@ def purge_while_waiting(cluster, _volume):
     series.save(3)
     series.store.late_uploads = 1
     series.store.after_deletion = lambda: cluster.ctl("del", "--prefix", "/jobs/")
-    said = series.save(4, code=1)
-    assert "has fallen from" in said and "usage has dropped" in said and series.days() == [1, 3], said
+    told = series.save(4)["told"]
+    assert "e-20200103" in told["mass-deletion"] and series.days() == [1, 3, 4], told
     series.store.late_uploads = 0
     for day in range(5, 8):
-        series.save(day)
+        assert "mass-deletion" not in series.save(day)["told"]
     assert series.days() == [3, 6, 7], series.days()
     series.store.stop()
 
@@ -370,7 +363,7 @@ def turned_off(cluster, volume):
     volume.hold(32 << 20)
     for day in range(1, 4):
         series.save(day, queue=day != 2)
-    assert series.days() == [1, 2, 3]
+    assert series.days() == [1, 3]
     assert not series.save(4, "detect-mass-deletion=false", queue=False)["notes"] and series.days() == [4]
     assert not list(volume.path.glob(".queue-*")), "a marker has outlived its backup"
     for has_queue in True, False:
@@ -386,20 +379,20 @@ def grown(cluster, volume):
     series.leave(2.1, like=6)
     cluster.ctl("put", "/noise", given=os.urandom(space(series.path(6)) * 2))
     step = series.save(7)
-    assert {3, 6, 7} <= set(series.days()) and series.path(2).name in warnings(step), (series.days(), step)
+    assert {3, 6, 7} <= set(series.days()) and series.path(5).name in " ".join(step["notes"]), (series.days(), step)
 
 
 @mounting
 def room():
     with Cluster() as cluster, Volume(cluster.folder / "volume") as volume:
         add_ballast(cluster)
-        in_order(Series(cluster, volume, "plain", "keep=2"), is_predicted=True)
-        in_order(Series(cluster, volume, "secret", "keep=2", f"encrypt-for={RECIPIENT}"), is_predicted=True)
-        in_order(Series(cluster, volume, "small", "keep=2", "compress=true"), is_predicted=False)
+        in_order(Series(cluster, volume, "plain", "keep=2"), refusal=3)
+        in_order(Series(cluster, volume, "secret", "keep=2", f"encrypt-for={RECIPIENT}"), refusal=3)
+        in_order(Series(cluster, volume, "small", "keep=2", "compress=true"), refusal=1)
         for scene in (
             left_over, only_if_enough, after_kill, periods, replaced_in_period, only_one, slow_decline,
-            unmarked_loss, spanning_loss, without_markers, bucket, minio_quota, late_count, purge_while_waiting,
-            turned_off, grown,
+            unmarked_loss, fullest, without_markers, undeletable, bucket, minio_quota, late_count,
+            purge_while_waiting, turned_off, grown,
         ):
             for path in volume.path.iterdir():
                 path.unlink()

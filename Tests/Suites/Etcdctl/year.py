@@ -1,7 +1,8 @@
 """A year without an operator: nightly backups, a writer and a check share a state directory and a small volume.
 
 The tool's clock is moved ahead, and most journals of a busy day are copies of real ones. The judge knows what happened
-to the cluster, and looks only at files, at what the kernel saw opened, and at the answer of `history`.
+to the cluster, and looks only at files, at what the kernel saw opened, at the list `attention`, and at the
+answer of `history`.
 """
 
 import ctypes
@@ -140,6 +141,8 @@ class Year:
         # The last backup, and what the cluster was like then.
         self.last, self.revision, self.has_queue = None, 0, False
         self.precious, self.losses, self.largest = None, 0, 0
+        # The code of the loss since the last backup, and the backup from before each loss.
+        self.untold, self.before_losses = None, {}
 
     def begin(self):
         """The state directory is full from the start, as an earlier release has left it."""
@@ -162,11 +165,14 @@ class Year:
                 shutil.rmtree(self.cluster.folder / "m0")
                 self.restart()
                 add_ballast(self.cluster)
+                self.untold = "revision-fell"
             elif self.has_queue:
                 self.cluster.ctl("del", "--prefix", "/jobs/")
+                self.untold = "mass-deletion"
             else:
                 return
             self.precious, self.has_queue = self.last, False
+            self.before_losses[self.last] = self.untold
             self.losses += 1
 
     def restart(self):
@@ -183,14 +189,29 @@ class Year:
             self.restart()
             return run
         self.change_data(may_lose)
-        ended, run = self.host.run(*self.backup)
+        files, free = set(self.folder.iterdir()), shutil.disk_usage(self.folder).free
+        ended, run = self.host.run(*self.backup, "--format", "json")
+        self.judge_attention(json.loads(ended.stdout)["attention"], files - set(self.folder.iterdir()), free)
         saved = list(self.folder.glob(f"etcd-{run[:16]}.*"))
         self.host.expect("every night with a cluster has its backup", saved and not ended.returncode, ended)
         if saved:
-            self.last, self.revision = saved[0], self.cluster.revision()
+            self.last, self.revision, self.untold = saved[0], self.cluster.revision(), None
             self.largest = max(self.largest, space(self.last))
-            self.volume.hold(self.largest * (self.keep + 1.5))
+            # The manual advises room for keep plus one backups, and at least four.
+            self.volume.hold(self.largest * (max(self.keep + 1, 4) + 0.5))
         return run
+
+    def judge_attention(self, entries, gone, free):
+        expect = self.host.expect
+        told = [entry["code"] for entry in entries]
+        losses = [code for code in told if code != "deleted-for-room"]
+        expect("each loss is told", not self.untold or self.untold in losses, entries)
+        expect("nothing else is told, and no loss again", losses in ([], [self.untold]), entries)
+        was_short = free < 1.1 * self.largest and not gone.isdisjoint([self.last, *self.before_losses])
+        expect("a night without trouble is silent", was_short or "deleted-for-room" not in told, entries)
+        # Such a backup goes for no other reason.
+        lost_fall = any(self.before_losses.get(path) == "revision-fell" for path in gone)
+        expect("a held backup does not go in silence", not lost_fall or "deleted-for-room" in told, gone)
 
     def day(self, is_busy):
         """Returns the number of its runs."""

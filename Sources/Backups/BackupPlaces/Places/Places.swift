@@ -8,7 +8,6 @@ package final class Places: Sendable {
     private let opened = Mutex<[BackupAddress: any Place]>([:])
     private let warnings: SaidOnce
     private let gaps: SaidOnce
-    private let full = Atomic(0)
 
     /// - Parameters:
     ///   - environment: the variables that the AWS tools and rclone read.
@@ -58,12 +57,6 @@ package final class Places: Sendable {
     /// Says that backups may be left out, once.
     package func noteGap(_ message: String) { gaps.say(message) }
 
-    /// How many files could not be written because their place had no space left.
-    package var timesFull: Int { full.load(ordering: .relaxed) }
-
-    /// Whether that has happened at all.
-    package var wasFull: Bool { timesFull > 0 }
-
     /// The path with which this host opens a file; nil if it must be fetched.
     package func path(of address: BackupAddress) -> String? { of(address).path(of: address.name) }
 
@@ -107,14 +100,9 @@ package final class Places: Sendable {
         notes: BackupNotes? = nil, spools: Bool = false, _ fill: (BackupWriter) async throws(Failure) -> Value
     ) async throws(Failure) -> (value: Value, bytes: Int64) {
         let writer = try await Failure.wrapping { () async throws(BackupProblem) in
-            do throws(BackupProblem) {
-                return try await BackupWriter(
-                    address, in: of(address), replacing: replacing, encoding, notes,
-                    spools: spools && path(of: address) == nil)
-            } catch {
-                if error.isFull { full.add(1, ordering: .relaxed) }
-                throw error
-            }
+            try await BackupWriter(
+                address, in: of(address), replacing: replacing, encoding, notes,
+                spools: spools && path(of: address) == nil)
         }
         do throws(Failure) {
             let value = try await fill(writer)
@@ -126,7 +114,6 @@ package final class Places: Sendable {
             }
             return (value, bytes)
         } catch {
-            if await writer.failure?.isFull == true { full.add(1, ordering: .relaxed) }
             await writer.discard()
             throw error
         }

@@ -2,7 +2,7 @@ package import BackupPlaces
 package import ClusterReading
 package import EtcdSnapshot
 
-extension StepFailure: BackupFailure {
+extension StepFailure: BackupFailure, BackupJobFailure {
     package init(_ problem: BackupProblem) {
         let kind: Kind =
             switch problem.kind {
@@ -16,6 +16,7 @@ extension StepFailure: BackupFailure {
             }
         self.init(kind, problem.message, help: problem.advice.isEmpty ? nil : problem.advice)
         (isOutsideCluster, isOfStore) = (true, true)
+        isFull = problem.isFull
     }
 
     package init(_ error: SnapshotError) { self.init(BackupProblem(error)) }

@@ -17,7 +17,7 @@ struct RetentionArguments: ArgumentSet {
     @Argument("The number of months for which the last snapshot of each is kept.", in: 1...10_000) var keepMonthly:
         Int64?
     @Argument("The number of years for which the last snapshot of each is kept.", in: 1...10_000) var keepYearly: Int64?
-    @Argument("Keep the snapshots around a mass deletion of keys. Turn this off for a cluster that holds a queue.")
+    @Argument("Keep the last snapshot before a mass deletion of keys. Turn this off for a cluster that holds a queue.")
     var detectMassDeletion = true
 
     private var all: [(name: String, count: Int64?)] {

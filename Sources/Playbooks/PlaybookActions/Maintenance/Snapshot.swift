@@ -19,27 +19,13 @@ struct Snapshot: Action {
     static let summary = "Save a verified snapshot of one member's database to a file or a bucket."
     static let discussion = """
         The file is written atomically, and only if the SHA-256 checksum at the end of the stream matches. A local \
-        file is readable only by its owner. A missing directory is created. If the disk has too little space, the step \
-        is refused before it writes anything.
+        file is readable only by its owner. A missing directory is created. If the disk has too little space for an \
+        uncompressed snapshot, the step is refused before it writes anything.
 
-        With keep:, the step deletes older snapshots after the new snapshot is verified, and keeps the newest \
-        snapshots. It considers only files whose name differs in run.stamp alone and that hold a snapshot of this \
-        cluster. It also keeps a snapshot with an early timestamp but a high revision, which means that the clock was \
-        wrong, and the last snapshot from before the cluster lost its data. It recognises such a loss by a later \
-        snapshot with a lower revision, and keeps both until you delete the first. If more than half of the keys \
-        without a lease disappear between two snapshots, it keeps those two as well, for the \
-        last three such mass deletions. The step reports these extra snapshots.
-
-        If room is short, the step deletes snapshots first, provided that this makes enough room: those that it would \
-        not keep even without the new snapshot, and then the extra snapshots, beginning with the oldest loss. The last \
-        snapshot from before the newest loss stays, and the oldest ordinary snapshot may go in its place. Mass \
-        deletions just before and just after one snapshot count as one loss, if the previous snapshot is at most one \
-        and a half intervals older. That interval is the longest of these: a day, the shortest interval of the series, \
-        and the time until the next snapshot, up to a week. They stay separate if a run had noticed the first deletion \
-        over six hours before that snapshot. A store that does not report its free space must first \
-        accept a hidden test file of the size that would still be missing. There, neither the newest snapshot nor a \
-        versioned object is deleted for room, and the step waits up to three minutes for the store to count the freed \
-        space.
+        With keep:, the step deletes older snapshots by the rules in "Which backups stay" of the page on backups. It \
+        considers only files whose name differs in run.stamp alone and that hold a snapshot of this cluster. It also \
+        keeps a snapshot with an early timestamp but a high revision, which means that the clock was wrong or that the \
+        cluster was restored.
 
         keep-daily: 7 also keeps the last snapshot of each of 7 days, in UTC. keep-weekly, keep-monthly and \
         keep-yearly work in the same way.
@@ -52,9 +38,11 @@ struct Snapshot: Action {
 
         A cluster without quorum or with alarms can be saved, too; the step only warns.
 
-        A mass deletion must remove at least ten keys, or three if none is left. To learn whether deleting snapshots \
-        makes enough room on a disk, the step downloads a compressed or remote snapshot an extra time, and measures \
-        it.
+        A mass deletion removes more than half of the keys without a lease: at least ten, or three if none is left.
+
+        For room, a run deletes at most about the new snapshot's size beyond the files that would go anyway, and \
+        nothing if a disk's free space shows that this is not enough. It expects a compressed snapshot to be as large \
+        as the newest one. After each deletion, it waits up to three minutes for a store to count the freed space.
 
         A backup whose name contains a timestamp from run.stamp records, unencrypted, the time of its snapshot and \
         the number of keys just before it. The time shows that overlapping runs lost no data. A plain file has both in \
@@ -130,8 +118,9 @@ struct Snapshot: Action {
         /// The members to ask, the best first. The next one is asked only if a transfer fails.
         var sources: [MemberView]
         /// What becomes of the earlier backups.
-        var retention: RetentionPlan
-        var room = SnapshotRoom.enough
+        var policy: RetentionPolicy
+        /// The free space of a local disk.
+        var freeBytes: Int64?
         /// The file, if it was saved before the run was interrupted in this step.
         var saved: SavedSnapshot?
         /// What the new backup says about itself.
@@ -161,15 +150,11 @@ struct Snapshot: Action {
             let saved = await savedBefore(cluster, places)
             if saved == nil { try await places.check(address, replacing: replaces(cluster)) }
             let keys = await permanentKeys(in: view, cluster)
-            var seen = Observation(
-                sources: sources, retention: await outdated(view, keys, places), saved: saved,
-                notes: view.notes(revision: source.status?.revision ?? 0, keys: keys), places: places)
-            if keys == nil, kept.detectMassDeletion, !seen.retention.files.isEmpty, !cluster.isRecorded {
-                seen.retention.remarks.append(
-                    "the cluster's keys could not be counted, so retention may miss a mass deletion")
-            }
-            if saved == nil { seen.room = await room(for: seen) }
-            return seen
+            let free = await freeBytes(places)
+            let isShort = free ?? .max < mostBytes(from: source)
+            return Observation(
+                sources: sources, policy: await policy(view, keys, isShort: isShort, places, cluster), freeBytes: free,
+                saved: saved, notes: view.notes(revision: source.status?.revision ?? 0, keys: keys), places: places)
         } catch {
             throw error.isTemporary ? StepFailure(error) : await ifNameIsTaken(StepFailure(error), places, cluster)
         }
@@ -195,108 +180,109 @@ struct Snapshot: Action {
     }
 
     /// Only the backups of a series are compared with each other.
-    private func permanentKeys(in view: ClusterView, _ cluster: ClusterReader) async -> Int64? {
+    func permanentKeys(in view: ClusterView, _ cluster: ClusterReader) async -> Int64? {
         BackupSeries(address) == nil ? nil : await cluster.permanentKeys(in: view)
     }
 
-    /// Nothing about old backups prevents the new one.
-    private func outdated(_ view: ClusterView, _ keys: Int64?, _ places: Places) async -> RetentionPlan {
-        guard let retention = kept.retention, let series = BackupSeries(address) else { return RetentionPlan() }
-        let revision = view.members.compactMap { $0.status?.revision }.max() ?? 0
+    /// Reads the earlier backups, and reports what they show. Nothing about them prevents the new one.
+    private func policy(
+        _ view: ClusterView, _ keys: Int64?, isShort: Bool = false, _ places: Places, _ cluster: ClusterReader
+    ) async -> RetentionPolicy {
+        let notes = view.notes(revision: view.members.compactMap { $0.status?.revision }.max() ?? 0, keys: keys)
+        var keepingAll = Retention(newest: .max)
+        keepingAll.detectsMassDeletions = kept.detectMassDeletion
+        let new = StoredBackup(address, time: .now(), revision: notes.revision, keys: keys)
+        let idle = RetentionPolicy(keepingAll, BackupInventory(new: new))
+        guard let series = BackupSeries(address) else { return idle }
         do throws(BackupProblem) {
-            return try await series.surplus(
-                keeping: retention, beside: view.notes(revision: revision, keys: keys), places)
+            let inventory = try await series.inventory(
+                beside: notes, keeping: kept.retention, isShort: isShort, places)
+            let policy = RetentionPolicy(kept.retention ?? keepingAll, inventory)
+            // A recorded state can be older than the last backup.
+            if let loss = policy.newLoss, !cluster.isRecorded { cluster.add(loss) }
+            guard kept.retention != nil else { return idle }
+            inventory.notes.forEach(cluster.add)
+            if keys == nil, kept.detectMassDeletion, !policy.surplus.isEmpty, !cluster.isRecorded {
+                cluster.add("the cluster's keys could not be counted, so retention may miss a mass deletion")
+            }
+            return policy
         } catch {
-            return RetentionPlan(remarks: ["no old snapshot is deleted: \(error.message)"])
+            // Without retention, the credentials need not allow a listing.
+            if kept.retention != nil, error.kind != .cancelled { cluster.add(.unlisted(error)) }
+            return idle
         }
     }
 
-    func predict(_ seen: Observation) throws(StepFailure) -> Prediction<Outputs> {
-        if case .short(let free) = seen.room { throw refusal(of: seen.size, beside: free, seen) }
-        var outputs = Outputs()
-        outputs.path = "\(address)"
-        if let saved = seen.saved { outputs.note(saved) }
-        let first = seen.room.deletions(seen.retention)
-        let early = Set(first.map(\.id))
-        let later = Self.deletions(after: seen).filter { !early.contains($0.id) }
-        let locked = seen.retention.files.count(where: \.isLocked)
-        let notes: [StepNote] =
-            locked == 0
-            ? [] : ["object lock still protects \(HumanValue.count(locked, "older snapshot")), so they remain"]
-        return Prediction(
-            effects: first + (seen.saved == nil ? [saving(seen)] : []) + later, outputs: outputs,
-            notes: notes + seen.room.notes(seen.retention) + format.notes(about: address))
+    /// The free space, with that of the partial files of killed runs, which the download deletes first; nil if unknown.
+    func freeBytes(_ places: Places) async -> Int64? {
+        guard let free = await places.room(for: address) else { return nil }
+        return free + (await BackupSeries(address)?.sweepable(places) ?? 0)
     }
 
-    private func saving(_ seen: Observation) -> Effect {
+    private func mostBytes(from source: MemberView) -> Int64 {
+        format.encoding.mostBytes(forDatabase: source.status?.dbSize ?? 0)
+    }
+
+    func predict(_ seen: Observation) throws(StepFailure) -> Prediction<Outputs> {
+        var outputs = Outputs()
+        outputs.path = "\(address)"
+        var early: [StoredBackup] = []
+        if let saved = seen.saved {
+            outputs.note(saved)
+        } else if let free = seen.freeBytes {
+            let size = seen.policy.expectedBytes(most: mostBytes(from: seen.sources[0]), isCompressed: format.compress)
+            early = seen.policy.givingWay(toGain: size - free)
+            if early.isEmpty, !format.compress, let shortage = Self.shortage(of: free, for: seen.size, at: to) {
+                throw StepFailure(.refused, shortage, restsOn: [.file(to)]).lackingRoom(beside: seen.policy)
+            }
+        }
+        let later = seen.policy.surplus.filter { backup in !early.contains { $0.address == backup.address } }
+        let isCertain = seen.saved != nil || seen.freeBytes != nil && !format.compress
+        return Prediction(
+            effects: early.map(Effect.init(deleting:)) + (seen.saved == nil ? [saving(seen)] : [])
+                + later.map(Effect.init(deleting:)), outputs: outputs,
+            notes: seen.policy.notes(planning: early, isCertain: isCertain) + format.notes(about: address))
+    }
+
+    /// Why the file does not fit.
+    static func shortage(of room: Int64?, for size: ByteSize, at path: String) -> String? {
+        guard let room, room < size.bytes else { return nil }
+        return "the disk has \(ByteSize(room)) free, and \(path) needs about \(size)"
+    }
+
+    func saving(_ seen: Observation) -> Effect {
         let source = seen.sources[0].reference
         return Effect(
             Self.effectID, .file(path: "\(address)", source: source),
             after: "about \(seen.size)\(format.compress ? " before compression" : ""), from \(source)")
     }
 
-    /// What is deleted once the new file exists.
-    private static func deletions(after seen: Observation) -> [Effect] {
-        seen.retention.files.filter { !$0.isLocked }.map { Effect(deleting: $0.address, bytes: $0.bytes) }
-    }
-
     func act(
         _ seen: Observation, _ prediction: Prediction<Outputs>, through performer: Performer
     ) async throws(StepFailure) -> Outputs {
+        let job = SnapshotJob(self, seen, performer)
+        var loop = RetentionLoop(seen.policy, job)
+        do throws(StepFailure) {
+            try await loop.run(saving: seen.saved == nil ? (mostBytes(from: seen.sources[0]), format.compress) : nil)
+        } catch {
+            guard error.kind != .cancelled else { throw error }
+            var failure = error
+            if !loop.deleted.isEmpty {
+                failure.message += "; the step has deleted \(HumanValue.count(loop.deleted.count, "old snapshot"))"
+            }
+            if failure.isFull { throw failure.lackingRoom(beside: loop.policy) }
+            throw job.result == nil && seen.saved == nil ? await explained(failure, seen, performer.reader) : failure
+        }
+        // The policy can spare a backup after all, if a marker cannot be written or another backup has gone for room.
+        for effect in prediction.effects where effect.id != Self.effectID && !job.tried.contains(effect.id) {
+            performer.withdraw(effect)
+        }
         var outputs = prediction.outputs
-        var clearing = await BackupClearing(seen.retention, seen.places, performer)
-        if seen.saved == nil {
-            let (source, saved) = try await save(seen, &clearing, performer)
+        if let (source, saved) = job.result {
             outputs.note(saved)
             outputs.revisionAtLeast = source.status?.revision ?? 0
         }
-        try await clearing.delete(Self.deletions(after: seen), isSaved: true)
         return outputs
-    }
-
-    /// Makes room, and writes the file.
-    private func save(
-        _ seen: Observation, _ clearing: inout BackupClearing, _ performer: Performer
-    ) async throws(StepFailure) -> (MemberView, SavedSnapshot) {
-        try await makeRoom(seen, &clearing, performer)
-        do throws(StepFailure) {
-            do throws(StepFailure) { return try await write(seen, performer) } catch {
-                guard seen.places.wasFull, try await makeRoomAfterFailure(seen, &clearing, performer) else {
-                    throw error
-                }
-                return try await writeIntoFreedSpace(seen, performer)
-            }
-        } catch {
-            guard error.kind != .cancelled else { throw error }
-            guard seen.places.wasFull else { throw await explained(error, seen, performer.reader) }
-            throw await givingUp(after: error, seen, &clearing)
-        }
-    }
-
-    func write(
-        _ seen: Observation, _ performer: Performer
-    ) async throws(StepFailure) -> (MemberView, SavedSnapshot) {
-        let replaces = replaces(performer.reader)
-        let revisions = seen.sources.compactMap { $0.status?.revision }
-        return try await performer.perform(saving(seen), seen: revisions.min() ?? 0) { _ in
-            try await download(to: address, in: seen.places, replaces: replaces, seen, performer)
-        }
-    }
-
-    /// Receives the snapshot from the first member that sends it, in the form that the step's own file has.
-    func download(
-        to target: BackupAddress, in places: Places, replaces: Bool, _ seen: Observation, _ performer: Performer
-    ) async throws(StepFailure) -> (MemberView, SavedSnapshot) {
-        var encoding = format.encoding
-        encoding.appendsNotes = BackupSeries(address) != nil && seen.places.path(of: address) != nil
-        return try await SnapshotSources.askingEach(seen.sources, performer.note) { source, endpoint in
-            var notes = seen.notes
-            if BackupSeries(address) != nil { notes.requested = Timestamp.now().milliseconds }
-            let download = SnapshotDownload(to: target, in: places, replaces: replaces, as: encoding, notes: notes)
-            let saved = try await download.run(
-                performer.reader.live, endpoint, source: "\(source.reference)", performer.progress)
-            return (source, saved)
-        }
     }
 
     private func explained(_ failure: StepFailure, _ seen: Observation, _ cluster: ClusterReader) async -> StepFailure {
@@ -307,7 +293,7 @@ struct Snapshot: Action {
 
     private static let effectID = "snapshot"
 
-    private func replaces(_ cluster: ClusterReader) -> Bool { overwrite || cluster.hasWritten(Self.effectID) }
+    func replaces(_ cluster: ClusterReader) -> Bool { overwrite || cluster.hasWritten(Self.effectID) }
 
     /// A saved file is not saved again, but surplus old files are still deleted.
     func settle(_ earlier: [EarlierIntent], _ cluster: ClusterReader) async throws(StepFailure) -> Settlement {
@@ -315,7 +301,7 @@ struct Snapshot: Action {
         guard let saved = await savedBefore(cluster, places) else { return .lookAgain }
         let view = try await cluster.view()
         let keys = await permanentKeys(in: view, cluster)
-        guard await outdated(view, keys, places).files.allSatisfy(\.isLocked) else { return .lookAgain }
+        guard await policy(view, keys, places, cluster).isDone else { return .lookAgain }
         var outputs: [String: Value] = ["bytes": .size(ByteSize(saved.bytes))]
         if let digest = saved.digest { outputs["sha256"] = .string(digest) }
         let seen = earlier.first { $0.outcomes[Self.effectID] != nil }?.intent.seen
@@ -345,6 +331,15 @@ extension ClusterView {
 }
 
 extension StepFailure {
+    /// The failure of a snapshot for which the rules of retention leave no room.
+    fileprivate func lackingRoom(beside policy: RetentionPolicy) -> StepFailure {
+        var failure = self
+        let words = policy.lackOfRoom
+        failure.message += words.cause
+        failure.help = (help ?? "free space there, or write to another disk") + words.advice
+        return failure
+    }
+
     fileprivate static func passwordNeedsQuorum(_ failure: StepFailure) -> StepFailure {
         var failure = failure
         failure.help =

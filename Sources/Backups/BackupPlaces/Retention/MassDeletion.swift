@@ -4,17 +4,11 @@ import SystemTools
 
 /// Two backups of a cluster between which most keys have disappeared. Leased keys do not count, because they come and go.
 package struct MassDeletion: Sendable {
-    /// Retention keeps two files for each of so many mass deletions. A purge can be routine, and must not fill the disk.
-    static let mostKept = 3
-
-    /// The paths of the backups.
-    let before: String
-    let after: String
     /// Both backups with their numbers of keys.
     package let words: String
 
     /// Whether more than half of the keys are gone: at least ten, or three if none is left.
-    package static func isOne(from before: Int64, to after: Int64) -> Bool {
+    static func isOne(from before: Int64, to after: Int64) -> Bool {
         let lost = before - after
         return lost > after && lost >= (after == 0 ? 3 : 10)
     }
@@ -22,8 +16,6 @@ package struct MassDeletion: Sendable {
     /// Nil unless the numbers of keys show a mass deletion.
     package init?(from before: (path: String, keys: Int64), to after: (path: String, keys: Int64)) {
         guard Self.isOne(from: before.keys, to: after.keys) else { return nil }
-        self.before = before.path
-        self.after = after.path
         words =
             "\(before.path) has \(HumanValue.count(Int(before.keys), "key")) without a lease, and \(after.path) has \(after.keys)"
     }
@@ -50,32 +42,5 @@ package struct KeyCounts {
         let count = await BlockingThread.run { try? EtcdDatabase(path: path).permanentKeys() }
         known[backup.path] = .some(count)
         return count
-    }
-
-    /// The mass deletions that at least one of these files shows, the newest first.
-    ///
-    /// - Parameter backups: the backups of one cluster, the oldest first.
-    mutating func massDeletions(in backups: [BackupIdentity], touching paths: Set<String>) async -> [MassDeletion] {
-        var deletions: [MassDeletion] = []
-        for (index, backup) in backups.enumerated().dropLast().reversed() {
-            guard paths.contains(backup.path) || paths.contains(backups[index + 1].path),
-                let keys = await count(in: backup), let next = await firstCounted(of: backups[(index + 1)...])
-            else { continue }
-            // A fallen revision has its own rule, without a limit.
-            guard next.backup.revision >= backup.revision else { continue }
-            if let deletion = MassDeletion(from: (backup.path, keys), to: (next.backup.path, next.keys)) {
-                deletions.append(deletion)
-            }
-        }
-        return deletions
-    }
-
-    private mutating func firstCounted(of backups: ArraySlice<BackupIdentity>) async -> (
-        backup: BackupIdentity, keys: Int64
-    )? {
-        for backup in backups {
-            if let keys = await count(in: backup) { return (backup, keys) }
-        }
-        return nil
     }
 }

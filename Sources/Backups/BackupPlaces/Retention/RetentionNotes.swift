@@ -1,0 +1,151 @@
+import PlaybookLanguage
+package import PlaybookRecord
+
+/// What plans and reports say about the decisions of retention.
+extension RetentionPolicy {
+    /// The entry for a loss between the previous backup and the cluster. Once the new backup exists, it is history.
+    package var newLoss: StepNote? {
+        guard let index = verdicts.lastIndex(where: { $0.loss?.shownBy == verdicts.count }) else { return nil }
+        let backup = verdicts[index].backup
+        // The backups after it have no count. If it has a marker, one of their runs has told the loss.
+        guard index == verdicts.count - 1 || backup.markers.isEmpty else { return nil }
+        guard verdicts[index].loss?.kind == .massDeletion else {
+            let cause =
+                "the revision fell since the last backup, as after a loss of data or a restore: \(backup.address) has "
+                + "revision \(backup.revision), and the cluster has \(inventory.new.revision)"
+            let help = "if that was not intended, recover the cluster from that file. Otherwise, you can delete it"
+            return StepNote(Attention(.revisionFell, cause, help: help))
+        }
+        let cause =
+            "most keys were deleted since the last backup: \(backup.address) has "
+            + "\(HumanValue.count(Int(backup.keys ?? 0), "key")) without a lease, and the cluster has \(inventory.new.keys ?? 0)"
+        let remedy = Remedy(
+            help: "\(Self.adviceForQueue); if the deletion was a mistake, restore the keys",
+            command: ["undelete", "--prefix", "PREFIX", "--from", "\(backup.address)"])
+        return StepNote(Attention(.massDeletion, cause, remedy: remedy))
+    }
+
+    /// Why backups stay beyond `keep`, and which may go for room.
+    ///
+    /// - Parameters:
+    ///   - early: the backups that go before the new one is saved.
+    ///   - isCertain: whether it is known that no others have to.
+    package func notes(planning early: [StoredBackup], isCertain: Bool) -> [StepNote] {
+        let goes = { (verdict: Verdict) in early.contains { $0.address == verdict.backup.address } }
+        let staying = verdicts.filter { !goes($0) }
+        var notes: [StepNote] = staying.filter(\.isHeld).map {
+            "retention holds \(Self.described($0)); if you do not need the file, you can delete it"
+        }
+        let ahead = staying.count { $0.reasons == .highRevision && $0.backup.revision > inventory.new.revision }
+        notes += StepNote.spared(
+            ahead,
+            "with a higher revision than the cluster's current revision: the cluster was restored, or has lost data")
+        let locked = staying.count { !$0.stays && $0.backup.isLocked }
+        if locked > 0 {
+            notes.append("object lock still protects \(HumanValue.count(locked, "older snapshot")), so they remain")
+        }
+        if !early.isEmpty {
+            let names = Self.names(early.map(\.address))
+            let warns = verdicts.contains { goes($0) && isPrecious($0) }
+            notes.append(StepNote("room is short, so \(names) must go first", kind: warns ? .warning : .plain))
+        }
+        let next = candidates(withNewest: false).filter { !goes($0) }
+        if !isCertain, next.contains(where: \.stays) {
+            let names = next.map { "\($0.backup.address)" }.joined(separator: ", ")
+            notes.append("if the snapshot does not fit, these files give way, in this order: \(names)")
+        }
+        return notes
+    }
+
+    /// What a run says about the backups that it has deleted for room.
+    func notes(onDeletingEarly gone: [Verdict]) -> [StepNote] {
+        let others = gone.filter { !isPrecious($0) }.map(\.backup.address)
+        let entries = gone.filter(isPrecious).map { verdict in
+            let what = verdict.isHeld ? Self.described(verdict) : "the newest backup, \(verdict.backup.address)"
+            let cause = "room is short, so retention has deleted \(what), before the new snapshot was saved"
+            let help = "make room for more backups, or delete or move the held backups that you do not need there"
+            return StepNote(Attention(.deletedForRoom, cause, help: help))
+        }
+        return entries + (others.isEmpty ? [] : ["deleted \(Self.names(others)) early, to make room"])
+    }
+
+    var notesOnMissingMarkers: [StepNote] {
+        verdicts.compactMap { verdict in
+            guard verdict.missingMarker != nil, let problem = verdict.backup.markerProblem else { return nil }
+            let cause = "the loss of data after \(verdict.backup.address) cannot be marked: \(problem)"
+            let help =
+                "allow the job to write and list hidden files there; until then, only the next backup shows the loss"
+            return StepNote(Attention(.retentionFailed, cause, help: help))
+        }
+    }
+
+    /// What the message and the help of a failure add if the rules leave no room.
+    package var lackOfRoom: (cause: String, advice: String) {
+        let held = verdicts.filter(\.isHeld)
+        var cause = held.isEmpty ? "" : "; retention holds " + held.map(Self.described).joined(separator: ", and ")
+        var advice = retention.newest == .max ? "" : ". Allow room for keep plus one backups, and at least four"
+        if !held.isEmpty { advice += ". You can also delete or move the held files" }
+        if held.contains(where: { $0.loss?.kind == .massDeletion }) { advice += "; \(Self.adviceForQueue)" }
+        if inventory.isVersioned {
+            cause += "; the bucket is versioned, so a deletion frees nothing"
+            advice += ". Delete the noncurrent versions, and add a NoncurrentVersionExpiration rule"
+        }
+        return (cause, advice)
+    }
+
+    private func isPrecious(_ verdict: Verdict) -> Bool {
+        verdict.isHeld || verdict.backup.address == verdicts.last?.backup.address
+    }
+
+    private static func described(_ verdict: Verdict) -> String {
+        let loss = verdict.loss?.kind == .revisionDrop ? "the revision fell" : "a mass deletion"
+        let fullest = verdict.reasons.contains(.fullest) ? " and the one with the most keys" : ""
+        return "\(verdict.backup.address), the last backup before \(loss)\(fullest)"
+    }
+
+    private static func names(_ files: [BackupAddress]) -> String {
+        files.count > 3 ? "\(files.count) backups" : files.map { "\($0)" }.joined(separator: " and ")
+    }
+
+    private static let adviceForQueue = "for a cluster that holds a queue, set detect-mass-deletion: false"
+}
+
+extension StepNote {
+    /// The earlier backups cannot be listed or read.
+    package static func unlisted(_ problem: BackupProblem) -> StepNote {
+        let help = problem.advice.isEmpty ? "let the job list and read the earlier backups" : problem.advice
+        return StepNote(Attention(.retentionFailed, "no old snapshot is deleted: \(problem.message)", help: help))
+    }
+
+    static func undeleted(_ problems: [String]) -> [StepNote] {
+        guard let first = problems.first else { return [] }
+        let cause = "\(HumanValue.count(problems.count, "old file")) could not be deleted: \(first)"
+        let help = "let the job delete files there, or old backups will fill the space; the next backup tries again"
+        return [StepNote(Attention(.retentionFailed, cause, help: help))]
+    }
+
+    static func spared(_ count: Int, _ reason: String) -> [StepNote] {
+        count == 0 ? [] : ["retention does not delete \(HumanValue.count(count, "file")) \(reason)"]
+    }
+
+    static func foreignFiles(_ count: Int, unreadable: Int) -> [StepNote] {
+        spared(count, "from another cluster, or from this cluster before a restore")
+            + spared(
+                unreadable,
+                "that another program wrote, or that cannot be read, for example because TMPDIR has no space to decompress it"
+            )
+    }
+
+    /// The files whose names have a later time than the new one, which neither count nor are deleted.
+    static func laterFiles(_ times: [Timestamp]) -> [StepNote] {
+        let reason = "with a later timestamp in the file name than the new backup"
+        // The name of a run that has overtaken this one is not ahead of the clock.
+        guard let latest = times.max(), latest > Timestamp.now().adding(.seconds(60)) else {
+            return spared(times.count, "\(reason); unless another run has overtaken this one, check the clock")
+        }
+        let cause =
+            "retention does not delete \(HumanValue.count(times.count, "file")) \(reason), and \(latest.stamp) is in the future"
+        let help = "check the clock of this host; if it is right, rename or delete the files from the future"
+        return [StepNote(Attention(.backupFromFuture, cause, help: help))]
+    }
+}

@@ -1,0 +1,165 @@
+import PlaybookRecord
+
+/// Decides which backups stay, and which go first if room is short. It reads and changes nothing.
+///
+/// The numbers of the rules are those of "Which backups stay" in `docs/backups.md`.
+package struct RetentionPolicy: Sendable {
+    /// Why a backup stays once the new one exists.
+    struct Reasons: OptionSet {
+        let rawValue: Int
+
+        /// Rule 1: it is among the newest that `keep` counts.
+        static let recent = Reasons(rawValue: 1)
+        /// Rule 1: it is the last of its day, week, month or year.
+        static let period = Reasons(rawValue: 2)
+        /// Rule 1: its name is old, but its revision is high, as after a wrong clock or a restore.
+        static let highRevision = Reasons(rawValue: 4)
+        /// Rule 2: it is the only sign of a loss that has no marker.
+        static let evidence = Reasons(rawValue: 8)
+        /// Rule 3: it is from before a fallen revision, or before one of the last mass deletions.
+        static let loss = Reasons(rawValue: 16)
+        /// Rule 3: it is the marked backup with by far the most keys.
+        static let fullest = Reasons(rawValue: 32)
+    }
+
+    /// Rule 4: the order in which backups go for room. Within a rank, the oldest goes first.
+    enum Rank: CaseIterable {
+        case surplus, held, ordinary
+    }
+
+    /// What becomes of one backup.
+    struct Verdict {
+        var backup: StoredBackup
+        /// Rule 2: the loss that marks it.
+        var loss: BackupLoss?
+        var reasons: Reasons = []
+        /// Nil if it never goes for room.
+        var rank: Rank?
+
+        var stays: Bool { !reasons.isEmpty }
+        var isHeld: Bool { !reasons.isDisjoint(with: [.loss, .fullest]) }
+
+        var missingMarker: BackupLoss.Kind? {
+            guard stays, let kind = loss?.kind, !backup.markers.contains(kind) else { return nil }
+            return kind
+        }
+    }
+
+    package let retention: Retention
+    package let inventory: BackupInventory
+    /// In the order of the inventory.
+    private(set) var verdicts: [Verdict]
+
+    /// A purge can be routine, and must not fill the disk.
+    private static let heldMassDeletions = 3
+
+    package init(_ retention: Retention, _ inventory: BackupInventory) {
+        self.retention = retention
+        self.inventory = inventory
+        let all = inventory.backups + [inventory.new]
+        verdicts = inventory.backups.indices.map {
+            Verdict(backup: all[$0], loss: .after($0, in: all, detectsMassDeletions: retention.detectsMassDeletions))
+        }
+        keepRecent()
+        keepHighRevisions()
+        holdMarked()
+        rank()
+    }
+
+    private mutating func keepRecent() {
+        for index in verdicts.indices.suffix(retention.newest - 1) { verdicts[index].reasons.insert(.recent) }
+        let times = [inventory.new.time] + inventory.backups.reversed().map(\.time)
+        for place in retention.keptByPeriods(times) where place > 0 {
+            verdicts[verdicts.count - place].reasons.insert(.period)
+        }
+    }
+
+    private mutating func keepHighRevisions() {
+        let backups = inventory.backups
+        let byRevision = backups.indices.sorted { (backups[$0].revision, $0) > (backups[$1].revision, $1) }
+        for index in byRevision.prefix(retention.newest - 1) { verdicts[index].reasons.insert(.highRevision) }
+        // A member that was wiped has its old id. What it has lost is kept as if no backup had been taken since.
+        let ahead = backups.indices.reversed().filter { backups[$0].revision > inventory.new.revision }
+        for place in retention.kept(ahead.map { backups[$0].time }) {
+            verdicts[ahead[place]].reasons.insert(.highRevision)
+        }
+    }
+
+    private mutating func holdMarked() {
+        let marked = verdicts.indices.filter { verdicts[$0].loss != nil }
+        guard let newest = marked.last else { return }
+        let drops = marked.filter { verdicts[$0].loss?.kind == .revisionDrop }
+        let deletions = marked.filter { verdicts[$0].loss?.kind == .massDeletion }
+        for index in drops + deletions.suffix(Self.heldMassDeletions) { verdicts[index].reasons.insert(.loss) }
+
+        // Of equal ones, the newest counts. A backup whose keys are unknown does not replace the fullest.
+        let keys = inventory.backups.map { $0.keys ?? 0 }
+        if let fullest = marked.max(by: { (keys[$0], $0) < (keys[$1], $1) }),
+            keys[fullest] - keys[newest] > keys[newest]
+        {
+            verdicts[fullest].reasons.insert(.fullest)
+        }
+        for index in marked where verdicts[index].isHeld && verdicts[index].backup.markerProblem != nil {
+            guard let later = verdicts[index].loss?.shownBy, later < verdicts.count else { continue }
+            verdicts[later].reasons.insert(.evidence)
+        }
+    }
+
+    /// Rules 4 and 5. A backup is that of its period until the new one exists.
+    private mutating func rank() {
+        let newestMarked = verdicts.lastIndex { $0.loss != nil }
+        let periods = retention.keptByPeriods(inventory.backups.reversed().map(\.time))
+        for (index, verdict) in verdicts.enumerated() {
+            let isOfPeriod = periods.contains(verdicts.count - 1 - index)
+            let isProtected =
+                index == newestMarked || !verdict.reasons.isDisjoint(with: [.fullest, .period, .evidence])
+            guard !isOfPeriod, !isProtected, verdict.backup.freedBytes > 0 else { continue }
+            verdicts[index].rank = verdict.isHeld ? .held : verdict.stays ? .ordinary : .surplus
+        }
+    }
+
+    /// The backups that go once the new one is saved, the oldest first.
+    package var surplus: [StoredBackup] { verdicts.filter { !$0.stays && !$0.backup.isLocked }.map(\.backup) }
+
+    /// Whether nothing is left to delete or to mark once the new backup is saved.
+    package var isDone: Bool { surplus.isEmpty && verdicts.allSatisfy { $0.missingMarker == nil } }
+
+    /// The size with which room is made. A compressed backup is expected to be as large as the newest one.
+    ///
+    /// - Parameter most: the size of the new backup if nothing compresses it.
+    package func expectedBytes(most: Int64, isCompressed: Bool) -> Int64 {
+        isCompressed ? min(most, inventory.backups.last?.bytes ?? most) : most
+    }
+
+    /// The backups that go so that a disk gains so many bytes; none if the rules cannot free that much.
+    package func givingWay(toGain missing: Int64) -> [StoredBackup] {
+        guard missing > 0 else { return [] }
+        let chosen = Self.first(of: candidates(withNewest: true), freeing: missing)
+        return chosen.reduce(0) { $0 + $1.freedBytes } >= missing ? chosen : []
+    }
+
+    /// The backups that go next after a failed write, if the free space is unknown: those that would go anyway, or else
+    /// others that free so many bytes.
+    func givingWay(atMost bytes: Int64) -> [StoredBackup] {
+        let candidates = candidates(withNewest: false)
+        let surplus = candidates.filter { $0.rank == .surplus }
+        return surplus.isEmpty ? Self.first(of: candidates, freeing: bytes) : surplus.map(\.backup)
+    }
+
+    /// All backups that may go for room, in their order. At least `keep` files remain.
+    func candidates(withNewest: Bool) -> [Verdict] {
+        let allowed = verdicts.dropLast(withNewest ? 0 : 1)
+        let ranked = Rank.allCases.flatMap { rank in allowed.filter { $0.rank == rank } }
+        return Array(ranked.prefix(max(verdicts.count - retention.newest, 0)))
+    }
+
+    private static func first(of candidates: [Verdict], freeing bytes: Int64) -> [StoredBackup] {
+        var chosen: [StoredBackup] = []
+        var freed: Int64 = 0
+        for candidate in candidates where freed < bytes {
+            chosen.append(candidate.backup)
+            freed += candidate.backup.freedBytes
+        }
+        return chosen
+    }
+}

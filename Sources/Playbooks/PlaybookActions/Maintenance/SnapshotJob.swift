@@ -1,0 +1,119 @@
+import BackupPlaces
+import ClusterBackup
+import ClusterObservation
+import ClusterReading
+import PlaybookEngine
+import PlaybookLanguage
+import PlaybookRecord
+
+/// Makes the changes that the retention loop asks for, in one attempt of `snapshot`. It decides nothing.
+final class SnapshotJob: BackupJob {
+    private let step: Snapshot
+    private let seen: Snapshot.Observation
+    private let performer: Performer
+    /// The new file, and the member that has sent it.
+    private(set) var result: (source: MemberView, file: SavedSnapshot)?
+    /// The IDs of the deletions that it has tried.
+    private(set) var tried: Set<String> = []
+
+    init(_ step: Snapshot, _ seen: Snapshot.Observation, _ performer: Performer) {
+        self.step = step
+        self.seen = seen
+        self.performer = performer
+    }
+
+    func freeBytes() async -> Int64? { await step.freeBytes(seen.places) }
+
+    func countKeys() async -> Int64? {
+        guard let view = try? await performer.reader.view() else { return nil }
+        return await step.permanentKeys(in: view, performer.reader)
+    }
+
+    /// Receives the snapshot from the first member that sends it.
+    func save(keys: Int64?) async throws(StepFailure) {
+        let isOfSeries = BackupSeries(step.address) != nil
+        var encoding = step.format.encoding
+        encoding.appendsNotes = isOfSeries && seen.places.path(of: step.address) != nil
+        let replaces = step.replaces(performer.reader)
+        let revision = seen.sources.compactMap { $0.status?.revision }.min() ?? 0
+        result = try await performer.perform(step.saving(seen), seen: revision) { _ in
+            try await SnapshotSources.askingEach(seen.sources, performer.note) { source, endpoint in
+                var notes = seen.notes
+                notes.permanentKeys = keys
+                if isOfSeries { notes.requested = Timestamp.now().milliseconds }
+                let download = SnapshotDownload(
+                    to: step.address, in: seen.places, replaces: replaces, as: encoding, notes: notes)
+                let file = try await download.run(
+                    performer.reader.live, endpoint, source: "\(source.reference)", performer.progress)
+                return (source, file)
+            }
+        }
+    }
+
+    /// A file that cannot be deleted does not fail the step, unless the whole place is at fault.
+    func delete(_ backups: [StoredBackup], done: (StoredBackup, String?) -> Void) async throws(StepFailure) {
+        tried.formUnion(backups.map { Effect(deleting: $0).id })
+        for start in stride(from: 0, to: backups.count, by: 200) {
+            let batch = Array(backups[start...].prefix(200))
+            let gone = batch.count > 8 ? try await delete(together: batch) : []
+            for backup in batch where gone.contains(backup.address) { done(backup, nil) }
+            for backup in batch where !gone.contains(backup.address) {
+                do throws(StepFailure) {
+                    try await performer.perform(Effect(deleting: backup)) { _ in
+                        do throws(BackupProblem) { try await seen.places.delete(backup.address) } catch {
+                            throw StepFailure(error)
+                        }
+                    }
+                    done(backup, nil)
+                } catch {
+                    if error.isOfStore, error.kind != .cancelled { done(backup, error.message) }
+                    guard error.kind == .file else { throw error }
+                }
+            }
+        }
+    }
+
+    /// Deletes many files under one intent. Returns those that are gone; the others get their error when they are tried
+    /// alone.
+    private func delete(together backups: [StoredBackup]) async throws(StepFailure) -> Set<BackupAddress> {
+        let made = { (gone: Set<BackupAddress>) in
+            backups.filter { gone.contains($0.address) }.map(Effect.init(deleting:))
+        }
+        return try await performer.perform(backups.map(Effect.init(deleting:)), made: made) { _ in
+            do throws(BackupProblem) { return try await seen.places.deleteWherePossible(backups.map(\.address)) } catch
+            {
+                throw StepFailure(
+                    .unknown, "some of \(backups.count) old snapshots may have been deleted: \(error.message)",
+                    help: "when the destination responds again, resume; the next backup also deletes the rest",
+                    next: .resume)
+            }
+        }
+    }
+
+    func writeMarker(_ marker: BackupAddress) async throws(BackupProblem) {
+        try await seen.places.write([], to: marker)
+    }
+
+    func deleteHidden(_ file: BackupAddress) async throws(BackupProblem) { try await seen.places.delete(file) }
+
+    func pause(_ duration: Duration) async throws(StepFailure) -> Bool {
+        let cluster = performer.reader
+        if let left = [cluster.timeLeft, cluster.runTimeLeft].compactMap(\.self).min(), duration > left / 2 {
+            return false
+        }
+        cluster.wait(for: "the store to count the freed space")
+        try await cluster.sleep(duration)
+        return true
+    }
+
+    func report(_ note: StepNote) { performer.reader.add(note) }
+}
+
+extension Effect {
+    /// The deletion of an old backup.
+    init(deleting backup: StoredBackup) {
+        self.init(
+            "delete:\(backup.address)", .file(path: "\(backup.address)", source: nil),
+            before: "\(ByteSize(backup.bytes))")
+    }
+}
