@@ -86,7 +86,8 @@ extension StoreError {
                 advice: region.map { "set AWS_REGION=\($0)" } ?? "set AWS_REGION to the region of the bucket")
         case "PreconditionFailed", "ConditionalRequestConflict":
             self.init(.exists, "\(what): an object with this name exists in \(place)")
-        case "BadDigest", "XAmzContentSHA256Mismatch", "XAmzContentChecksumMismatch", "InvalidDigest":
+        // MinIO can also call a part incomplete if its disk fills up meanwhile. The next try names that cause.
+        case "BadDigest", "XAmzContentSHA256Mismatch", "XAmzContentChecksumMismatch", "InvalidDigest", "IncompleteBody":
             self.init(
                 .damaged, "\(what): \(place) received data that differs from the data that was sent", isTemporary: true)
         case "XMinioStorageFull", "InsufficientStorage", "QuotaExceeded", "ServiceQuotaExceeded",
