@@ -6,6 +6,8 @@ extension BackupProblem: BackupJobFailure {}
 
 /// Takes an empty backup with real notes, and runs retention on a real place.
 final class PlaceJob: BackupJob {
+    typealias Failure = BackupProblem
+
     private let address: BackupAddress
     private let own: BackupNotes
     private let places: Places
