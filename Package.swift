@@ -77,7 +77,9 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [String]>> = [
     ],
     // The files of etcd, and where they are kept.
     "Backups": [
-        "BackupPlaces": ["ObjectStorage", "EtcdSnapshot", "PlaybookRecord", "SystemTools", "Digests"],
+        "BackupPlaces": [
+            "ObjectStorage", "EtcdSnapshot", "PlaybookRecord", "PlaybookLanguage", "SystemTools", "Digests",
+        ],
         "ObjectStorage": ["CurlHTTP", "HTTPCommon", "SystemTools", "Digests", "ShellQuoting"],
         "EtcdSnapshot": [
             "KubernetesObjects", "SystemTools", "Digests", "ProtobufFields", "ShellQuoting", "CLibZ", "CLibZstd",
@@ -126,6 +128,7 @@ let tests: KeyValuePairs<String, [String]> = [
     "CurlHTTPTests": ["CurlHTTP", "HTTPCommon", "EtcdSandbox", "SystemTools", "TestSupport"],
     "BackupPlacesTests": [
         "BackupPlaces", "PlaybookRecord", "ObjectStorage", "EtcdSnapshot", "EtcdSandbox", "CurlHTTP", "Digests",
+        "PlaybookLanguage",
         "SystemTools", "TestSupport",
     ],
     "ClusterBackupTests": [

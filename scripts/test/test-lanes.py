@@ -58,6 +58,7 @@ SAMPLED = "|".join([
     r"CommandTests\.RebuildTests/(everyLine|random|choice|statefulSet)",
     r"CommandTests\.Command/HostileFiles/flooded",
     r"CommandTests\.UnattendedBackupTests/year",
+    r"BackupPlacesTests\.RetentionYearTests/simulated",
     r"ClusterBackupTests\.(WaitingFilesTests/kills|SimulatedHistoryTests/some)",
     r"EtcdSnapshotTests\.DataFoldersOnClusters/damageAnywhere",
     r"DiagnosisTests\.(RecordedLogTests/disguised|RandomLogTests/mangled)",
