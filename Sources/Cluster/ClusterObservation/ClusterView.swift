@@ -24,6 +24,8 @@ package struct ClusterView: Sendable, Equatable {
     package var isIndirect = false
     /// Set if the endpoint is etcd's grpc-proxy. It does not show the members, so `members` is empty.
     package var proxy: Proxy?
+    /// Set if the members are known to hold different data; nil also if they were not compared.
+    package var sides: Sides?
 
     /// What is known of a cluster behind a proxy.
     package struct Proxy: Sendable, Equatable {

@@ -44,6 +44,13 @@ struct SnapshotSourceTests {
         #expect(try Self.source(alone) == "m2")
     }
 
+    @Test("The majority, even its leader, before the member that differs")
+    func sides() throws {
+        let view = Self.view()
+        let sources = try SnapshotSources.ranked(view, given: Sides([[2], [1, 3]], in: view))
+        #expect(sources.map(\.name) == ["m3", "m1", "m2"])
+    }
+
     @Test("Without a leader, whichever has applied the most")
     func withoutLeader() throws {
         var view = Self.view()

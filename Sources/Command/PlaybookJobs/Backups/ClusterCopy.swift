@@ -131,7 +131,7 @@ private struct CopyMaking {
         guard let client = live.setting.client else { throw SessionFailure(.bug, "there is no client") }
         begin("taking a snapshot of the cluster")
         do throws(StepFailure) {
-            let (backup, voters) = try await OpenedBackup.download(client, display) { [progress] in
+            let (backup, voters, _) = try await OpenedBackup.download(client, display) { [progress] in
                 progress.take(.progress(step: 0, $0))
             }
             (source.members, record.snapshot) = (source.members ?? voters, backup.name)

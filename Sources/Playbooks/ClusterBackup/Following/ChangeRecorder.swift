@@ -11,6 +11,9 @@ package struct ChangeRecorder: Sendable {
     private(set) var isConfirmed: Bool
     /// The revision at which the watch starts.
     package let start: Int64
+    /// The members that have answered since the watch last changed its member, and that member.
+    var senders: Set<UInt64>
+    var watched: UInt64
     /// Leases whose durations are not known yet.
     private(set) var newLeases: Set<Int64> = []
     private var knownLeases: Set<Int64> = []
@@ -25,8 +28,10 @@ package struct ChangeRecorder: Sendable {
     private var nextCount: ClosedRange<Timestamp>?
 
     /// - Parameter repeatsLast: whether the last known revision comes again, and shows if this is still the same past.
-    init(_ state: FollowerState, cluster: UInt64, repeatsLast: Bool, now: Timestamp) {
-        segment = ChangeSegment(cluster: cluster, first: state.revision + 1)
+    init(_ state: FollowerState, after look: ClusterLook, repeatsLast: Bool, now: Timestamp) {
+        segment = ChangeSegment(cluster: look.cluster, first: state.revision + 1)
+        senders = [look.member]
+        watched = look.member
         (start, digest) = repeatsLast ? (state.revision, state.digest) : (state.revision + 1, nil)
         (isConfirmed, arrived) = (digest == nil, now)
     }

@@ -1,5 +1,5 @@
 import BackupPlaces
-import ClusterObservation
+package import ClusterObservation
 package import ClusterReading
 package import EtcdClient
 import PlaybookRecord
@@ -17,6 +17,12 @@ package protocol FollowedCluster: Sendable {
     ) async throws
     /// The snapshot that members with at least this revision can send now.
     func offerSnapshot(atLeast revision: Int64) async throws(StepFailure) -> SnapshotOffer
+    /// Compares the members; nil if they cannot be observed.
+    func compareMembers() async -> MemberComparison?
+    /// The same cluster, read only through these members.
+    ///
+    /// - Throws: if none of them serves.
+    func restricted(to members: [MemberView]) async throws(EtcdError) -> any FollowedCluster
 }
 
 /// The answer of a cluster to a read.
@@ -25,6 +31,8 @@ package struct ClusterLook: Sendable {
     package var revision: Int64
     /// How many keys it has; nil if they were not counted.
     package var keys: Int64?
+    /// The member that has answered.
+    package var member: UInt64 = 0
 
     package init(cluster: UInt64, revision: Int64, keys: Int64?) {
         (self.cluster, self.revision, self.keys) = (cluster, revision, keys)
@@ -56,20 +64,44 @@ package struct SnapshotOffer: Sendable {
 
 /// A cluster behind a client.
 package struct LiveCluster: FollowedCluster {
-    private let client: EtcdClient
+    private let whole: EtcdClient
+    /// The client for keys and leases, which may be tied to one member.
+    private var client: EtcdClient
+    /// The members that may send a snapshot; nil for all.
+    private var allowed: Set<UInt64>?
 
     /// - Throws: if no member answers, or the login is refused.
     package init(_ client: EtcdClient) async throws(StepFailure) {
         _ = try await ClusterObserver(client).observe()
+        whole = client
         self.client = client
+    }
+
+    package func compareMembers() async -> MemberComparison? {
+        // Changes wait for the result, so a member that hangs must not take long.
+        let observer = ClusterObserver(whole, patience: .seconds(2))
+        guard let view = try? await observer.observe(tryingReads: false) else { return nil }
+        return MemberComparison(view, await observer.revisionDifference(in: view, isThorough: false))
+    }
+
+    package func restricted(to members: [MemberView]) async throws(EtcdError) -> any FollowedCluster {
+        var side = self
+        side.allowed = Set(members.map(\.id))
+        for endpoint in members.filter({ $0.isServing && !$0.isLearner }).compactMap(\.endpoint) {
+            side.client = whole.pinned(to: endpoint)
+            if (try? await side.look(countingKeys: false)) != nil { return side }
+        }
+        throw .noMemberOfSide
     }
 
     package func look(countingKeys: Bool) async throws(EtcdError) -> ClusterLook {
         var request = GetRequest(countingKeys ? .all : .key([0]))
         request.countOnly = true
         let answer = try await client.get(request, options: .timeout(.seconds(5)))
-        return ClusterLook(
+        var look = ClusterLook(
             cluster: answer.header.clusterID, revision: answer.header.revision, keys: countingKeys ? answer.count : nil)
+        look.member = answer.header.memberID
+        return look
     }
 
     package func duration(ofLease id: Int64) async throws(EtcdError) -> Int64? {
@@ -93,19 +125,18 @@ package struct LiveCluster: FollowedCluster {
 
     package func offerSnapshot(atLeast start: Int64) async throws(StepFailure) -> SnapshotOffer {
         let view: ClusterView
-        do { view = try await ClusterObserver(client).observe(tryingReads: false) } catch {
+        do { view = try await ClusterObserver(whole).observe(tryingReads: false) } catch {
             // The follower connects again by itself, so the advice for an outage does not apply.
             throw error.kind == .unreachable ? StepFailure(.unreachable, error.message) : error
         }
-        let difference = await ClusterObserver(client).revisionDifference(in: view, isThorough: false)
-        let sources = try SnapshotSources.ranked(view, given: difference).filter { $0.status?.revision ?? 0 >= start }
+        let others = Set(view.members.map(\.id).filter { allowed?.contains($0) == false })
+        let sources = try SnapshotSources.ranked(view, avoiding: others).filter { $0.status?.revision ?? 0 >= start }
         guard let revision = sources.compactMap({ $0.status?.revision }).min() else {
             throw StepFailure(.failed, "the members are still behind revision \(start)")
         }
-        var offer = SnapshotOffer(revision: revision) { [client] download, note async throws(StepFailure) in
-            if let difference { note(difference.warning) }
-            return try await SnapshotSources.askingEach(sources, note) { source, endpoint in
-                try await download.run(DirectReader(client), endpoint, source: "\(source.reference)") { _ in }
+        var offer = SnapshotOffer(revision: revision) { [whole] download, note async throws(StepFailure) in
+            try await SnapshotSources.askingEach(sources, note) { source, endpoint in
+                try await download.run(DirectReader(whole), endpoint, source: "\(source.reference)") { _ in }
             }.bytes
         }
         (offer.members, offer.release) = (Set(view.members.map(\.id)), view.version)

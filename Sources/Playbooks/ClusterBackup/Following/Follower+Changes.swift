@@ -9,23 +9,29 @@ import SystemTools
 extension Follower {
     /// Decides which history the cluster belongs to, and where its watch starts.
     package func connect() async throws(EtcdError) -> ChangeRecorder {
+        let (side, reasonOfSide) = try await chooseSide()
         let look = try await cluster.look(countingKeys: false)
-        if let reason = folder.state?.contradiction(in: look) {
-            report("\(reason), as after a restore; a new history begins", true)
-        }
+        guard side?.members.contains(String(look.member, radix: 16)) != false else { throw .noMemberOfSide }
+        let contradiction = folder.state?.contradiction(in: look)
+        let reason = reasonOfSide ?? contradiction.map { "\($0), as after a restore; a new history begins" }
+        if folder.state != nil, let reason { report(reason, true) }
         let state =
-            if let state = folder.state, state.contradiction(in: look) == nil { state } else {
-                await begin(after: look)
-            }
+            if let state = folder.state, reason == nil { state } else { await begin(after: look, on: side) }
+        if state.side != side { await changeState { $0?.side = side } }
         let skipsLast = board.value.skipsLast
         board.change { ($0.skipsLast, $0.status.clusterRevision) = (false, look.revision) }
         board.change { [now = settings.now()] in $0.delay.connected = now }
-        return ChangeRecorder(state, cluster: look.cluster, repeatsLast: !skipsLast, now: settings.now())
+        return ChangeRecorder(state, after: look, repeatsLast: !skipsLast, now: settings.now())
     }
 
     /// Takes what the watch has sent.
     package func take(_ update: WatchUpdate, _ recorder: inout ChangeRecorder) async throws(EtcdError) {
         guard !update.events.isEmpty else { return }
+        if recorder.watched != update.header.memberID {
+            recorder.watched = update.header.memberID
+            recorder.senders = []
+        }
+        try await admit(recorder.watched, &recorder)
         if recorder.mustBeStored(before: settings.now()) { await store(&recorder) }
         let wasConfirmed = recorder.isConfirmed
         try recorder.take(update, at: settings.now())
@@ -41,7 +47,10 @@ extension Follower {
         let counts = (stores || recorder.segment.counts.isEmpty) && recorder.isCountDue(at: asked)
         let look = try? await cluster.look(countingKeys: counts)
         if counts { recorder.noteCount(from: asked, to: settings.now()) }
+        // A client that is tied to one member cannot leave it by itself.
+        if look == nil, board.value.oneSide != nil, !Task.isCancelled { throw .silentMember }
         if let look {
+            try await admit(look.member, &recorder)
             try recorder.take(look, asked: asked, answered: settings.now())
             board.change { [isConfirmed = recorder.isConfirmed] in
                 ($0.isConfirmed, $0.status.clusterRevision) = (isConfirmed, look.revision)
@@ -83,7 +92,10 @@ extension Follower {
             }.value
         }
         await store(&recorder)
+        guard board.value.pendingComparison == nil else { return }
         guard let error, let state = folder.state, [.compacted, .otherCluster].contains(error.code) else { throw cause }
+        // A member of another side looks like a restored cluster.
+        if await mustReconnect() { return }
         let look = try await cluster.look(countingKeys: false)
         // The next watch begins a history then.
         guard state.contradiction(in: look) == nil else { return }
@@ -91,7 +103,7 @@ extension Follower {
             report(
                 "\(error.message.replacing(", as after a restore", with: "")), as after a restore; a new history begins",
                 true)
-            await begin(after: look)
+            await begin(after: look, on: state.side)
         } else if let oldest = (error.underlying as? WatchCompaction)?.compactRevision, oldest <= state.revision {
             board.change { $0.skipsLast = true }
         } else {
@@ -111,10 +123,11 @@ extension Follower {
     }
 
     @discardableResult
-    private func begin(after look: ClusterLook) async -> FollowerState {
-        let state = FollowerState(beginningAfter: look, host: settings.host, now: settings.now(), before: folder.state)
+    private func begin(after look: ClusterLook, on side: FollowedSide?) async -> FollowerState {
+        var state = FollowerState(beginningAfter: look, host: settings.host, now: settings.now(), before: folder.state)
+        state.side = side
         board.change { ($0.complete, $0.status.revision) = (nil, look.revision) }
-        await changeState { $0 = state }
+        await changeState { [state] in $0 = state }
         report("history \(state.history) begins after revision \(look.revision)", false)
         return state
     }

@@ -40,7 +40,7 @@ extension Follower {
             // Revoked keys are denied in the same way. Only a new snapshot shows that there is something to restore.
             needsProof = !known.isChecked
         }
-        guard let state = folder.state else { return }
+        guard let state = folder.state, await !mustReconnect() else { return }
         let offer = try await cluster.offerSnapshot(atLeast: state.start)
         if needsProof || state.needs(offer, now: settings.now()) { try await takeSnapshot(offer, for: state) }
     }
@@ -126,7 +126,7 @@ extension Follower {
         download.confirm = { () async throws(StepFailure) in
             guard let look = try? await cluster.look(countingKeys: false), let now = folder.state,
                 now.history == state.history,
-                now.contradiction(in: look) == nil, board.value.isConfirmed
+                now.contradiction(in: look) == nil, board.value.isConfirmed, board.value.pendingComparison == nil
             else { throw StepFailure(.failed, "the change stream was interrupted when the snapshot download finished") }
         }
         let bytes = try await offer.send(download) { report($0, true) }

@@ -43,7 +43,7 @@ package struct Follower: Sendable {
         package var gaps = 0
     }
 
-    let cluster: any FollowedCluster
+    let wholeCluster: any FollowedCluster
     let place: BackupAddress
     let places: Places
     let folder: FollowerFolder
@@ -56,7 +56,7 @@ package struct Follower: Sendable {
         _ cluster: any FollowedCluster, to place: BackupAddress, _ places: Places, _ folder: FollowerFolder,
         _ settings: Settings = Settings(), report: @escaping @Sendable (_ text: String, _ isProblem: Bool) -> Void
     ) {
-        (self.cluster, self.place, self.places) = (cluster, place.withoutSlash, places)
+        (self.wholeCluster, self.place, self.places) = (cluster, place.withoutSlash, places)
         (self.folder, self.settings, self.report) = (folder, settings, report)
     }
 
@@ -224,6 +224,10 @@ final class FollowerBoard: Sendable {
         var isChecked = false
         /// Whether the place has denied the last look at its files.
         var mayNotRead = false
+        /// The cluster through one member of the history's side; nil if members are not known to differ.
+        var oneSide: (any FollowedCluster)?
+        /// A comparison that has changed the side. Nothing more is taken from the cluster until the next connection.
+        var pendingComparison: MemberComparison?
         /// Whether the next watch starts after the last known revision, because etcd has compacted up to it.
         var skipsLast = false
         /// When the place was last listed to check it, and to delete.

@@ -68,7 +68,7 @@ package final class FollowerFolder: Sendable {
         (self.address, self.places, self.lock) = (address, places, lock)
         let bytes = try? await places.bytes(of: address.appending("state.json"))
         var state = bytes.flatMap { try? JSONDecoder().decode(FollowerState.self, from: Data($0)) }
-        state?.version = 2
+        state?.version = FollowerState.currentVersion
         current = Mutex(state)
     }
 

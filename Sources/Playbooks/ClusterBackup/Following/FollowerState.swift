@@ -13,14 +13,18 @@ struct FollowerState: Codable, Sendable {
         var recipients: [String]
     }
 
-    /// Version 1 has neither `base`, nor `access`, nor `earlier`.
-    var version = 2
+    /// Version 1 has neither `base`, nor `access`, nor `earlier`. Versions 1 and 2 have no `side`.
+    static let currentVersion = 3
+
+    var version = Self.currentVersion
     /// The name of the history that is being written.
     var history: String
     /// The histories that this follower has written before.
     var earlier: [String]?
     /// The id of the cluster, in hexadecimal.
     var cluster: String
+    /// Nil unless members are known to hold different data.
+    var side: FollowedSide?
     /// Since this revision, no change is missing.
     var start: Int64
     /// The last revision that is stored, or that a new history begins after.

@@ -185,7 +185,9 @@ package struct OwnHistory: Sendable {
     private func readSnapshot(
         _ revisions: ClosedRange<Int64>, continuing start: KeyHistory
     ) async -> (history: KeyHistory, last: Int64)? {
-        guard let backup = try? await OpenedBackup.download(client, NoDisplay()).backup else { return nil }
+        // If members differ, its revisions may mean other changes than those of the member that this client reads.
+        guard case (let backup, _, membersDiffer: false)? = try? await OpenedBackup.download(client, NoDisplay())
+        else { return nil }
         let isWanted = selection.data
         return try? await backup.read { database throws(SnapshotError) in
             guard try database.compactRevision() < revisions.lowerBound else { return nil }

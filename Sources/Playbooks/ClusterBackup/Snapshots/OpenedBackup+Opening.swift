@@ -106,18 +106,20 @@ extension OpenedBackup {
 extension OpenedBackup {
     /// Receives the database of the best source, which is chosen as in the action `snapshot`.
     ///
-    /// - Returns: also how many voters the cluster has.
+    /// - Returns: also how many voters the cluster has, and whether members are known to hold different data.
     package static func download(
         _ client: EtcdClient, _ display: any WorkDisplay, _ progress: @Sendable (RunEvent.Progress) -> Void = { _ in }
-    ) async throws(StepFailure) -> (backup: OpenedBackup, voters: Int) {
+    ) async throws(StepFailure) -> (backup: OpenedBackup, voters: Int, membersDiffer: Bool) {
         let view = try await ClusterObserver(client).observe()
         let difference = await ClusterObserver(client).revisionDifference(in: view, isThorough: false)
-        if let difference { display.warn(difference.warning) }
-        let sources = try SnapshotSources.ranked(view, given: difference)
-        let backup = try await SnapshotSources.askingEach(sources, display.warn) { member, _ in
-            try await download(from: member, DirectReader(client), display, progress)
+        let sources = try SnapshotSources.ranked(view, given: difference?.sides)
+        let (backup, source) = try await SnapshotSources.askingEach(sources, display.warn) { member, _ in
+            (try await download(from: member, DirectReader(client), display, progress), member)
         }
-        return (backup, view.voters.count)
+        if let difference {
+            display.warn("\(difference.warning). \(SnapshotSources.origin(source, among: difference.sides))")
+        }
+        return (backup, view.voters.count, difference != nil)
     }
 
     /// Receives the database of a member into a temporary file without a name.

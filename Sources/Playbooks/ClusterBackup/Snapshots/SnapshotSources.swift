@@ -21,16 +21,23 @@ package enum SnapshotSources {
         return ranked.filter { rank($0, view).0 == best.0 && rank($0, view).1 == best.1 }
     }
 
-    /// The same without the members that are behind, if a voter responds that is neither behind nor has a
-    /// CORRUPT alarm.
-    package static func ranked(_ view: ClusterView, given difference: RevisionDifference?) throws(StepFailure)
-        -> [MemberView]
-    {
-        let behind = Set(difference?.behind.map(\.id) ?? [])
-        let hasOther = view.voters.contains {
-            $0.isReachable && !behind.contains($0.id) && !view.hasAlarm(.corrupt, $0.id)
+    /// The same, side after side: the majority first, whether it is behind or ahead. A CORRUPT alarm outweighs that.
+    package static func ranked(_ view: ClusterView, given sides: Sides?) throws(StepFailure) -> [MemberView] {
+        let everyone = Set(view.members.map(\.id))
+        let sources = (sides?.all ?? []).flatMap { side in
+            (try? ranked(view, avoiding: everyone.filter { !side.contains($0) })) ?? []
         }
-        return try ranked(view, avoiding: hasOther ? behind : [])
+        let unaccused = sources.filter { !view.hasAlarm(.corrupt, $0.id) }
+        return unaccused.isEmpty ? try ranked(view) : unaccused
+    }
+
+    /// Says which side's data a member has sent, as a sentence without its period.
+    package static func origin(_ source: MemberView, among sides: Sides) -> String {
+        guard let side = sides.side(of: source.id) else {
+            return "The snapshot is from \(source.shortName), whose side is unknown"
+        }
+        let rest = sides.majority == nil ? ", and no side is known to be the majority" : ", not that of the majority"
+        return "The snapshot has the data of \(side.words)" + (side.isMajority ? "" : rest)
     }
 
     /// Calls `read` with the first member, and with the next one if a member fails while it sends its database.

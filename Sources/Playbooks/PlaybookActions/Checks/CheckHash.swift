@@ -39,7 +39,27 @@ struct CheckHash: Action, HasMomentaryOutputs {
             try await cluster.sleep(.milliseconds(500))
             hashes = try await self.hashes(cluster)
         }
+        if Self.areComparable(hashes), !Self.agree(hashes) { try await nameSides(of: hashes, cluster) }
         return hashes
+    }
+
+    /// Fails with the members whose hashes differ from the others', and with their repair. Under the alarm, that repair
+    /// is another one.
+    private func nameSides(of hashes: [MemberHash], _ cluster: ClusterReader) async throws(StepFailure) {
+        let view = try await cluster.view()
+        let groups = Dictionary(grouping: hashes) { $0.hash ?? "" }.sorted { $0.key < $1.key }.map { _, group in
+            Set(group.compactMap { $0.id.flatMap(MemberID.parse) })
+        }
+        guard !view.hasAlarm(.corrupt), let sides = Sides(groups, in: view) else { return }
+        var remedy = sides.choice(in: view)
+        if sides.majority != nil {
+            // replace-member compares only revisions, so it would not know that the leader must change.
+            remedy = sides.transfer(in: view) ?? sides.replacement(in: view)
+            let names = HumanValue.list(sides.suspects.map(\.shortName))
+            remedy.meaning = "A majority agrees, and the data of \(names) differs."
+        }
+        let list = hashes.map(\.inWords).joined(separator: "; ")
+        throw StepFailure(.failed, "members hold different data: \(list)").advising(remedy)
     }
 
     /// Explains a comparison that has failed, if the revisions show the cause. Under the alarm, the hashes decide.
@@ -196,6 +216,8 @@ struct MemberHash: OutputRecord {
     }
 
     var inWords: String {
-        "\(name ?? "") (\(id ?? "")) has \(hash ?? "") at \(revision ?? 0), compacted to \(compactRevision ?? 0)"
+        // Before the first compaction, etcd reports -1.
+        let compaction = compactRevision.flatMap { $0 > 0 ? ", compacted to \($0)" : nil } ?? ""
+        return "\(name ?? "") (\(id ?? "")) has \(hash ?? "") at \(revision ?? 0)\(compaction)"
     }
 }

@@ -73,6 +73,8 @@ struct MemberAdd: Action {
         var seen = Observation(view: try await cluster.namedView())
         if existing(in: seen.view)?.isStarted != true {
             seen.notes = try await cluster.expectPodToJoin(peerUrls + [name ?? ""], startedBy: command.words)
+            let sides = await cluster.revisionDifference(in: seen.view)?.sides
+            seen.notes += Self.warningsOnLeader(in: seen.view, sides)
         }
         guard let name, !command.isEmpty, !cluster.isRehearsal else { return seen }
         try cluster.expectAllowed(command.words)
@@ -100,6 +102,20 @@ struct MemberAdd: Action {
         return Prediction(
             effects: [add] + start, notes: warningsOnScheme(in: seen.view) + seen.notes,
             edits: ModelEdits([.member(name: name)]), restsOn: [])
+    }
+
+    /// A new member gets its data from the leader.
+    private static func warningsOnLeader(in view: ClusterView, _ sides: Sides?) -> [StepNote] {
+        guard let sides, let leader = view.leader, let own = sides.side(of: leader.id), !own.isMajority else {
+            return []
+        }
+        let others = HumanValue.list(sides.all.filter { $0 != own }.map(\.words))
+        return [
+            .warning(
+                "the new member will copy the data of the leader, \(leader.shortName), which differs from that of "
+                    + "\(others). Unless the leader has the right data, use move-leader before you start the new member"
+            )
+        ]
     }
 
     /// A scheme that no member uses is usually a typing error, but it may also begin a migration to TLS.

@@ -15,10 +15,13 @@ struct MoveLeader: Action, HasMomentaryOutputs {
         Without to:, the step chooses a healthy voter that reaches all others and whose disk is not much slower than \
         the leader's: it prefers the voter with the least lag, and then the voter that responds fastest. If the member \
         in to: is already the leader, nothing changes. If a member stops serving after the transfer, leadership goes \
-        back, and the step fails.
+        back, and the step fails. The step avoids a member whose data is known to differ from the majority's.
 
         A new leader gives every lease its full time again, unless etcd's lease checkpoints are on. A lease that is \
         longer than the time between two transfers then never expires.
+
+        A new member copies the leader's data. So with replacing:, leadership moves only if members hold different \
+        data, and the leader is not on the side that stays: the only side without that member, or else the majority.
         """
     static let examples = [
         ActionExample(
@@ -32,6 +35,8 @@ struct MoveLeader: Action, HasMomentaryOutputs {
     static let isIdempotent = false
 
     @Argument("The new leader.") var to: MemberSelector?
+    @Argument("Move leadership only if the replacement of this member would copy the wrong data.")
+    var replacing: MemberSelector?
     @Argument("Accept a leader that cannot reach every voter, or whose disk is much slower.") var evenIfWorse = false
 
     struct Outputs: OutputSet {
@@ -39,12 +44,24 @@ struct MoveLeader: Action, HasMomentaryOutputs {
         @Output("The name of the new leader.") var to: String?
     }
 
-    var outputsOfTheMoment: [String] { to == nil ? ["to"] : [] }
+    var outputsOfTheMoment: [String] { replacing != nil ? ["from", "to"] : to == nil ? ["to"] : [] }
     var reads: [Subject] { [.members, .leader] }
 
-    func observe(_ cluster: ClusterReader) async throws(StepFailure) -> ClusterView { try await cluster.viewOfVoters() }
+    func validate() -> [FieldProblem] {
+        guard to != nil, replacing != nil else { return [] }
+        return [FieldProblem("replacing", with: ["to"], "replacing chooses the new leader itself", help: "omit to")]
+    }
+
+    func observe(_ cluster: ClusterReader) async throws(StepFailure) -> ClusterView {
+        guard replacing != nil else { return try await cluster.viewOfVoters() }
+        // The test of the links takes seconds, and most replacements need no transfer.
+        var view = try await cluster.view()
+        view.sides = await cluster.revisionDifference(in: view)?.sides
+        return sideToLead(in: view) == nil ? view : try await cluster.viewOfVoters()
+    }
 
     func predict(_ seen: ClusterView) throws(StepFailure) -> Prediction<Outputs> {
+        guard replacing == nil else { return predictForReplacement(seen) }
         if seen.withholdsLeader { for voter in seen.voters { try voter.expectShown() } }
         guard let leader = seen.leader else { throw StepFailure(.failed, "no leader to move: \(seen.missingLeader)") }
         if to == nil, Self.successor(of: leader, in: seen) == nil { try seen.expectInReach(seen.voters) }
@@ -64,7 +81,35 @@ struct MoveLeader: Action, HasMomentaryOutputs {
             "move", .leader(to: target.reference), before: "\(leader.reference)", after: "\(target.reference)",
             certainty: to == nil ? Self.certainty(from: leader, in: seen) : .will,
             overrides: evenIfWorse ? [.worseLeader] : [])
-        return Prediction(effects: [effect], outputs: outputs)
+        let warning = StepNote.warning(
+            "\(target.reference) holds different data than other members, and a new member would copy it. "
+                + "For the repair, run etcd-playbook health")
+        return Prediction(effects: [effect], outputs: outputs, notes: seen.differs(target) ? [warning] : [])
+    }
+
+    /// It never fails, because the replacement is the repair. If the wrong leader stays, `member-add` warns.
+    private func predictForReplacement(_ seen: ClusterView) -> Prediction<Outputs> {
+        var outputs = Outputs()
+        outputs.from = seen.leader?.name ?? ""
+        outputs.to = outputs.from
+        guard let leader = seen.leader, let side = sideToLead(in: seen),
+            let target = Self.successor(of: leader, in: seen, among: side)
+        else { return Prediction(outputs: outputs, restsOn: []) }
+        outputs.to = target.name
+        let effect = Effect(
+            "move", .leader(to: target.reference), before: "\(leader.reference)", after: "\(target.reference)",
+            certainty: Self.certainty(from: leader, in: seen), overrides: evenIfWorse ? [.worseLeader] : [])
+        return Prediction(
+            effects: [effect], outputs: outputs, notes: ["the new member must copy the data of \(side.words)"])
+    }
+
+    /// The side that must take over before the replacement; nil if the leader can stay. A CORRUPT alarm forbids a
+    /// transfer, and the removal of its member must not wait for one.
+    private func sideToLead(in view: ClusterView) -> Sides.Side? {
+        guard let replacing, let leader = view.leader, leader.isReachable, !view.hasAlarm(.corrupt),
+            let side = view.sides?.side(keptWithout: (try? view.require(replacing))?.id), !side.contains(leader.id)
+        else { return nil }
+        return side
     }
 
     func act(
@@ -174,19 +219,27 @@ struct MoveLeader: Action, HasMomentaryOutputs {
 
     /// The healthiest voter other than the leader.
     ///
-    /// - Parameter waiting: the members that are still to be taken away. They lead only if no other can.
-    static func successor(of leader: MemberView, in view: ClusterView, waiting: Set<UInt64> = []) -> MemberView? {
+    /// - Parameters:
+    ///   - waiting: the members that are still to be taken away. They lead only if no other can.
+    ///   - side: the members to choose from. By default, one whose data differs leads only if no other can.
+    static func successor(
+        of leader: MemberView, in view: ClusterView, waiting: Set<UInt64> = [], among side: Sides.Side? = nil
+    ) -> MemberView? {
         func rank(_ member: MemberView) -> (Int, Int, Int, UInt64, Duration, UInt64) {
             let slowness = view.slowerDisk(of: member) != nil ? 2 : member.disk?.isSlow == true ? 1 : 0
             let latency = member.status?.latency ?? .zero
             let waits = waiting.contains(member.id) ? 1 : 0
             return (view.unlinked(from: member).count, slowness, waits, view.lag(of: member), latency, member.id)
         }
-        return view.healthyVoters.filter { $0.id != leader.id }.min { rank($0) < rank($1) }
+        let others = view.healthyVoters.filter { $0.id != leader.id && side?.contains($0.id) != false }
+        let sound = others.filter { !view.differs($0) }
+        return (sound.isEmpty ? others : sound).min { rank($0) < rank($1) }
     }
 }
 
 extension ClusterView {
-    /// Whether a member reaches every voter, and has no much slower disk than the leader.
-    func leadsAsWell(_ member: MemberView) -> Bool { unlinked(from: member).isEmpty && slowerDisk(of: member) == nil }
+    /// Whether a member reaches every voter, has no much slower disk than the leader, and is not known to differ.
+    func leadsAsWell(_ member: MemberView) -> Bool {
+        unlinked(from: member).isEmpty && slowerDisk(of: member) == nil && !differs(member)
+    }
 }

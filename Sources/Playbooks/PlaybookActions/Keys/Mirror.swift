@@ -44,7 +44,7 @@ struct Mirror: Action, HasMomentaryOutputs {
               with: {prefix: /orders/, to-prefix: /copy/orders/, follow: 2s}
             """),
     ]
-    static let traits: Set<ActionTrait> = [.notRehearsed, .canDestroy]
+    static let traits: Set<ActionTrait> = [.notRehearsed, .canDestroy, .comparesMembers]
 
     @Argument("The cluster to read, with the same keys as cluster:; the playbook's own by default.")
     var from: ClusterSettings?
@@ -233,7 +233,7 @@ struct Mirror: Action, HasMomentaryOutputs {
         at revision: Int64?, targetRevision: Int64? = nil, _ cluster: ClusterReader,
         _ take: ([MirrorWrite]) async throws(StepFailure) -> Void = { _ throws(StepFailure) in }
     ) async throws(StepFailure) -> MirrorDifference {
-        try await cluster.reading(in: from) { other throws(StepFailure) in
+        try await cluster.readingOneSide(in: from) { other throws(StepFailure) in
             let there = try await Self.count(source, other)
             let here = try await Self.count(target, cluster)
             if from != nil, there.header.clusterID == here.header.clusterID, source.overlaps(target) {
@@ -292,9 +292,14 @@ struct Mirror: Action, HasMomentaryOutputs {
         let lockKey = performer.reader.lockKey
         var (last, copier) = (revision, writer)
         performer.reader.wait(for: "changes of \(KeyWords.range(source)), for \(follow)")
-        try await performer.reader.reading(in: from) { other throws(StepFailure) in
+        try await performer.reader.readingOneSide(in: from) { other throws(StepFailure) in
+            var sender = try await Self.count(.key(source.key), other).header.memberID
             let request = WatchRequest(source, startRevision: revision + 1)
             try await other.updates(of: request, for: follow.duration) { update throws(StepFailure) in
+                if update.header.memberID != sender, let difference = await other.currentDifference() {
+                    throw .otherSide(difference)
+                }
+                sender = update.header.memberID
                 let changes = update.events.compactMap { MirrorChange($0, renaming, leavingOut: lockKey) }
                 try await copier.copy(changes, as: effect, at: update.revision)
                 last = max(last, update.revision)
@@ -316,6 +321,14 @@ struct Mirror: Action, HasMomentaryOutputs {
 }
 
 extension StepFailure {
+    fileprivate static func otherSide(_ difference: RevisionDifference) -> StepFailure {
+        StepFailure(
+            .failed,
+            "the source's changes now come from another member, and \(difference.problem). "
+                + difference.figures.dropLast(),
+            help: "start a new run, which compares all keys again, and reads only one side")
+    }
+
     fileprivate static let sameCluster = StepFailure(
         .failed, "from specifies the playbook's own cluster: keys would be copied onto themselves",
         help: "specify another cluster, or set to-prefix to a prefix that does not overlap the source prefix")

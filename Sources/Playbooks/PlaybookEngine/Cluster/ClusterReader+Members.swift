@@ -30,11 +30,6 @@ extension ClusterReader {
         try await source.hash(of: member, revision: revision)
     }
 
-    /// The members whose revisions provably differ; nil if that was not found. Equal revisions cost no call.
-    package func revisionDifference(in view: ClusterView) async -> RevisionDifference? {
-        isRecorded ? nil : await observer.revisionDifference(in: view, isThorough: false)
-    }
-
     /// Makes members finish a compaction, and count the space that it has freed.
     ///
     /// A member counts free pages only some commits after it has freed them, and a quiet or full cluster commits nothing.

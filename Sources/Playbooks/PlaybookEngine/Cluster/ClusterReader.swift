@@ -62,11 +62,14 @@ package final class ClusterReader: KeyReader {
     /// The cluster as guards see it before a change of its voters or its leader: also with the links between the members,
     /// and the speed of their disks.
     ///
-    /// - Parameter blocked: the hexadecimal ID of a member that is only going to be blocked.
-    package func viewOfVoters(quotas: Bool = false, blocking blocked: String? = nil) async throws(StepFailure)
-        -> ClusterView
-    {
+    /// - Parameters:
+    ///   - blocked: the hexadecimal ID of a member that is only going to be blocked.
+    ///   - withSides: whether to compare the members, which the choice of a leader needs.
+    package func viewOfVoters(
+        quotas: Bool = false, blocking blocked: String? = nil, withSides: Bool = true
+    ) async throws(StepFailure) -> ClusterView {
         var view = try await view(quotas: quotas, peers: true, votes: true)
+        if withSides { view.sides = await revisionDifference(in: view)?.sides }
         guard context.plan?.view == nil else { return view }
         try await observer.addLinks(to: &view, remembering: context.log, blocking: blocked)
         return view

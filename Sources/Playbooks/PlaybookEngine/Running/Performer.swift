@@ -164,7 +164,7 @@ package final class Performer: Sendable {
         let countsVotes = effects.contains(where: \.change.facts.countsVotes)
         let view =
             if countsVotes {
-                try await reader.viewOfVoters(blocking: effects.onlyBlocked?.id)
+                try await reader.viewOfVoters(blocking: effects.onlyBlocked?.id, withSides: false)
             } else if effects.allSatisfy(\.change.isOfAccess) {
                 try await reader.viewForAccessChange()
             } else {

@@ -147,6 +147,9 @@ extension Runner {
         if place.isCleanedUp, earlierReadRevision == nil, !context.recovery.before.calls.isEmpty {
             context.recovery.unlessComplete = .cleanedUp
         }
+        if configuration.catalog.action(named: step.action)?.has(.comparesMembers) == true, let view = self.plan.view {
+            await ClusterReader(context).compareMembersOnce(in: view)
+        }
         let access = await context.access(for: step, in: self.plan.view)
         let attempts = StepAttempts(
             step: step, catalog: configuration.catalog, context: context, blockTime: place.time,

@@ -11,6 +11,8 @@ package enum ActionTrait: Sendable {
     case comparesBeforeWriting
     /// The values that it writes come from its arguments or from files of keys, and not from a cluster or a backup.
     case writesGivenValues
+    /// It writes what differs from the keys that one member shows, so the run reports members that hold different data.
+    case comparesMembers
     /// It conforms to ``Batching``. Asking every action for that conformance would slow down each start.
     case batches
     /// It only judges the present state of the cluster, without waiting. A run without changes follows its

@@ -23,6 +23,7 @@ final class RunConfiguration: Sendable {
     let locking: RunSetting.Locking
     let survey: PlaybookSurvey
     let logins: KnownLogins
+    let comparisons = RunComparisons()
 
     init(_ setting: RunSetting) {
         playbook = setting.playbook

@@ -1,5 +1,6 @@
 import BackupPlaces
 import ClusterBackup
+import ClusterObservation
 import ClusterReading
 import EtcdClient
 import EtcdSnapshot
@@ -105,6 +106,11 @@ final class SimulatedCluster: FollowedCluster {
         let life = value.life
         return ClusterLook(cluster: life.id, revision: life.revision, keys: countingKeys ? Int64(life.keys.count) : nil)
     }
+
+    /// It has no members that could differ.
+    func compareMembers() -> MemberComparison? { nil }
+
+    func restricted(to members: [MemberView]) -> any FollowedCluster { self }
 
     func duration(ofLease id: Int64) -> Int64? { nil }
 

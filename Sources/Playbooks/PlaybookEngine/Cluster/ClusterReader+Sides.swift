@@ -1,0 +1,91 @@
+package import ClusterObservation
+package import ClusterReading
+import EtcdClient
+package import PlaybookLanguage
+import PlaybookRecord
+import Synchronization
+
+/// What the comparisons of a run have found, so that its steps need not repeat them.
+final class RunComparisons: Sendable {
+    fileprivate struct State {
+        /// The result of the latest comparison of the run's own cluster.
+        var own: RevisionDifference?
+        var isComparedForWrites = false
+        /// The results for the clusters that steps read from, by their endpoints.
+        var others: [[EtcdEndpoint]: RevisionDifference?] = [:]
+    }
+
+    fileprivate let state = Mutex(State())
+}
+
+/// Steps on a cluster whose members hold different data.
+extension ClusterReader {
+    private var comparisons: RunComparisons { context.run.comparisons }
+
+    /// The members whose revisions provably differ; nil if that was not found. Equal revisions cost no call.
+    package func revisionDifference(in view: ClusterView) async -> RevisionDifference? {
+        let difference = isRecorded ? nil : await observer.revisionDifference(in: view, isThorough: false)
+        comparisons.state.withLock { $0.own = difference }
+        return difference
+    }
+
+    /// The latest result of ``revisionDifference(in:)`` in this run, without a call.
+    package var lastDifference: RevisionDifference? { comparisons.state.withLock { $0.own } }
+
+    /// Whether a later step of the playbook uses this action.
+    package func hasLaterStep(of action: String) -> Bool {
+        context.run.playbook.allSteps.contains { $0.number > context.step && $0.action == action }
+    }
+
+    /// Compares the members before the run's first step with the trait `comparesMembers`, and reports a difference.
+    func compareMembersOnce(in view: ClusterView) async {
+        let isFirst = comparisons.state.withLock { state in
+            defer { state.isComparedForWrites = true }
+            return !state.isComparedForWrites
+        }
+        guard isFirst, let difference = await revisionDifference(in: view) else { return }
+        let message = "\(difference.problem). \(difference.figures) The writes of this run may apply on one side only"
+        let remedy = Remedy(help: "repair the members, and then repeat this run", command: ["health"])
+        add(StepNote(Attention(.membersDiffer, message, remedy: remedy)))
+    }
+
+    /// Like ``reading(in:_:)``, for a step that reads over time. If the members are known to differ, all reads of the
+    /// run go to one member, of the majority if possible, because a revision means something else on each side.
+    package func readingOneSide<Answer>(
+        in cluster: ClusterSettings?, _ body: (ClusterReader) async throws(StepFailure) -> Answer
+    ) async throws(StepFailure) -> Answer {
+        try await reading(in: cluster) { reader throws(StepFailure) in
+            guard let difference = cluster == nil ? lastDifference : await reader.differenceOfOtherCluster(),
+                let member = difference.sides.all.flatMap(\.voters).first(where: \.isServing),
+                let endpoint = member.endpoint
+            else { return try await body(reader) }
+            if cluster != nil { add(StepNote(Self.attention(forSource: member, difference))) }
+            var pinned = reader.context
+            pinned.client = reader.context.client.pinned(to: endpoint)
+            return try await body(ClusterReader(pinned))
+        }
+    }
+
+    /// Observes the members again, and compares them; nil also if they cannot be observed.
+    package func currentDifference() async -> RevisionDifference? {
+        let observer = ClusterObserver(context.overview ?? client, patience: .seconds(2), need: .keys)
+        guard let view = try? await observer.observe(tryingReads: false) else { return nil }
+        return await observer.revisionDifference(in: view, isThorough: false)
+    }
+
+    private func differenceOfOtherCluster() async -> RevisionDifference? {
+        let endpoints = client.endpoints
+        if let known = comparisons.state.withLock({ $0.others[endpoints] }) { return known }
+        let difference = await currentDifference()
+        comparisons.state.withLock { $0.others[endpoints] = .some(difference) }
+        return difference
+    }
+
+    private static func attention(forSource member: MemberView, _ difference: RevisionDifference) -> Attention {
+        let side = difference.sides.side(of: member.id)?.words ?? member.shortName
+        return Attention(
+            .membersDiffer,
+            "in the source cluster, \(difference.problem). \(difference.figures) This step reads the data of \(side)",
+            help: "run etcd-playbook health with the endpoints of the source cluster for the repair")
+    }
+}
