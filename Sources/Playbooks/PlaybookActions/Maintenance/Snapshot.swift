@@ -160,16 +160,6 @@ struct Snapshot: Action {
         }
     }
 
-    /// The members to ask, the best first. A CORRUPT alarm does not always name the member whose data differs.
-    private func sources(in view: ClusterView, _ cluster: ClusterReader) async throws(StepFailure) -> [MemberView] {
-        let difference = await cluster.revisionDifference(in: view)
-        if let difference { cluster.warn(difference.warning) }
-        if let from { return [try view.require(from)] }
-        let unproven = await Divergence.unproven(in: view, cluster)
-        guard !unproven.isEmpty else { return try SnapshotSources.ranked(view, given: difference) }
-        return try SnapshotSources.ranked(view, avoiding: Set(unproven.map(\.id)))
-    }
-
     /// Explains a failure by a file that was there first, if there is one.
     private func ifNameIsTaken(_ failure: StepFailure, _ places: Places, _ cluster: ClusterReader) async -> StepFailure
     {

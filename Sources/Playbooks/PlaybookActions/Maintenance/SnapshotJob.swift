@@ -48,6 +48,7 @@ final class SnapshotJob: BackupJob {
                 return (source, file)
             }
         }
+        if let (source, _) = result { step.reportSide(of: source, performer.reader) }
     }
 
     /// A file that cannot be deleted does not fail the step, unless the whole place is at fault.
