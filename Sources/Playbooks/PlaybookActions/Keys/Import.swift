@@ -68,7 +68,7 @@ struct Import: Action, ReadsFiles, ReadsKeys {
 
     typealias Outputs = WrittenKeys
 
-    static let traits: Set<ActionTrait> = [.comparesBeforeWriting, .writesGivenValues]
+    static let traits: Set<ActionTrait> = [.comparesBeforeWriting, .writesGivenValues, .comparesMembers]
     var reads: [Subject] { [.keys([], end: [0])] + from.paths.map(Subject.file) }
     var secretReferences: [SecretReference] { place.secretReferences }
 

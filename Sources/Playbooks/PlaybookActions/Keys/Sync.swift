@@ -48,7 +48,7 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
                     value: up
             """),
     ]
-    static let traits: Set<ActionTrait> = [.canDestroy, .findsKeysToDelete, .writesGivenValues]
+    static let traits: Set<ActionTrait> = [.canDestroy, .findsKeysToDelete, .writesGivenValues, .comparesMembers]
 
     @Argument("The prefix of the keys to change.") var prefix: KeyArgument<ByteText>
     @Argument(
