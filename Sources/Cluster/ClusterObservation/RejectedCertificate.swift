@@ -69,6 +69,17 @@ package struct RejectedCertificate: Sendable, Equatable {
         message = "\(error.message); its host names are \(own.hostNames.joined(separator: ", "))"
     }
 
+    /// A member that has restarted with an expired CA finds no peer, and makes no handshake. Nil unless every CA that
+    /// this client trusts is outdated, so that no handshake could succeed.
+    fileprivate init?(ofSilence error: EtcdError, _ client: EtcdClient) {
+        let trusted = ClusterObserver.certificates(in: client.authoritiesFile)
+        guard trusted.allSatisfy({ $0.dateProblem() != nil }), let last = trusted.max(by: { $0.expires < $1.expires })
+        else { return nil }
+        fault = .authorityDates
+        message =
+            "\(error.message), and the CA \(last.name) in \(client.authoritiesFile ?? "") \(last.dateProblem() ?? "")"
+    }
+
     /// - Parameter accepted: the encoded names of the CAs that the member accepts.
     fileprivate init?(ofClient file: String, accepted: [[UInt8]], _ error: EtcdError) {
         let chain = ClusterObserver.certificates(in: file)
@@ -107,6 +118,9 @@ extension Certificate {
 extension ClusterObserver {
     /// Finds the certificate behind an error, with one more handshake; nil if the error has another cause.
     func rejectedCertificate(behind error: EtcdError, at endpoint: EtcdEndpoint) async -> RejectedCertificate? {
+        if error.isSilent, endpoint.usesTLS, let outdated = RejectedCertificate(ofSilence: error, client) {
+            return outdated
+        }
         let ownFile = error.suspectedSetting == .clientCertificate ? client.certificateFile : nil
         guard error.isAboutServerCertificate || ownFile != nil else { return nil }
         let greeting = await client.unverifiedGreeting(of: endpoint, within: min(patience, .seconds(2)))
