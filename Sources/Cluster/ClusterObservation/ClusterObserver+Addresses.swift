@@ -106,6 +106,11 @@ extension ClusterObserver {
             }
             (failed, problem) = (answer, answer.error?.message ?? "another member responds at \(url)")
         }
+        if member.isLearner, let failed, failed.error?.code == .permissionDenied,
+            let learner = await withheldLearner(member, at: failed.endpoint)
+        {
+            return learner
+        }
         if !member.isStarted, let absence = await absence(of: member, among: members) { problem += ": \(absence)" }
         var view = MemberView(member, problem: problem)
         if failed?.error?.code == .tls { view.failedHandshake = failed?.endpoint }
@@ -114,6 +119,19 @@ extension ClusterObserver {
         let given = Self.failure(of: member, among: answers)?.error
         view.refusesConnections = given?.code == .unavailable && given?.outcome == .notSent
         return (view, nil, nil)
+    }
+
+    /// A learner that does not show its status to this user. It serves no other call either, so only its metrics can
+    /// tell more than that it runs. Nil if they show that another member has this address.
+    private func withheldLearner(_ member: Member, at endpoint: EtcdEndpoint) async -> Found? {
+        let options = CallOptions.page(within: min(patience, .seconds(1)))
+        let metrics = try? await client.serverMetrics(of: endpoint, options: options)
+        guard metrics?.memberID ?? member.id == member.id else { return nil }
+        var view = MemberView(member, problem: "it sees no leader")
+        view.endpoint = endpoint
+        view.withheld = WithheldStatus(version: try? await client.serverVersions(of: endpoint, options: options).server)
+        if metrics?.value("etcd_server_has_leader") == 0 { view.answersReads = false } else { view.problem = nil }
+        return (view, metrics, nil)
     }
 
     /// Whether other members respond at the address of this one, too. A load balancer that chooses a member for each

@@ -32,6 +32,7 @@ package struct ClusterProbe: Sendable {
             { await both({ await Self.ownPauses(start, end) }, { await addEntries(view, start, end) }) },
             { await concurrently(view.members) { await observe($0, start, end) } })
         (period.members, period.ownPauses, period.writes) = (results.map(\.member), ownPauses, writes)
+        period.growingHistory = results.lazy.compactMap { GrowingHistory($0.member.view, $0.pages) }.first
         guard !Task.isCancelled else { throw .stopped }
         try await addLinks(to: &period, results.map(\.pages), results.map(\.traffic))
         return period

@@ -46,6 +46,8 @@ package struct ObservedPeriod: Sendable {
     package var busiest: (prefix: String, share: Double)?
     /// The members whose revisions differed at the start; nil if that was not proven.
     package var difference: RevisionDifference?
+    /// A database that is filling up with old revisions; nil if there is none.
+    package var growingHistory: GrowingHistory?
 
     package init(_ view: ClusterView) { (self.view, members) = (view, view.members.map(Member.init)) }
 }

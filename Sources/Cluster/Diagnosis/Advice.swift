@@ -128,7 +128,9 @@ enum Advice {
     static let checkMajority = "check that a majority of the members runs, and that they reach each other's peer URLs"
     static let findElections =
         "to see when and why, pass the logs of all members to --log. Planned transfers count, too"
-    static let findOldData = "check that the right volume is mounted. If no member has the old keys, restore a backup"
+    static let findOldData =
+        "check that the right volume is mounted. If an only member has lost just its write-ahead log, stop etcd, and "
+        + "restore its own data directory with snapshot restore. If no member has the old keys, restore a backup"
     static let findSignal = "find out who has stopped it"
     static let checkConnection =
         "check the endpoints and certificates of this command. A large database takes some time to load"
@@ -164,6 +166,11 @@ enum Advice {
     static let measureAgain =
         "while it happens, etcd-playbook diagnose --for 5m measures disks, pauses and peer connections"
     static let compareWithMetrics = "compare this time with the metrics of the members' hosts and disks"
+    static let readLogsOfPeriod = "pass the members' logs for this period to --log"
+    static let correctPath = "correct the path of the quoted line in the member's settings, and start the member"
+    static let findConnections =
+        "count its connections with ss -tn, and compare them with its limit of open files. Stop the client that leaks "
+        + "them. If there is no such client, check this host's firewall, and then restart the member"
     static let onItsHost =
         "keep its data directory. To compare it with the member list, run on its host:\nsudo -E etcd-playbook diagnose"
 }

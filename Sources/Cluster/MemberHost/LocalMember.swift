@@ -18,6 +18,8 @@ package struct LocalMember: Sendable {
     package var process: HostProcess?
     /// Whether a signal has stopped that process.
     package var isStopped = false
+    /// Whether it was tried at each address on which it listens for clients, and has accepted none.
+    package var acceptsNoClient = false
     /// A URL to listen at whose address this host does not have.
     package var foreignListener: String?
     /// Whether the data folder exists.
@@ -134,6 +136,26 @@ package struct LocalMember: Sendable {
                 key.key, key.value, created: key.createRevision, modified: key.modRevision, version: key.version)
         }
         return try await BlockingThread.run { [cluster] in try MemberHistory.isShared(by: own, cluster) }
+    }
+
+    /// Tries the addresses on which the member listens for clients. Any response counts, also a rejection.
+    package mutating func tryListeners(_ client: EtcdClient) async {
+        guard process != nil else { return }
+        let responses = await concurrently(settings.clientListeners) { url -> Bool in
+            guard var endpoint = try? EtcdEndpoint(url) else { return true }
+            if let loopback = ["0.0.0.0": "127.0.0.1", "::": "::1"][endpoint.host] {
+                endpoint = EtcdEndpoint(usesTLS: endpoint.usesTLS, host: loopback, port: endpoint.port)
+            }
+            do throws(EtcdError) {
+                // A login is never sent without the TLS of the given endpoints, and this page needs none.
+                _ = try await client.serverVersions(of: endpoint, options: .page(within: .seconds(3), closing: true))
+                return true
+            } catch {
+                let isUnanswered = error.isSilent || error.code == .deadlineExceeded || error.outcome == .notSent
+                return !isUnanswered || error.code == .tls || error.code == .configuration
+            }
+        }
+        acceptsNoClient = !responses.isEmpty && !responses.contains(true)
     }
 
     /// Whether this member would respond at an endpoint.

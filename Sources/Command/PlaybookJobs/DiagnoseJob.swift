@@ -60,7 +60,12 @@ package struct DiagnoseJob: Sendable {
             }
             let isOwn = isNamed || view.map { local?.isListed(in: $0) == true } == true
             if !isOwn, logs.isEmpty { past = nil }
-            if isOwn, let view { await local?.compare(with: view, client) }
+            if isOwn, let view {
+                await local?.compare(with: view, client)
+                if view.members.contains(where: { !$0.isReachable && $0.takesPart }) {
+                    await local?.tryListeners(client)
+                }
+            }
             guard let local, isOwn, case let findings = local.findings(in: view), !findings.isEmpty else {
                 guard let view else { throw failure ?? StepFailure(.unreachable, "no member responds") }
                 var record = try await observe(client, view)

@@ -12,8 +12,11 @@ extension HealthRecord {
             return (remedy, warnings)
         }
         if quorumLost == true {
-            let missing = down.filter { $0.isReachable == false }.map(\.shownName)
-            return (.noQuorum(missing: missing), ["the cluster has no quorum"])
+            let missing = down.filter { $0.isReachable == false }
+            let remedy = Remedy.noQuorum(
+                missing: missing.map(\.name).filter { !$0.isEmpty }, unstarted: missing.filter(\.name.isEmpty).map(\.id)
+            )
+            return (remedy, ["the cluster has no quorum"])
         }
         // No member serves this host, which does not show that the others are down.
         if !healthy, !members.contains(where: \.isHealthy) { return (Remedy(command: ["diagnose"]), []) }
@@ -22,7 +25,7 @@ extension HealthRecord {
         {
             return (.neverStarted(new.id), [])
         }
-        if !healthy, !down.isEmpty { return (.repair(down.map(\.shownName)), []) }
+        if !healthy, !down.isEmpty { return (.repair(down.map(\.name).filter { !$0.isEmpty }), []) }
         if let divergence { return (divergence.remedy, []) }
         if alarmNames.contains("NOSPACE") {
             return (.noSpace, ["the cluster rejects writes", "the database of "])

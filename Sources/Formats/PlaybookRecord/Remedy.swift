@@ -73,12 +73,16 @@ extension Remedy {
     }
 
     /// For a cluster without a quorum, of which these members do not respond.
-    package static func noQuorum(missing names: [String]) -> Remedy {
-        let (list, isOne) = (HumanValue.list(names.sorted()), names.count == 1)
+    ///
+    /// - Parameter unstarted: the IDs of further members that were added, and have never run.
+    package static func noQuorum(missing known: [String], unstarted: [String] = []) -> Remedy {
+        let names = known.sorted() + unstarted.map { "the new member \($0)" }
+        let (list, isOne) = (HumanValue.list(names), names.count == 1)
+        let start = unstarted.isEmpty ? "start \(list) again" : "start \(list)"
         return Remedy(
             cause: names.isEmpty ? nil : "the cluster has no quorum: \(list) \(isOne ? "does" : "do") not respond",
             meaning: "The cluster rejects writes until a majority of its members is back.",
-            help: (names.isEmpty ? "check the network between the members" : "start \(list) again")
+            help: (names.isEmpty ? "check the network between the members" : start)
                 + ". Only if a majority is gone for good, rebuild the cluster (see etcd-playbook explain rebuild)",
             command: ["diagnose"])
     }

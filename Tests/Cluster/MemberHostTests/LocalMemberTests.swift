@@ -182,6 +182,60 @@ struct LocalMemberTests {
         }
     }
 
+    private static func logged(_ cause: Cause, now: String) -> Finding {
+        var finding = Finding(cause, ["m3"], "", figures: "", now: now, later: "")
+        finding.evidence = LogEvidence(first: .now(), last: .now(), count: 1, line: "panic", isOver: false)
+        return finding
+    }
+
+    @Test("No fatal line sends the operator to the host on which they are")
+    func noWayHere() throws {
+        for row in FatalLine.all + [.unknown] {
+            for process in [nil, HostProcess(id: 7, name: "etcd")] {
+                let line = Finding(row.cause, ["m3"], "", figures: "", now: row.now, next: nil)
+                let finding = try Self.finding(log: LogOwner(member: 3, cluster: 9)) {
+                    $0.logged = [Self.logged(row.cause, now: line.now)]
+                    $0.process = process
+                    $0.written = .now()
+                }
+                #expect(finding?.now.contains("sudo -E etcd-playbook diagnose") == false, "\(row.reason)")
+            }
+        }
+    }
+
+    @Test(
+        "An only member that does not start is offered its own data",
+        arguments: [Advice.onItsHost, Advice.now[.failedStart] ?? ""])
+    func ownData(advice: String) throws {
+        var member = LocalMember(unread: try Self.settings("ExecStart=etcd --name m3 --data-dir /data"))
+        member.log = LogOwner(member: 3, cluster: 9)
+        member.logged = [Self.logged(.failedStart, now: advice)]
+        member.knownMembers = 1
+        member.stored = (20, 21)
+        member.written = .now()
+        #expect(member.findings(in: nil).first?.command?.prefix(3) == ["snapshot", "restore", "/data"])
+    }
+
+    @Test("After a foreign data directory was renamed, the advice is to start etcd")
+    func renamed() throws {
+        let finding = try Self.finding(log: nil, listed: "", flags: "--data-dir /data --initial-cluster-state existing")
+        {
+            $0.logged = [Self.logged(.ownCluster, now: Advice.onItsHost)]
+        }
+        #expect(finding?.now.hasPrefix("start etcd") == true)
+    }
+
+    @Test("A member that its peers hear from is a finding only if it accepts no client", arguments: [true, false])
+    func noClient(acceptsNoClient: Bool) throws {
+        var member = LocalMember(unread: try Self.settings("ExecStart=etcd --name m3 --data-dir /data"))
+        member.log = LogOwner(member: 3, cluster: 9)
+        member.process = HostProcess(id: 7, name: "etcd")
+        member.acceptsNoClient = acceptsNoClient
+        let own = MemberView(id: 3, name: "m3", peerURLs: ["http://localhost:2380"], peerReport: .heard)
+        let causes = member.findings(in: ClusterView(id: 9, members: [own])).map(\.cause)
+        #expect(causes == (acceptsNoClient ? [.memberDown] : []))
+    }
+
     @Test("A playbook has no settings of a member")
     func otherFile() { #expect(throws: HostProblem.self) { try Self.settings("version: 2\nname: backup\n") } }
 

@@ -17,7 +17,29 @@ extension LocalMember {
             own = expiry
             read.removeAll { $0.cause == .clientCertificate }
         }
-        return Witness.host.merge([own], withLogged: isGuess ? read.map { cured($0, in: view) } : read)
+        if isGuess { read.removeAll(where: isAboutRemovedData) }
+        let findings = Witness.host.merge([own], withLogged: isGuess ? read.map { cured($0, in: view) } : read)
+        return findings.map(withoutWayHere)
+    }
+
+    /// Whether a log entry blames data that the operator has moved aside since.
+    private func isAboutRemovedData(_ finding: Finding) -> Bool {
+        [.ownCluster, .removed, .damaged, .corrupt].contains(finding.cause) && finding.members == [name]
+            && process == nil && knowsFolder && log == nil && written == nil
+    }
+
+    /// A log alone can only send the operator to the member's host, and this is that host.
+    private func withoutWayHere(_ finding: Finding) -> Finding {
+        guard finding.members == [name] else { return finding }
+        var finding = finding
+        if finding.now.hasSuffix(Advice.onItsHost) {
+            finding.now =
+                "keep \(settings.dataFolder) as it is, and read the lines before the quoted one in the log. "
+                + "Repair what they or the other findings name, and then start the member"
+        } else if finding.now == Advice.now[.memberDown] {
+            finding.now = process == nil ? "start etcd" : Advice.readLog
+        }
+        return finding
     }
 
     /// The finding for the first certificate that has expired. Its figures list all of them.
@@ -39,6 +61,7 @@ extension LocalMember {
 
     /// With etcd's own word that the data is unusable, and the member list, the cure can be the replacement.
     private func cured(_ finding: Finding, in view: ClusterView?) -> Finding {
+        if finding.cause == .failedStart { return curedStart(finding, in: view) }
         guard [.damaged, .dataLost, .corrupt, .removed, .ownCluster].contains(finding.cause), finding.members == [name],
             let evidence = finding.evidence
         else { return finding }
@@ -48,6 +71,8 @@ extension LocalMember {
                 the member's database was modified after that log entry: start the member, and diagnose again if it \
                 fails
                 """
+        } else if process != nil, view == nil, isAlone, written != nil, finding.cause == .dataLost {
+            finding.remedy = adviceForSilentOnlyMember
         } else if process != nil || [.removed, .ownCluster].contains(finding.cause) || !knowsFolder {
             finding.now =
                 """
@@ -56,6 +81,20 @@ extension LocalMember {
                 """
         } else {
             finding.remedy = moveAside(view, then: replacement)
+        }
+        return finding
+    }
+
+    /// A failed start does not prove that the data is unusable, so the operator first rules out the other causes.
+    private func curedStart(_ finding: Finding, in view: ClusterView?) -> Finding {
+        guard finding.members == [name], process == nil, knowsFolder, written != nil else { return finding }
+        var finding = finding
+        if finding.now.hasSuffix(Advice.onItsHost) {
+            finding.remedy = moveAside(view, then: replacement)
+                .after("check the disk of its host, and start it once more. If it fails in the same way, ")
+        } else if finding.now == Advice.now[.failedStart], view == nil, knownMembers == 1 {
+            finding.remedy = withQuorum(nil, replacement).after(
+                "if the quoted line is about a setting, correct it and start the member. Otherwise ")
         }
         return finding
     }

@@ -96,6 +96,17 @@ extension LocalMember {
                 + "\(stepsAfterRestore):\n\(Remedy.line(restore))", command: command)
     }
 
+    /// An only member that has lost its write-ahead log does not exit, but never serves.
+    var adviceForSilentOnlyMember: Remedy {
+        guard let restore = restoreOfOwnData else { return Remedy(help: Advice.checkConnection) }
+        return Remedy(
+            help: """
+                \(Advice.checkConnection). If \(name) is the only member, and serves no client at all, stop etcd, and \
+                restore its own data into a new directory with the following command. \(possibleLoss). \
+                \(stepsAfterRestore):\n\(Remedy.line(restore))
+                """)
+    }
+
     /// How the restored data takes the place of the old. A restore writes the log into the new data directory.
     private var stepsAfterRestore: String {
         let restoredLog = settings.dataFolder + "/member/wal"
@@ -114,12 +125,15 @@ extension LocalMember {
         return [
             "snapshot", "restore", folder, "--data-dir", folder + ".restored", "--name", name,
             "--initial-cluster", members, "--bump-revision", "auto",
-        ] + (stored == nil ? ["--salvage"] : [])
+        ] + (isUnreadable ? ["--salvage"] : [])
     }
+
+    /// The database of a member that runs is not read.
+    private var isUnreadable: Bool { stored == nil && process == nil }
 
     /// What that restore cannot promise.
     private var possibleLoss: String {
-        stored == nil
+        isUnreadable
             ? "Keys on corrupt pages may be missing or have older values, and deleted keys may reappear"
             : "The last writes before the failure may be missing"
     }

@@ -76,7 +76,7 @@ extension LocalMember {
                 return finding(
                     .notFound, "etcd runs on this host, but does not respond to this command",
                     "It is \(process), and the member's configuration lists no other member.",
-                    now: Advice.checkConnection, later: Advice.checkHost)
+                    next: adviceForSilentOnlyMember, later: Advice.checkHost)
             }
             return finding(
                 .notFound, "etcd runs on this host, but no member responds to this command",
@@ -84,7 +84,15 @@ extension LocalMember {
                 now: Advice.startOthers,
                 later: Finding.ifQuorumIsLost)
         }
-        guard let own = listed(in: view), !own.isReachable, !own.takesPart else { return nil }
+        guard let own = listed(in: view), !own.isReachable else { return nil }
+        guard !own.takesPart else {
+            guard acceptsNoClient else { return nil }
+            return finding(
+                .memberDown, "\(name) runs, but accepts no new client",
+                "It is \(process), and the other members hear from it. It does not respond at "
+                    + "\(HumanValue.list(settings.clientListeners)), where it listens.",
+                now: Advice.findConnections, later: Advice.monitorFiles)
+        }
         return finding(
             .memberDown, "\(name) runs, but does not respond", "It is \(process).", now: Advice.readLog,
             later: Advice.checkHost)

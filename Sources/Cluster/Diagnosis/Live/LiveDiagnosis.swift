@@ -88,6 +88,11 @@ package struct LiveDiagnosis: Sendable {
             result.findings[index].figures +=
                 " This happened in \(counts[index]) of \(periods) sampling periods of 10s."
         }
+        // The usual advice is an observation of five minutes, which has just been made.
+        for index in counts.indices where result.findings[index].cause == .notFound && result.seconds > 290 {
+            result.findings[index].now = Advice.readLogsOfPeriod
+            result.findings[index].later = Advice.compareWithMetrics
+        }
         result.findings = result.problems + result.findings.filter { $0.severity == .note }
         result.findings += earlier.filter { stall in
             !record.findings.contains { [.slowDisk, .diskStalls].contains($0.cause) && $0.members == stall.members }

@@ -112,6 +112,16 @@ extension PeriodRules {
             figures: "\(first.name) uses \(Amount.percent(first.share)) of its quota.\(growth)")
     }
 
+    /// A note, because the database is not full yet, and does not grow fast.
+    var growingHistory: Finding? {
+        guard let found = period.growingHistory else { return nil }
+        var finding = Finding(
+            .quota, [found.member], "old revisions fill most of the database", figures: "\(found.figures).",
+            next: Remedy(help: GrowingHistory.advice, command: ["usage"]))
+        finding.severity = .note
+        return finding
+    }
+
     var corruption: Finding? {
         guard period.view.hasAlarm(.corrupt) else { return nil }
         return Finding(

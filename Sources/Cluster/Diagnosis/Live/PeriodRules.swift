@@ -32,7 +32,7 @@ package struct PeriodRules {
         add(missingLinks)
         // An overloaded host looks like a slow link.
         if load.isEmpty { add(slowLinks) }
-        findings += [divergence, quota(from: 0.5), corruption, timingFlags].compactMap(\.self)
+        findings += [divergence, quota(from: 0.5) ?? growingHistory, corruption, timingFlags].compactMap(\.self)
         if quota(from: 0.5) == nil { trend = quota(from: 0) }
         addSymptoms()
         if findings.contains(where: { $0.cause == .noQuorum }) {

@@ -157,7 +157,7 @@ struct FatalLine: Sendable {
             later: Advice.changeVersionSlowly),
         FatalLine(
             .failedStart, ["not a directory", "is a directory"], "a path in its settings is of the wrong kind",
-            now: Advice.onItsHost),
+            now: Advice.correctPath),
         FatalLine(
             .failedStart,
             [

@@ -23,7 +23,7 @@ extension Cause {
     fileprivate var rule: String {
         switch self {
         case .memberDown:
-            "A member responds neither to this host nor to the others. Run `diagnose` on its host. In logs: it was stopped or refused connections, and did not come back within five minutes or cost the quorum."
+            "A member responds neither to this host nor to the others. Run `diagnose` on its host, which also finds a member that accepts no client at all. In logs: it was stopped or refused connections, and did not come back within five minutes or cost the quorum."
         case .noQuorum: "No member has a leader. In logs: nobody won an election; under 5 s, that is a note."
         case .maintenance:
             "A member is defragmented, compacts 10,000 values or more, or sends a snapshot. It is a note unless the member is slow."
@@ -58,7 +58,7 @@ extension Cause {
         case .noLink:
             "Two followers do not reach each other, or a member does not reach the leader. In logs: connections to a member time out, or are refused while it runs; or it calls elections while the others have a leader."
         case .quota:
-            "NOSPACE is raised, a database has 95% of its quota, or its file grows so fast that it is full within four hours. Below half of the quota, that growth must last for 30 s."
+            "NOSPACE is raised, a database has 95% of its quota, or its file grows so fast that it is full within four hours. Below half of the quota, that growth must last for 30 s. Old revisions that fill 60% of the quota are a note."
         case .corrupt: "The alarm CORRUPT is raised. In logs: hashes differ, or writes are rejected as corrupt."
         case .diverged: "Two readings prove that members have different revisions at the same raft index."
         case .timingFlags: "`--heartbeat-interval` or `--election-timeout` differs between the members' command lines."

@@ -102,6 +102,8 @@ struct QuorumText {
     private let kind: RunRecord.Kind
     /// Whether the reader has to know it: the quorum is lost, or changes that count votes are still to come.
     let matters: Bool
+    /// Whether the run has succeeded, which it can with a negative margin only if the operator has allowed an outage.
+    private let isDone: Bool
 
     /// Nil if no cluster was reached. Also nil for a margin that is not proven: the links between the members are measured
     /// only for changes of the voters or the leader.
@@ -111,6 +113,7 @@ struct QuorumText {
         matters = moment.margin < 0 || countsVotes && (record.kind == .plan || record.verdict != .done)
         self.moment = moment
         kind = record.kind
+        isDone = record.verdict == .done
     }
 
     var sentence: String { title + (moment.margin < 0 ? ": " : " ") + detail + "." }
@@ -125,7 +128,8 @@ struct QuorumText {
     var title: String {
         guard moment.margin < 0 else { return "Quorum" }
         guard !isBeforeChange else { return "No quorum" }
-        return kind == .plan ? "The quorum will be lost" : "The quorum was lost"
+        guard kind != .plan else { return "The quorum will be lost" }
+        return isDone ? "Allowed outage" : "The quorum was lost"
     }
 
     var detail: String {

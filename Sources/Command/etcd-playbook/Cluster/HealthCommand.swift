@@ -92,6 +92,9 @@ struct HealthCommand: ClusterCommand {
                 record.warnings.append(warning)
             }
             record.warnings += await ClusterObserver(client).kubernetesWarnings(about: view)
+            if let warning = await ClusterObserver(client).historyWarning(about: view) {
+                record.warnings.append(warning)
+            }
             return record
         } catch { throw SessionFailure(error) }
     }

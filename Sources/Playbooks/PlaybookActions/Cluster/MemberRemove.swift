@@ -220,6 +220,10 @@ struct MemberRemove: Action {
 
     private func description(of member: MemberView) -> String {
         let kind = member.isLearner ? "learner" : "voter"
+        // The problem of such a member says how to start it.
+        guard member.isStarted || member.isHealthy else {
+            return "a \(kind) that is not healthy: it has not been started"
+        }
         return member.isHealthy ? "a healthy \(kind)" : "a \(kind) that is not healthy: \(member.healthProblem)"
     }
 }

@@ -11,7 +11,7 @@ struct Delete: Action, ReadsFiles, ReadsKeys, HasMomentaryOutputs {
     static let name = "delete"
     static let presentation = ActionPresentation(verboseOutputs: ["revision"])
     static let needs = ClusterNeed.keys
-    static let otherNames = ["remove", "rm", "delete-prefix"]
+    static let otherNames = ["del", "remove", "rm", "delete-prefix"]
     static let summary = "Delete a key or a range of keys."
     static let discussion = """
         If there are no such keys, nothing changes. The keys are deleted in a transaction that checks the revision \

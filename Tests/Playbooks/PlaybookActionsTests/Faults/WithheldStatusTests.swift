@@ -15,10 +15,12 @@ private struct WithheldStatus: ClientTransport {
     func unary<Request: Message, Response: RPCResponse>(
         _ method: RPCMethod<Request, Response>, _ request: Request, _ call: RPCCall
     ) async throws(RPCError) -> Response {
+        // Only a server that runs can refuse a call.
+        let response = try await transport.unary(method, request, call)
         guard !withheld.contains(method.name) else {
             throw RPCError(.permissionDenied, "etcdserver: permission denied", outcome: .refused, isFromServer: true)
         }
-        return try await transport.unary(method, request, call)
+        return response
     }
 
     func serverStream<Request: Message, Response: RPCResponse, Result: Sendable>(
@@ -82,6 +84,24 @@ extension OnRealClusters {
                     #expect(record.cluster?.members.count == 3)
                     let removal = try await session.run("- {action: member-remove, with: {member: \"name:m3\"}}")
                     #expect(!removal.steps.contains { $0.changed })
+                }
+            }
+        }
+
+        @Test("A sound learner does not fail their check, and a dead one does")
+        func learner() async throws {
+            try await withEtcdCluster(.one) { cluster in
+                let url = try cluster.freePeerURL()
+                try await withEtcdClient(cluster.clientConfiguration) { client in
+                    _ = try await client.memberAdd(peerURLs: [url], isLearner: true)
+                }
+                let learner = try await cluster.addProcess(name: "m2", peerURL: url)
+                try await Self.withUser(cluster) { session in
+                    try await eventually("the check passes") {
+                        try await session.run("- action: check-health").verdict == .done
+                    }
+                    await learner.kill()
+                    #expect(try await session.run("- action: check-health").verdict == .failed)
                 }
             }
         }
