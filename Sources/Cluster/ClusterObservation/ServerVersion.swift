@@ -23,7 +23,7 @@ package enum ServerVersion {
     /// The newest release of a minor version that is known here; the minor version itself if none is.
     package static func newest(of line: String) -> String { newest[line] ?? line }
 
-    private static let newest = ["3.4": "3.4.45", "3.5": "3.5.33", "3.6": "3.6.14", "3.7": "3.7.1"]
+    private static let newest = ["3.4": "3.4.45", "3.5": "3.5.36", "3.6": "3.6.17", "3.7": "3.7.4"]
 
     /// Whether a defragmentation can corrupt data in this release (etcd issue 14685).
     package static func defragmentIsDangerous(_ version: String) -> Bool { isBetween(version, "3.5.0", "3.5.5") }

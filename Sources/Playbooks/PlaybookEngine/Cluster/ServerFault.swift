@@ -1,7 +1,7 @@
 import ClusterObservation
 package import PlaybookRecord
 
-/// A known bug in etcd that affects maintenance, from etcd's changelogs up to 3.4.45, 3.5.33, 3.6.14 and 3.7.1.
+/// A known bug in etcd that affects maintenance, from etcd's changelogs up to 3.4.45, 3.5.36, 3.6.17 and 3.7.4.
 ///
 /// This is the only list. docs/upgrading.md shows it, and a test compares the two.
 package struct ServerFault: Sendable {
@@ -67,6 +67,10 @@ package struct ServerFault: Sendable {
             occasions: [.readAtRevision],
             what: "a transaction that writes and reads at a revision can leave members with different data",
             fixes: ["3.7.0"]),
+        ServerFault(
+            occasions: [],
+            what: "a member that has just received a snapshot from the leader may not start after a power cut",
+            fixes: ["3.6.15", "3.7.2"], care: "`diagnose` recognises the failed start"),
         ServerFault(
             occasions: [], what: "new peer URLs cause a learner to be listed as a voter, although it cannot vote",
             fixes: ["3.5.31", "3.6.12"],

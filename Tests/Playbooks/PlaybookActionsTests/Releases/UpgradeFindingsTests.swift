@@ -14,17 +14,17 @@ struct UpgradeFindingsTests {
     @Test(
         "A release of Kubernetes names its etcd, and what comes before it",
         arguments: [
-            ("1.33", ["3.5.16", "3.5.30"], "3.5", ["etcd 3.5.33", "Kubernetes 1.33"]),
-            ("1.36", ["3.5.16"], "3.6", ["etcd 3.5.33", "etcd 3.6.14", "Kubernetes 1.36"]),
-            ("v1.36.2", ["3.5.30"], "3.6", ["etcd 3.6.14", "Kubernetes 1.36"]),
-            ("1.37", ["3.4.45"], "3.7", ["etcd 3.5.33", "etcd 3.6.14", "etcd 3.7.1", "Kubernetes 1.37"]),
+            ("1.33", ["3.5.16", "3.5.30"], "3.5", ["etcd 3.5.36", "Kubernetes 1.33"]),
+            ("1.36", ["3.5.16"], "3.6", ["etcd 3.5.36", "etcd 3.6.17", "Kubernetes 1.36"]),
+            ("v1.36.2", ["3.5.30"], "3.6", ["etcd 3.6.17", "Kubernetes 1.36"]),
+            ("1.37", ["3.4.45"], "3.7", ["etcd 3.5.36", "etcd 3.6.17", "etcd 3.7.4", "Kubernetes 1.37"]),
             ("1.36", ["3.6.8", "3.6.11"], "3.6", ["Kubernetes 1.36"]),
             ("1.34", ["3.7.0"], "3.7", ["Kubernetes 1.34"]),
             ("1.33.5", ["3.5.21"], "3.5", ["Kubernetes 1.33"]),
-            ("1.33.6", ["3.5.21"], "3.5", ["etcd 3.5.33", "Kubernetes 1.33"]),
+            ("1.33.6", ["3.5.21"], "3.5", ["etcd 3.5.36", "Kubernetes 1.33"]),
             ("1.34.0", ["3.6.4"], "3.6", ["Kubernetes 1.34"]),
             ("v1.34.3+k3s1", ["3.5.30"], "3.6", ["Kubernetes 1.34"]),
-            ("v1.34.3-eks-1", ["3.5.30"], "3.6", ["etcd 3.6.14", "Kubernetes 1.34"]),
+            ("v1.34.3-eks-1", ["3.5.30"], "3.6", ["etcd 3.6.17", "Kubernetes 1.34"]),
         ])
     func kubernetes(release: String, versions: [String], target: String, order: [String]) throws {
         let members = versions.enumerated().map { number, version in
@@ -97,7 +97,7 @@ struct UpgradeFindingsTests {
     func skipped() throws {
         let far = try Self.facts("3.4.23", "3.4.23", "3.4.23", to: "3.6").findings.filter { $0.severity == .blocker }
         #expect(far.count == 1 && far[0].problem.contains("one minor version at a time"))
-        #expect(far.first?.cure == "upgrade every member to 3.5.33 first")
+        #expect(far.first?.cure == "upgrade every member to 3.5.36 first")
         let back = Self.problems(try Self.facts("3.6.12", "3.6.12", "3.6.12", to: "3.5"), .blocker)
         #expect(back.first?.hasPrefix("etcd 3.5 would be a downgrade") == true, "\(back)")
     }
