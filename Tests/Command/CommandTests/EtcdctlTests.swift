@@ -58,6 +58,19 @@ struct EtcdctlTests {
         arguments: ["lost_writes", "minority_ahead", "culprits", "missing_user", "damaged_founder", "only_member"])
     func culprits(name: String) async throws { try await EtcdctlTrial.run(name) }
 
+    @Test(
+        "A diverged minority costs no key of the majority, and the advice heals the cluster", .needs(.v35),
+        arguments: Repetitions.first(1, of: 0..<12))
+    func randomSides(number: Int) async throws {
+        try await EtcdctlTrial.run("sides \(EtcdctlTrial.seed + number) 1")
+    }
+
+    @Test(
+        "Jobs stay on one side, and advice leads on", .needs(.v35),
+        arguments: ["jobs_on_sides", "lost_log", "no_new_client", "moved_mirror"]
+            + Repetitions.first(0, of: ["chosen_minority", "other_hash", "silent_authority", "long_history"]))
+    func randomDeadEnds(name: String) async throws { try await EtcdctlTrial.run(name) }
+
     @Test("A defragmentation moves the leader only for a reason", .needs(.v35))
     func randomTransfers() async throws {
         try await EtcdctlTrial.run("transfers \(EtcdctlTrial.seed) \(Repetitions.first(6, of: 0..<24).count)")

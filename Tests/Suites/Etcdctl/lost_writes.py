@@ -118,7 +118,7 @@ def lost_writes():
 
 
 def minority_ahead():
-    """If two members have lost the same writes, the third one has the only copy."""
+    """If two members have lost the same writes, the third one has the only copy. A backup says how to save it."""
     with Cluster(3, election=3000) as cluster:
         move_leader(cluster, 0)
         cluster.ctl("put", "mark", "1")
@@ -139,8 +139,9 @@ def minority_ahead():
         finding = health(cluster)["divergence"]
         assert all(f"m{number} has revision" in finding["figures"] for number in range(3)), finding
         cluster.tool(*finding["command"])
-        cluster.tool("snapshot", "save", "backup.db", says="members hold different data")
-        assert keys_in(cluster, "backup.db") == KEYS
+        assert keys_in(cluster, finding["command"][2]) == KEYS
+        cluster.tool("snapshot", "save", "backup.db", says=" ".join(finding["command"]))
+        assert keys_in(cluster, "backup.db") < KEYS
 
         # A higher revision does not outweigh a CORRUPT alarm.
         cluster.raise_alarm("CORRUPT", call(cluster.urls[0], "maintenance/status", {})["header"]["member_id"])

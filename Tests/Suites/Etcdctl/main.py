@@ -54,6 +54,17 @@ from pasting import damaged_founder, pasting, situations
 from retention import overlaps, retention
 from room import room
 from script_form import lease_errors, scripts, single, unlocked
+from sides import (
+    chosen_minority,
+    jobs_on_sides,
+    long_history,
+    lost_log,
+    moved_mirror,
+    no_new_client,
+    other_hash,
+    sides,
+    silent_authority,
+)
 from twins import twins
 from verdicts import advice, backups, pods, runs
 from waiting import dead_cluster, late_cluster, writing_webhook
@@ -282,6 +293,8 @@ TRIALS = {
         small_gain, urgent_snapshot, endless_snapshot, short_lease, unread_metrics,
         application_leases, hidden_leases, only_leader, raft_snapshot, dead_cluster, short_lived_peers, only_peers,
         lost_writes, minority_ahead, revisions, situations, culprits, missing_user, damaged_founder, only_member,
+        sides, chosen_minority, jobs_on_sides, other_hash, silent_authority, lost_log, long_history, no_new_client,
+        moved_mirror,
     )
 }
 for chosen in sys.argv[1:2] or TRIALS:
