@@ -15,7 +15,7 @@ inputs:
   detect_mass_deletion:
     type: boolean
     default: true
-    description: Also keep the snapshots around a mass deletion of keys. Turn this off for a cluster that holds a queue.
+    description: Also keep the last snapshot before a mass deletion of keys. Turn this off for a cluster that holds a queue.
   encrypt_for:
     type: list
     of: string
