@@ -226,7 +226,7 @@ extension Starter {
                   detect_mass_deletion:
                     type: boolean
                     default: true
-                    description: Also keep the snapshots around a mass deletion of keys. Turn this off for a cluster that holds a queue.
+                    description: Also keep the last snapshot before a mass deletion of keys. Turn this off for a cluster that holds a queue.
                   encrypt_for:
                     type: list
                     of: string
@@ -527,7 +527,7 @@ extension Starter {
                   detect_mass_deletion:
                     type: boolean
                     default: true
-                    description: Also keep the snapshots around a mass deletion of keys. Turn this off for a cluster that holds a queue.
+                    description: Also keep the last snapshot before a mass deletion of keys. Turn this off for a cluster that holds a queue.
                   min_reclaim:
                     type: size
                     default: 64MiB
@@ -1129,6 +1129,11 @@ extension Starter {
                     with: {to: "diverged-member-${{ run.stamp }}.db", from: "${{ inputs.failed }}"}
                     timeout: 10m
 
+                  # A new member copies the leader's data. This step changes nothing unless members hold different data.
+                  - name: Let a member with the right data lead
+                    action: move-leader
+                    with: {replacing: "${{ inputs.failed }}", even-if-worse: true}
+
                   - id: remove
                     name: Remove the failed member
                     action: member-remove
@@ -1169,6 +1174,8 @@ extension Starter {
                         Add the TLS flags and other settings that the other members have:
 
                         ${{ steps.add.outputs.command }}
+
+                        On a new kubeadm node, run kubeadm join --control-plane instead.
                       until: member(steps.add.outputs.id).started
                       interval: 2s
                     timeout: 30m
