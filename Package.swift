@@ -94,9 +94,12 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [String]>> = [
     // The client libraries.
     "Client": [
         "EtcdSandbox": ["EtcdClient", "SystemTools", "ShellQuoting"],
+        "EtcdClientConfiguration": [
+            "EtcdClientLifecycle", "EtcdRecipes", "EtcdConcurrency", "EtcdClient", "Configuration", "ServiceLifecycle",
+        ],
+        "EtcdClientLifecycle": ["EtcdRecipes", "EtcdConcurrency", "EtcdClient", "ServiceLifecycle"],
+        "EtcdRecipes": ["EtcdConcurrency", "EtcdClient"],
         "EtcdConcurrency": ["EtcdClient"],
-        "EtcdRecipes": ["EtcdClient"],
-        "EtcdClientLifecycle": ["EtcdClient", "ServiceLifecycle"],
         "EtcdClientLogging": ["EtcdClient", "Logging"],
         "EtcdClientMetrics": ["EtcdClient", "CoreMetrics"],
         "EtcdClientTracing": ["EtcdClient", "Tracing", "Instrumentation"],
@@ -150,10 +153,14 @@ let tests: KeyValuePairs<String, [String]> = [
     ],
     "EtcdConcurrencyTests": ["EtcdConcurrency", "EtcdClient", "EtcdSandbox", "SystemTools", "TestSupport"],
     "EtcdRecipesTests": ["EtcdRecipes", "EtcdClient", "EtcdSandbox", "TestSupport"],
+    "EtcdClientLifecycleTests": [
+        "EtcdClientLifecycle", "EtcdRecipes", "EtcdConcurrency", "EtcdClient", "EtcdSandbox", "SystemTools",
+        "TestSupport", "ServiceLifecycle", "Logging",
+    ],
     "DocumentationTests": [
         "EtcdClient", "EtcdV2Client", "EtcdConcurrency", "EtcdRecipes", "EtcdClientYAML", "EtcdClientLifecycle",
         "EtcdClientLogging", "EtcdClientMetrics", "EtcdClientTracing", "EtcdSandbox", "EtcdSnapshot", "TestSupport",
-        "Logging", "ServiceLifecycle", "UnixSignals",
+        "EtcdClientConfiguration", "Configuration", "Logging", "ServiceLifecycle", "UnixSignals",
     ],
     "EtcdSandboxTests": ["EtcdSandbox", "SystemTools", "EtcdClient", "TestSupport"],
     "EtcdSnapshotTests": ["EtcdSnapshot", "Digests", "EtcdSandbox", "SystemTools", "EtcdClient", "TestSupport"],
@@ -205,24 +212,28 @@ let tests: KeyValuePairs<String, [String]> = [
 
 let libraries = [
     "EtcdClient", "EtcdClientLifecycle", "EtcdV2Client", "EtcdClientLogging", "EtcdClientMetrics", "EtcdClientTracing",
-    "EtcdConcurrency", "EtcdRecipes", "EtcdClientYAML", "EtcdSandbox", "EtcdSnapshot",
+    "EtcdConcurrency", "EtcdRecipes", "EtcdClientYAML", "EtcdSandbox", "EtcdSnapshot", "EtcdClientConfiguration",
 ]
 
 let otherPackages = [
     "swift-argument-parser": ["ArgumentParser"], "swift-protobuf": ["SwiftProtobuf"],
     "swift-log": ["Logging", "InMemoryLogging"], "swift-metrics": ["CoreMetrics", "MetricsTestKit"],
     "swift-distributed-tracing": ["Tracing", "Instrumentation", "InMemoryTracing"],
-    "swift-service-lifecycle": ["ServiceLifecycle", "UnixSignals"],
+    "swift-service-lifecycle": ["ServiceLifecycle", "UnixSignals"], "swift-configuration": ["Configuration"],
 ]
 let dependency = { (module: String) -> Target.Dependency in
-    otherPackages.first { $0.value.contains(module) }.map { .product(name: module, package: $0.key) }
-        ?? .target(name: module)
+    guard let owner = otherPackages.first(where: { $0.value.contains(module) }) else { return .target(name: module) }
+    guard owner.key == "swift-configuration" else { return .product(name: module, package: owner.key) }
+    return .product(name: module, package: owner.key, condition: .when(traits: ["ConfigurationSupport"]))
 }
 
 let package = Package(
     name: "etcd-playbook",
     products: [.executable(name: "etcd-playbook", targets: ["etcd-playbook"])]
         + libraries.map { .library(name: $0, targets: [$0]) },
+    traits: [
+        .trait(name: "ConfigurationSupport", description: "Builds EtcdClientConfiguration, with swift-configuration.")
+    ],
     dependencies: [
         // The lowest versions with what the sources use, so that other packages can choose theirs.
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.6.0"),
@@ -233,6 +244,7 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-metrics", from: "2.7.0"),
         .package(url: "https://github.com/apple/swift-distributed-tracing", from: "1.0.0"),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.5.0"),
+        .package(url: "https://github.com/apple/swift-configuration", from: "1.4.0", traits: []),
     ],
     swiftLanguageModes: [.v6]
 )

@@ -6,6 +6,7 @@ struct PublicSymbolTests {
     static let products = [
         "EtcdClient", "EtcdClientLifecycle", "EtcdClientLogging", "EtcdClientMetrics", "EtcdClientTracing",
         "EtcdClientYAML", "EtcdConcurrency", "EtcdRecipes", "EtcdSandbox", "EtcdSnapshot", "EtcdV2Client",
+        "EtcdClientConfiguration",
     ]
 
     @Test("Every public symbol is documented, cases too", arguments: products)

@@ -46,6 +46,7 @@ LONG = "|".join([
     r"EtcdClientTests\.\w+/(Histories|Restarts)/",
     r"EtcdClientTests\.OnClusters/Watching/slowAmidAnswer",
     r"EtcdConcurrencyTests\.OnClusters/Barriers/withGo",
+    r"EtcdClientLifecycleTests\.OnClusters/Services/withGo",
     r"PlaybookActionsTests\.OnRealClusters/(Advice|GuardsAndTruth)/atLength",
     r"EtcdSnapshotTests\.DamagedFilesOnClusters/random",
 ])
@@ -64,6 +65,7 @@ SAMPLED = "|".join([
     r"DiagnosisTests\.(RecordedLogTests/disguised|RandomLogTests/mangled)",
     r"EtcdClientTests\.GarbageAnswerTests/calls",
     r"EtcdConcurrencyTests\.OnClusters/(Outages|Barriers)/random",
+    r"EtcdClientLifecycleTests\.OnClusters/RandomServices/",
     r"PlaybookActionsTests\.OnRealClusters/(CutOffMembers/|CutOffAuth/|Advice/briefly|GuardsAndTruth/certificates)",
     r"PlaybookHostTests\.SickMembersOnClusters/",
     r"PlaybookEngineTests\.ResumptionTests/everyLine",

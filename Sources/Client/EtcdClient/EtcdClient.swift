@@ -121,6 +121,9 @@ public final class EtcdClient: Sendable {
     /// Whether the client has a valid token from a login.
     package var hasToken: Bool { core.tokens.present != nil }
 
+    /// Whether ``close()`` has been called.
+    package var isClosed: Bool { core.isClosed }
+
     /// Closes the client: calls in progress and all later ones fail with `clientClosed`. It is safe to call it again.
     public func close() { core.close() }
 }
@@ -176,10 +179,7 @@ extension EtcdClient {
     /// With the product `EtcdClientLifecycle`, it also returns when a graceful shutdown begins.
     public func run() async {
         let isFirst = core.background.begin()
-        // Whether it conforms is known only at run time.
-        let client: any Sendable = self
-        guard let client = client as? any GracefulShutdownObserver else { return await work(isFirst: isFirst) }
-        await client.untilGracefulShutdown { await self.work(isFirst: isFirst) }
+        try? await cancellingAtShutdown { await self.work(isFirst: isFirst) }
     }
 
     /// Whether ``run()`` is active.
@@ -200,29 +200,6 @@ extension EtcdClient {
             }
             await core.background.run()
         }
-    }
-}
-
-/// Makes ``EtcdClient/EtcdClient/run()`` and loops over watches and keep-alives end on graceful shutdown.
-///
-/// The client conforms in `EtcdClientLifecycle`, so that only users of that product build swift-service-lifecycle.
-package protocol GracefulShutdownObserver: Sendable {
-    /// Runs `body`, and cancels it when a graceful shutdown begins.
-    func untilGracefulShutdown(_ body: @escaping @Sendable () async -> Void) async
-    /// Runs `body`, and calls `handler` if a graceful shutdown begins in the meantime, or has begun.
-    func onGracefulShutdown<Result>(
-        _ handler: @escaping @Sendable () -> Void, while body: () async throws -> Result
-    ) async throws -> Result
-}
-
-extension EtcdClient {
-    /// Runs `body`. On graceful shutdown, loops over the buffer's values end, so that a service can end.
-    func endingLoops<Element, Result>(
-        over buffer: StreamBuffer<Element>, while body: () async throws -> Result
-    ) async throws -> Result {
-        let client: any Sendable = self
-        guard let client = client as? any GracefulShutdownObserver else { return try await body() }
-        return try await client.onGracefulShutdown({ buffer.endLoops() }, while: body)
     }
 }
 

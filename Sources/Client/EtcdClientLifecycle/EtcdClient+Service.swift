@@ -11,8 +11,12 @@ public import ServiceLifecycle
 extension EtcdClient: Service {}
 
 extension EtcdClient: GracefulShutdownObserver {
-    package func untilGracefulShutdown(_ body: @escaping @Sendable () async -> Void) async {
-        await cancelWhenGracefulShutdown { await body() }
+    package var hasGracefulShutdownBegun: Bool { Task.isShuttingDownGracefully }
+
+    package func untilGracefulShutdown<Result: Sendable>(
+        _ body: @escaping @Sendable () async throws -> Result
+    ) async throws -> Result {
+        try await cancelWhenGracefulShutdown { try await body() }
     }
 
     package func onGracefulShutdown<Result>(

@@ -41,12 +41,12 @@ public struct EtcdElection: Sendable {
     /// - Parameter revision: The leadership's ``Leadership/revision``.
     /// - Throws: `sessionExpired` if the session is lost; `notLeader` if the leadership is over for another reason.
     public func resume(revision: Int64) async throws -> Leadership {
-        if line.session.leftovers.isGivenUp(revision, in: line.prefix) { throw await line.session.notLeader() }
+        if line.session.leftovers.isGivenUp(revision, in: line.claim) { throw await line.session.notLeader() }
         let response = try await line.session.client.get(line.first)
         guard let first = response.keyValues.first, first.key == line.key, first.createRevision == revision else {
             throw await line.session.notLeader()
         }
-        line.session.leftovers.use(revision, in: line.prefix)
+        line.session.leftovers.use(revision, in: line.claim)
         let ticket = line.session.turns.resume(line.prefix, await Caller.current(for: line.owner), revision: revision)
         return Leadership(line: line, ticket: ticket, revision: revision, header: response.header)
     }

@@ -52,7 +52,7 @@ public struct EtcdMutex: Sendable {
         guard lock.ticket.endBody() else { return result }
         do { try await line.session.unlessLost { try await lock.release() } } catch {
             // A task that was cancelled just now has not even sent the deletion.
-            await line.tryToRemoveLeftover()
+            await line.session.tryToRemoveLeftover(line.claim)
             throw error
         }
         return result

@@ -11,6 +11,8 @@ public final class EtcdSession: Sendable {
     public let lease: Int64
     let turns = Turns()
     let leftovers = Leftovers()
+    /// The latest hold of each barrier that a task has not released, by its name.
+    let barrierHolds = Mutex<[[UInt8]: EtcdBarrier.Hold]>([:])
 
     private struct State {
         var loss: EtcdError?
@@ -158,7 +160,7 @@ public final class EtcdSession: Sendable {
     private func removeLeftovers() async {
         await withDiscardingTaskGroup { group in
             for await order in leftovers.orders {
-                group.addTask { await WaitingLine(session: self, prefix: order.prefix).carryOut(order) }
+                group.addTask { await self.carryOut(order) }
             }
         }
     }
@@ -190,8 +192,7 @@ public final class EtcdSession: Sendable {
     func end() async {
         // A lease that could not be renewed may still exist: a new leader gives every lease its full time again.
         guard state.withLock({ !$0.isOrphan && $0.loss?.code != .leaseNotFound }) else { return }
-        // Where it cannot be revoked it ends by itself.
-        await completing { [client, lease] in _ = try? await client.leaseRevoke(lease, options: .leaving) }
+        await client.revokeOnLeaving(lease)
     }
 
     private func wait() async {
@@ -226,6 +227,9 @@ extension EtcdClient {
     }
 
     /// Runs `body` with a session, and revokes its lease afterwards.
+    ///
+    /// The revocation may take 5 seconds. A task that is cancelled waits only a moment for it, except during a graceful
+    /// shutdown (see `EtcdClientLifecycle`).
     ///
     /// - Parameters:
     ///   - ttl: Seconds after which the session's locks are free where its program dies; the server may grant more.

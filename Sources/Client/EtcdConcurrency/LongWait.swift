@@ -1,5 +1,3 @@
-import Glibc
-
 /// A task has waited long for a lock or a leadership that another task of the same session holds.
 ///
 /// That is harmless if the holder is only slow. If the holder waits for this task, neither will ever go on.
@@ -20,9 +18,6 @@ public struct LongWait: Sendable, CustomStringConvertible {
     struct Reporter: Sendable {
         var delay = Duration.seconds(10)
         /// A program that hangs has usually not prepared for it, so the default is visible.
-        var report: @Sendable (LongWait) -> Void = { wait in
-            let line = Array("EtcdConcurrency: \(wait)\n".utf8)
-            _ = write(STDERR_FILENO, line, line.count)
-        }
+        var report: @Sendable (LongWait) -> Void = { writeToStandardError("EtcdConcurrency: \($0)") }
     }
 }

@@ -82,14 +82,14 @@ extension WaitingLine {
         var hasLostRequest = false
         do {
             // The deletion of a key that was given up may still arrive, and the next holder needs a higher revision.
-            if session.leftovers.beginJoining(prefix) { try await removeLeftover() }
+            if session.leftovers.beginJoining(claim) { try await session.removeLeftover(claim) }
             let place = try await join(value, hasLostRequest: &hasLostRequest)
-            session.leftovers.endJoining(prefix, revision: place.revision, hasLostRequest: hasLostRequest)
+            session.leftovers.endJoining(claim, revision: place.revision, hasLostRequest: hasLostRequest)
             return place
         } catch {
-            session.leftovers.endJoining(prefix, revision: nil, hasLostRequest: hasLostRequest)
+            session.leftovers.endJoining(claim, revision: nil, hasLostRequest: hasLostRequest)
             // The place may exist although no response said so.
-            if hasLostRequest { await tryToRemoveLeftover() }
+            if hasLostRequest { await session.tryToRemoveLeftover(claim) }
             ticket.end()
             throw error
         }

@@ -51,18 +51,15 @@ public struct EndpointManager: Sendable {
 
     /// Watches the addresses while `body` runs: first the current ones, then each batch of changes. After a
     /// compaction or a restore, it reads them again and reports the differences. It ends with an error, like a watch.
+    ///
+    /// With `EtcdClientLifecycle`, a loop over the batches ends at a graceful shutdown, also before the first read.
     public func watch<Result>(_ body: (NamingStream) async throws -> Result) async throws -> Result {
-        try await client.following(range) { watch in
-            let first = try await watch.next().events.map(\.keyValue).compactMap { pair in
-                NamingEndpoint(json: pair.value).map { Update.add(name: name(pair.key), $0) }
-            }
-            return try await body(NamingStream(first: first, watch: watch, name: name))
-        }
+        try await client.following(range) { watch in try await body(NamingStream(watch: watch, name: name)) }
     }
 
     private var range: KeyRange { .prefix(target + "/") }
 
-    private func key(_ name: String) -> [UInt8] { [UInt8]("\(target)/\(name)".utf8) }
+    func key(_ name: String) -> [UInt8] { [UInt8]("\(target)/\(name)".utf8) }
 
     private func name(_ key: [UInt8]) -> String {
         String(decoding: key.dropFirst(target.utf8.count + 1), as: UTF8.self)
@@ -72,12 +69,11 @@ public struct EndpointManager: Sendable {
 /// Batches of changes to a service's addresses; the sequence ends with an error. Only one task at a time may wait for
 /// the next.
 public struct NamingStream: AsyncSequence, Sendable {
-    private let first: First
+    private let progress = Progress()
     private let watch: WatchStream
     private let name: @Sendable ([UInt8]) -> String
 
-    init(first: [EndpointManager.Update], watch: WatchStream, name: @escaping @Sendable ([UInt8]) -> String) {
-        self.first = First(first)
+    init(watch: WatchStream, name: @escaping @Sendable ([UInt8]) -> String) {
         self.watch = watch
         self.name = name
     }
@@ -89,20 +85,21 @@ public struct NamingStream: AsyncSequence, Sendable {
 
     /// The next batch; for a `for` loop, nil on the graceful shutdown of a service.
     fileprivate func next(isLoop: Bool) async throws(EtcdError) -> [EndpointManager.Update]? {
-        if let batch = first.take() { return batch }
         while let update = try await watch.next(isLoop: isLoop) {
-            let batch = changes(in: update)
-            if !batch.isEmpty { return batch }
+            let isFirst = progress.isAtStart.exchange(false, ordering: .relaxed)
+            let batch = changes(in: update, isFirst: isFirst)
+            if isFirst || !batch.isEmpty { return batch }
         }
         return nil
     }
 
     /// The changes of an update; invalid values are ignored.
-    private func changes(in update: WatchUpdate) -> [EndpointManager.Update] {
+    private func changes(in update: WatchUpdate, isFirst: Bool) -> [EndpointManager.Update] {
         update.events.compactMap { event in
             let name = name(event.keyValue.key)
             if event.kind == .delete { return .delete(name: name) }
-            return NamingEndpoint(json: event.keyValue.value).map { .add(name: name, $0, lease: event.keyValue.lease) }
+            let lease = isFirst ? 0 : event.keyValue.lease
+            return NamingEndpoint(json: event.keyValue.value).map { .add(name: name, $0, lease: lease) }
         }
     }
 
@@ -127,18 +124,10 @@ public struct NamingStream: AsyncSequence, Sendable {
     }
 }
 
-/// The batch before those of the watch.
-private final class First: Sendable {
-    private let batch: Mutex<[EndpointManager.Update]?>
-
-    init(_ batch: [EndpointManager.Update]) { self.batch = Mutex(batch) }
-
-    func take() -> [EndpointManager.Update]? {
-        batch.withLock { batch in
-            defer { batch = nil }
-            return batch
-        }
-    }
+/// What all copies of a stream share.
+private final class Progress: Sendable {
+    /// The first batch is reported also if it is empty.
+    let isAtStart = Atomic(true)
 }
 
 /// One address of a service.

@@ -24,6 +24,8 @@ final class ClientCore: Sendable {
         var pool: EndpointPool
         /// The endpoints that the user has set.
         var configured: [EtcdEndpoint]
+        /// When a call last failed to connect to each endpoint.
+        var missedConnections: [EtcdEndpoint: ContinuousClock.Instant] = [:]
         var isClosed = false
     }
 
@@ -58,6 +60,7 @@ final class ClientCore: Sendable {
         let isNew = state.withLock { state in
             if isSync, state.pool.endpoints == endpoints { return false }
             if !isSync { state.configured = endpoints }
+            state.missedConnections = state.missedConnections.filter { endpoints.contains($0.key) }
             state.pool.replace(with: endpoints, reserves: settings.autoSyncInterval == nil ? [] : state.configured)
             return true
         }
@@ -110,6 +113,15 @@ final class ClientCore: Sendable {
             state.pool.fail(endpoint, jitter: jitter, now: .now)
             hasTrouble.store(true, ordering: .relaxed)
         }
+    }
+
+    /// Records that a call could not connect to an endpoint.
+    func noteMissedConnection(to endpoint: EtcdEndpoint) { state.withLock { $0.missedConnections[endpoint] = .now } }
+
+    /// Whether calls have failed to connect to each of these endpoints since then.
+    func hasMissedConnections(to endpoints: [EtcdEndpoint], since start: ContinuousClock.Instant) -> Bool {
+        let missed = state.withLock { $0.missedConnections }
+        return endpoints.allSatisfy { endpoint in missed[endpoint].map { $0 >= start } ?? false }
     }
 
     /// Records that an endpoint has responded.

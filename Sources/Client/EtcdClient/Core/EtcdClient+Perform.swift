@@ -74,6 +74,9 @@ extension EtcdClient {
     ) async throws(EtcdError) {
         let failure = progress.lastFailure
         leaveEndpoint(after: failure)
+        if failure.isMissedConnection, !failure.isUnprocessed, let endpoint = failure.endpoint {
+            core.noteMissedConnection(to: endpoint)
+        }
         if core.isClosed { throw progress.failure(core.closedError(progress.traits.label)) }
         if Task.isCancelled { throw progress.failure(.cancelled(progress.traits.label)) }
         switch decision {

@@ -46,7 +46,7 @@ public struct KeyPages: AsyncSequence, Sendable {
     }
 
     /// Reads page after page.
-    public struct Iterator: AsyncIteratorProtocol {
+    public struct Iterator: AsyncIteratorProtocol, Sendable {
         fileprivate let client: EtcdClient
         fileprivate let size: Int
         fileprivate let options: CallOptions

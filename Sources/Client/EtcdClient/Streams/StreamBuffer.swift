@@ -97,14 +97,16 @@ package final class StreamBuffer<Element: Sendable>: Sendable {
 
     /// Waits until there is a value.
     ///
+    /// - Parameter isLoop: whether it also returns after ``endLoops()``.
     /// - Throws: why the stream has ended without one; `cancelled` if the task is cancelled.
-    package func waitForFirst() async throws(EtcdError) {
+    package func waitForFirst(isLoop: Bool = false) async throws(EtcdError) {
         while true {
             let (isThere, end) = state.withLock { ($0.taken < $0.entries.count, $0.end) }
             if isThere { return }
+            if isLoop && state.withLock({ $0.endsLoops }) { return }
             if let end { throw told(end) }
             if Task.isCancelled { throw .cancelled(label) }
-            await wait()
+            await wait(isLoop: isLoop)
         }
     }
 
@@ -143,7 +145,7 @@ package final class StreamBuffer<Element: Sendable>: Sendable {
     }
 
     /// Waits until a value is added, or until the task is cancelled.
-    private func wait(isLoop: Bool = false) async {
+    private func wait(isLoop: Bool) async {
         let number = state.withLock { state in
             state.lastReader += 1
             return state.lastReader

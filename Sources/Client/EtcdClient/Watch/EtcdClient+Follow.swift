@@ -14,6 +14,8 @@ extension EtcdClient {
     /// If a watch cannot continue, because its next revision was compacted or the cluster was restored, the keys are read
     /// again and compared: `body` gets the differences, deletions included.
     ///
+    /// With `EtcdClientLifecycle`, it returns at a graceful shutdown, also before its first read.
+    ///
     /// In an actor, `body` can use the actor's state.
     ///
     /// - Parameters:
@@ -28,6 +30,8 @@ extension EtcdClient {
     }
 
     /// Follows a range while `body` reads the events as updates, which have no revision.
+    ///
+    /// `body` starts after the first read, or at a graceful shutdown.
     package func following<Result>(
         _ range: KeyRange, _ body: (WatchStream) async throws -> Result
     ) async throws -> Result {
@@ -42,9 +46,11 @@ extension EtcdClient {
                 } catch { buffer.end(error as? EtcdError ?? .cancelled("watch")) }
             }
             defer { group.cancelAll() }
-            try await buffer.waitForFirst()
             let stream = WatchStream(buffer: buffer, release: { taken.set() }, askProgress: {})
-            return try await endingLoops(over: buffer) { try await body(stream) }
+            return try await endingLoops(over: buffer) {
+                try await buffer.waitForFirst(isLoop: true)
+                return try await body(stream)
+            }
         }
     }
 
@@ -57,16 +63,23 @@ extension EtcdClient {
         var known = FollowedKeys()
         var isFirst = true
         while true {
-            guard let (events, revision) = try await known.read(KeyPages(self, range, size: 1000, options: options))
-            else { continue }
-            if isFirst || !events.isEmpty { try await body(events) }
+            let reading: FollowedKeys.Reading
+            do {
+                reading = try await read(KeyPages(self, range, size: 1000, options: options), known, isLoop: isLoop)
+            } catch let error as EtcdError where error.endsHistory {
+                continue
+            } catch let error as EtcdError where error.code == .cancelled && isLoop && isShuttingDown {
+                return
+            }
+            known = reading.keys
+            if isFirst || !reading.events.isEmpty { try await body(reading.events) }
             isFirst = false
-            var request = WatchRequest(range, startRevision: revision + 1)
+            var request = WatchRequest(range, startRevision: reading.revision + 1, createdNotify: true)
             request.checksContinuity = true
             // An error of `body` may look like one of the watch.
             var failure: (any Error)?
             do {
-                return try await watch(request, options: options) { watch in
+                return try await watch(request, options, isLoop: isLoop) { watch in
                     while let update = try await watch.next(isLoop: isLoop) {
                         if update.events.isEmpty { continue }
                         known.take(update.events)
@@ -81,34 +94,41 @@ extension EtcdClient {
             }
         }
     }
+
+    private func read(_ pages: KeyPages, _ known: FollowedKeys, isLoop: Bool) async throws -> FollowedKeys.Reading {
+        guard isLoop else { return try await known.read(pages) }
+        return try await cancellingAtShutdown { try await known.read(pages) }
+    }
 }
 
 /// The keys that a follower has been told of.
 private struct FollowedKeys {
     /// The revision at which each was written; 0 if it must be reported again.
-    private var revisions: [[UInt8]: Int64] = [:]
+    var revisions: [[UInt8]: Int64] = [:]
 
-    /// Reads all keys. Returns what is different, and the revision; nil if it was compacted in the meantime.
-    mutating func read(_ pages: KeyPages) async throws(EtcdError) -> (events: [WatchEvent], revision: Int64)? {
+    /// All keys at one revision.
+    struct Reading {
+        let keys: FollowedKeys
+        /// What is different from the keys that were known.
+        let events: [WatchEvent]
+        let revision: Int64
+    }
+
+    func read(_ pages: KeyPages) async throws(EtcdError) -> Reading {
         var events: [WatchEvent] = []
         var found: [[UInt8]: Int64] = [:]
         var revision: Int64 = 0
         var iterator = pages.makeAsyncIterator()
-        do throws(EtcdError) {
-            while let page = try await iterator.next() {
-                revision = page.header.revision
-                for pair in page {
-                    found[pair.key] = pair.modRevision
-                    if revisions[pair.key] != pair.modRevision { events.append(WatchEvent(kind: .put, keyValue: pair)) }
-                }
+        while let page = try await iterator.next() {
+            revision = page.header.revision
+            for pair in page {
+                found[pair.key] = pair.modRevision
+                if revisions[pair.key] != pair.modRevision { events.append(WatchEvent(kind: .put, keyValue: pair)) }
             }
-        } catch {
-            guard error.endsHistory else { throw error }
-            return nil
         }
         let gone = revisions.keys.filter { found[$0] == nil }.sorted { $0.lexicographicallyPrecedes($1) }
-        revisions = found
-        return (gone.map { WatchEvent(deleted: $0, at: revision) } + events, revision)
+        let deletions = gone.map { WatchEvent(deleted: $0, at: revision) }
+        return Reading(keys: FollowedKeys(revisions: found), events: deletions + events, revision: revision)
     }
 
     mutating func take(_ events: [WatchEvent]) {
@@ -131,5 +151,5 @@ extension WatchEvent {
 
 extension EtcdError {
     /// Whether a watch has ended because the revisions that it needs no longer exist.
-    fileprivate var endsHistory: Bool { code == .compacted || code == .otherCluster }
+    package var endsHistory: Bool { code == .compacted || code == .otherCluster }
 }

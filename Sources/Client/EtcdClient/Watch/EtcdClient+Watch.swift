@@ -25,6 +25,14 @@ extension EtcdClient {
     public func watch<Result>(
         _ request: WatchRequest, options: CallOptions = .default, _ body: (WatchStream) async throws -> Result
     ) async throws -> Result {
+        try await watch(request, options, isLoop: false, body)
+    }
+
+    /// - Parameter isLoop: whether a graceful shutdown starts `body` before the watch is created, so that its loop ends.
+    ///   The request must then have `createdNotify`.
+    func watch<Result>(
+        _ request: WatchRequest, _ options: CallOptions, isLoop: Bool, _ body: (WatchStream) async throws -> Result
+    ) async throws -> Result {
         let buffer = StreamBuffer<WatchUpdate>(.all(limit: WatchUpdate.sizeLimit), label: "watch")
         let outlet = StreamOutlet<[WatchUpdate]>(
             deliver: { [namespace] updates in buffer.add(namespace.outer(updates), size: \.size) },
@@ -37,14 +45,16 @@ extension EtcdClient {
             request, createBy: core.settings.requestTimeout.map { .now + $0 },
             endBy: options.end)
         return try await subscribe(core.watches, .watch, subscription, outlet, options) { stream, number in
-            do { try await buffer.waitForFirst() } catch {
-                guard let denial = error as any Error as? EtcdError else { throw error }
-                throw core.addingCaller(to: denial, hasToken: hasToken)
+            try await endingLoops(over: buffer) {
+                do { try await buffer.waitForFirst(isLoop: isLoop) } catch {
+                    guard let denial = error as any Error as? EtcdError else { throw error }
+                    throw core.addingCaller(to: denial, hasToken: hasToken)
+                }
+                if !tellsOfCreation { _ = try await buffer.next {} }
+                let watch = WatchStream(
+                    buffer: buffer, release: { stream.release(number) }, askProgress: { stream.requestProgress() })
+                return try await body(watch)
             }
-            if !tellsOfCreation { _ = try await buffer.next {} }
-            let watch = WatchStream(
-                buffer: buffer, release: { stream.release(number) }, askProgress: { stream.requestProgress() })
-            return try await endingLoops(over: buffer) { try await body(watch) }
         }
     }
 
