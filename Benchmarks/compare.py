@@ -71,6 +71,19 @@ def bench_streams(table, options, folder):
     server.stop()
 
 
+def bench_cache(table, options, folder):
+    server = Server(folder)
+    measure([options.client, server.endpoint, "fill-json", "100000"])
+
+    def once(program):
+        _, memory, cpu, output = with_processor([program, server.endpoint, "cache", "100000"])
+        return json.loads(output)["seconds"], memory, cpu
+
+    left, right = rounds(options.rounds, lambda: once(options.client), options.go and (lambda: once(options.go)))
+    table.add("a cache of 100,000 JSON values is ready", "s", left, right, theirs="clientv3 that lists and decodes")
+    server.stop()
+
+
 def bench_failover(table, options, folder):
     """Stalls the member of a watch whose only endpoint is HAProxy, which leaves the connection open."""
     def freeze(server):
@@ -273,6 +286,7 @@ PARTS = {
     "defragmentation": bench_defragmentation, "large-defragmentation": bench_large_defragmentation,
     "contexts": bench_contexts, "writes": bench_writes, "import": bench_import, "tenants": bench_tenants,
     "forwarded": bench_forwarded, "logs": bench_logs, "rebuild": bench_rebuild, "failover": bench_failover,
+    "cache": bench_cache,
     "client": bench_client, "streams": bench_streams, "playbook": bench_playbook, "members": bench_members,
     "snapshot": bench_snapshot, "keys": bench_keys, "files": bench_files, "growth": bench_growth, "sizes": bench_sizes,
     "retention": bench_retention, "small-key-files": bench_small_key_files, "history": bench_history,

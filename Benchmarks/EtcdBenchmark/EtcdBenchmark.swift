@@ -10,7 +10,7 @@ import Foundation
 ///
 ///     EtcdBenchmark ENDPOINT watch WATCHERS EVENTS
 ///     EtcdBenchmark ENDPOINT keep-alive LEASES
-///     EtcdBenchmark ENDPOINT fill | mirror | get KEYS
+///     EtcdBenchmark ENDPOINT fill | mirror | get | fill-json | cache KEYS
 ///     EtcdBenchmark ENDPOINTS steady checked | unchecked
 ///     EtcdBenchmark ENDPOINT values KEY
 @main

@@ -8,6 +8,8 @@ enum Streams {
     case fill(keys: Int)
     case mirror(keys: Int)
     case get(keys: Int)
+    case fillJSON(keys: Int)
+    case cache(keys: Int)
 
     init?(_ name: String, _ numbers: [Int]) {
         switch (name, numbers.count) {
@@ -16,6 +18,8 @@ enum Streams {
         case ("fill", 1): self = .fill(keys: numbers[0])
         case ("mirror", 1): self = .mirror(keys: numbers[0])
         case ("get", 1): self = .get(keys: numbers[0])
+        case ("fill-json", 1): self = .fillJSON(keys: numbers[0])
+        case ("cache", 1): self = .cache(keys: numbers[0])
         default: return nil
         }
     }
@@ -26,9 +30,11 @@ enum Streams {
             return switch self {
             case .watch(let watchers, let events): try await Self.watch(client, watchers, events)
             case .keepAlive(let leases): try await Self.keepAlive(client, leases)
-            case .fill(let keys): try await Self.fill(client, keys)
+            case .fill(let keys): try await Self.fill(client, keys) { .put("many/\($0)", Self.value) }
             case .mirror(let keys): try await Self.mirror(client, keys)
             case .get(let keys): try await Self.get(client, keys)
+            case .fillJSON(let keys): try await Self.fill(client, keys) { try .put("tenants/\($0)", json: Tenant($0)) }
+            case .cache(let keys): try await Self.cache(client, keys)
             }
         }
         print("{\"done\": \(done), \"seconds\": \(time / .seconds(1))}")
@@ -83,13 +89,14 @@ enum Streams {
         return (done, start.duration(to: .now))
     }
 
-    /// Writes the keys for `mirror` and `get`.
-    private static func fill(_ client: EtcdClient, _ keys: Int) async throws -> Outcome {
+    /// Writes the keys for `mirror` and `get`, or for `cache`.
+    private static func fill(
+        _ client: EtcdClient, _ keys: Int, put: @escaping @Sendable (Int) throws -> Txn.Operation
+    ) async throws -> Outcome {
         let start = ContinuousClock.now
         try await inParallel((keys + 99) / 100) { group in
             let indices = group * 100..<min(group * 100 + 100, keys)
-            let puts = indices.map { Txn.Operation.put("many/\($0)", value) }
-            _ = try await client.txn(Txn(then: puts))
+            _ = try await client.txn(Txn(then: indices.map(put)))
         }
         return (keys, start.duration(to: .now))
     }
@@ -107,6 +114,30 @@ enum Streams {
         let found = try await client.get(GetRequest(.prefix("many/"))).keyValues.count
         guard found == keys else { throw WrongCount(found: found) }
         return (found, start.duration(to: .now))
+    }
+
+    private static func cache(_ client: EtcdClient, _ keys: Int) async throws -> Outcome {
+        let start = ContinuousClock.now
+        let tenants = EtcdCache<Tenant>(client, prefix: "tenants/")
+        async let _: Void = tenants.run()
+        try await tenants.waitUntilReady()
+        let found = tenants.snapshot.values.count
+        guard found == keys else { throw WrongCount(found: found) }
+        return (found, start.duration(to: .now))
+    }
+
+    /// About 100 bytes of JSON.
+    private struct Tenant: Codable {
+        var name: String
+        var region = "eu-central-1"
+        var rate: Int
+        var enabled = true
+        var features = ["search", "export"]
+
+        init(_ number: Int) {
+            name = "tenant-\(number)"
+            rate = number % 1000
+        }
     }
 
     private struct WrongCount: Error { var found: Int }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"math/rand"
 	"os"
@@ -14,6 +15,14 @@ import (
 )
 
 var hundredBytes = strings.Repeat("x", 100)
+
+type tenant struct {
+	Name     string   `json:"name"`
+	Region   string   `json:"region"`
+	Rate     int      `json:"rate"`
+	Enabled  bool     `json:"enabled"`
+	Features []string `json:"features"`
+}
 
 // Carries out count calls, 64 of them at a time.
 func inParallel(count int, call func(index int)) {
@@ -99,6 +108,17 @@ func streams(client *clientv3.Client, what string, count int, events int) {
 		answer, err := client.Get(ctx, "many/", clientv3.WithPrefix())
 		check(err)
 		done = len(answer.Kvs)
+	case "cache":
+		start = time.Now()
+		answer, err := client.Get(ctx, "tenants/", clientv3.WithPrefix())
+		check(err)
+		tenants := make(map[string]tenant, len(answer.Kvs))
+		for _, pair := range answer.Kvs {
+			var value tenant
+			check(json.Unmarshal(pair.Value, &value))
+			tenants[string(pair.Key[len("tenants/"):])] = value
+		}
+		done = len(tenants)
 	default:
 		fmt.Fprintln(os.Stderr, "there is no benchmark", what)
 		os.Exit(64)
