@@ -16,6 +16,7 @@ includes=()
 for map in Sources/System/*/module.modulemap; do includes+=(-I "$(dirname "$map")"); done
 for map in "$modules"/../C*.build/module.modulemap; do includes+=(-Xcc "-fmodule-map-file=$map"); done
 
+# EtcdClientConfiguration has no symbols in this build, which leaves its trait off.
 status=0
 for library in EtcdClient EtcdClientLifecycle EtcdClientLogging EtcdClientMetrics EtcdClientTracing EtcdClientYAML EtcdConcurrency \
     EtcdRecipes EtcdSandbox EtcdSnapshot EtcdV2Client; do

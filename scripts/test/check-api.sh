@@ -14,12 +14,13 @@ baseline=$work/$release-$(swift --version 2>&1 | cksum | cut -d ' ' -f 1)
 digester=$(dirname "$(realpath "$(command -v swiftc)")")/swift-api-digester
 [ -x "$digester" ] || digester=swift-api-digester
 
-# library_modules PACKAGE: the modules of its library products.
+# library_modules PACKAGE: the modules of its library products. EtcdClientConfiguration is empty without its trait, so
+# only the examples of `make examples` check its API.
 library_modules() {
     swift package --package-path "$1" dump-package | python3 -c '
 import json, sys
 for product in json.load(sys.stdin)["products"]:
-    if "library" in product["type"]:
+    if "library" in product["type"] and product["name"] != "EtcdClientConfiguration":
         print(*product["targets"], sep="\n")'
 }
 

@@ -72,16 +72,14 @@ extension Examples {
                 }
             }
             func increment(_ key: String) async throws {
-                while let pair = try await client.get(key) {
-                    let next = (Int(pair.valueText) ?? 0) + 1
-                    let answer = try await client.txn(Txn(if: [.unchanged(pair)], then: [.put(key, "\(next)")]))
-                    if answer.succeeded { return }
+                try await client.modify(key) { value in
+                    let count = value.flatMap { Int(String(decoding: $0, as: UTF8.self)) } ?? 0
+                    return Array("\(count + 1)".utf8)
                 }
             }
             #expect(try await claim("claimed", for: "a"))
             #expect(try await claim("claimed", for: "a"))
             #expect(try await !claim("claimed", for: "b"))
-            try await client.put("counted", "0")
             for _ in 0..<3 { try await increment("counted") }
             #expect(try await client.get("counted")?.valueText == "3")
         }

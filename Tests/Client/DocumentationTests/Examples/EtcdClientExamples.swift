@@ -11,6 +11,29 @@ private func overview() async throws {
 }
 
 extension Examples {
+    @Test("Values are JSON, keys are deleted, and a transaction moves a job once")
+    func dailyWork() async throws {
+        try await Self.onCluster { _, client in
+            try await client.put("stock/tea", json: ["boxes": 12])
+            let stock = try await client.get("stock/tea", json: [String: Int].self)
+            try await client.delete("stock/tea")
+            try await client.delete(prefix: "stock/")
+            #expect(stock == ["boxes": 12])
+            try await client.put("queue/1", "")
+            for isFirst in [true, false] {
+                let moved = try await client.txn(
+                    Txn(
+                        if: [.exists("queue/1"), .absent("running/1")],
+                        then: [.delete("queue/1"), .put("running/1", "worker-7")],
+                        else: [.get("running/1")]))
+                if case .get(let found)? = moved.responses.first {
+                    print("taken by \(found.keyValues.map(\.valueText))")
+                }
+                #expect(moved.succeeded == isFirst)
+            }
+        }
+    }
+
     @Test("A request value has the options that the short forms leave out")
     func requests() async throws {
         try await Self.onCluster { _, client in

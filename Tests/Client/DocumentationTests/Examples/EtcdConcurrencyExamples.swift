@@ -31,10 +31,9 @@ extension Examples {
     func barriers() async throws {
         try await Self.onCluster { _, client in
             try await client.withSession { session in
-                let barrier = EtcdBarrier(session, name: "barriers/migration")
-                try await barrier.hold()
-                try await client.put("schema/version", "2")
-                try await barrier.release()
+                try await EtcdBarrier(session, name: "barriers/migration").withHold {
+                    _ = try await client.put("schema/version", "2")
+                }
                 try await EtcdBarrier(client, name: "barriers/migration").wait()
                 try await withThrowingDiscardingTaskGroup { group in
                     for shard in 1...3 {

@@ -1,4 +1,5 @@
 import EtcdClient
+import EtcdClientLifecycle
 import EtcdConcurrency
 import Logging
 import ServiceLifecycle
@@ -110,10 +111,13 @@ extension Examples {
     func elections() async throws {
         try await Self.onCluster { _, client in
             let (terms, logger) = (Terms(), Logger(label: "reporter"))
-            let reporter = Reporter(client: client, logger: logger) { leadership in
-                terms.working.withLock { _ = $0.insert(leadership.revision) }
-                defer { terms.working.withLock { _ = $0.remove(leadership.revision) } }
+            @Sendable func report(fencedBy revision: Int64) async throws {
+                terms.working.withLock { _ = $0.insert(revision) }
+                defer { terms.working.withLock { _ = $0.remove(revision) } }
                 try await Task.sleep(for: .manyHours)
+            }
+            let reporter = EtcdLeader(client, name: "elections/reporter", value: "10.0.0.7") { leadership in
+                try await report(fencedBy: leadership.revision)
             }
             func leader() async throws -> KeyValue {
                 var keys: [KeyValue] = []
@@ -141,38 +145,4 @@ extension Examples {
 
 private final class Terms: Sendable {
     let working = Mutex<Set<Int64>>([])
-}
-
-struct Reporter: Service {
-    struct Deposed: Error {}
-
-    let client: EtcdClient
-    let logger: Logger
-    /// The leader's work, which must end when its task is cancelled.
-    let work: @Sendable (Leadership) async throws -> Void
-
-    func run() async {
-        await cancelWhenGracefulShutdown {
-            while !Task.isCancelled {
-                do { try await lead() } catch { logger.info("not leading: \(error)") }
-                try? await Task.sleep(for: .seconds(1))
-            }
-        }
-    }
-
-    func lead() async throws {
-        try await client.withSession(ttl: .seconds(30)) { session in
-            let leadership = try await EtcdElection(session, name: "elections/reporter").campaign("10.0.0.7")
-            try await withThrowingTaskGroup(of: Void.self) { group in
-                group.addTask { try await session.whileAlive { try await work(leadership) } }
-                group.addTask {
-                    try await client.follow(prefix: leadership.key) { _ in
-                        guard try await client.txn(Txn(if: [leadership.isLeader])).succeeded else { throw Deposed() }
-                    }
-                }
-                defer { group.cancelAll() }
-                try await group.next()
-            }
-        }
-    }
 }
