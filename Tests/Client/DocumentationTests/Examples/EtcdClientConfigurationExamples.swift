@@ -75,16 +75,16 @@
                 #expect(try await config.fetchInt(forKey: "pool.size") == 8)
                 let timeouts = Timeouts()
                 @Sendable func apply(_ timeout: Int) { timeouts.applied.withLock { $0.append(timeout) } }
-                @Sendable func serve() async throws -> Int {
+                @Sendable func serve() async throws {
                     try await provider.waitUntilReady()
                     let size = config.int(forKey: "pool.size", default: 4)
                     try await config.watchInt(forKey: "http.timeout", default: 30) { timeouts in
                         for await timeout in timeouts { apply(timeout) }
                     }
-                    return size
+                    #expect(size == 8)
                 }
                 async let running: Void = group.run()
-                async let size = serve()
+                let serving = Task { try await serve() }
                 try await eventually("the default applies") { timeouts.applied.withLock { $0 } == [30] }
                 try await writer.put("settings/http/timeout", "60")
                 try await eventually("the update arrives") { timeouts.applied.withLock { $0 } == [30, 60] }
@@ -98,7 +98,8 @@
                 try await eventually("the default returns") { timeouts.applied.withLock { $0.last } == 30 }
                 await group.triggerGracefulShutdown()
                 try await running
-                #expect(try await size == 8)
+                serving.cancel()
+                _ = await serving.result
                 client.close()
             }
         }
