@@ -16,6 +16,8 @@ import subprocess
 import tempfile
 import time
 
+from calm import bench_calm
+from earlier import Comparison, run_part
 from growth import bench_distance, bench_everyday, bench_growth, bench_history, bench_plans, bench_retention, bench_sizes
 from harness import (
     Server, Table, certificate, measure, milliseconds, playbook, put_steps, rounds, with_processor)
@@ -280,7 +282,7 @@ def bench_small_key_files(table, options, folder):
 
 
 PARTS = {
-    "everyday": bench_everyday,
+    "calm": bench_calm, "everyday": bench_everyday,
     "distance": bench_distance, "plans": bench_plans, "pauses": bench_pauses,
     "backup": bench_backup, "incident": bench_incident, "changes": bench_changes, "remote": bench_remote,
     "defragmentation": bench_defragmentation, "large-defragmentation": bench_large_defragmentation,
@@ -292,7 +294,7 @@ PARTS = {
     "retention": bench_retention, "small-key-files": bench_small_key_files, "history": bench_history,
 }
 # These parts can do without EtcdBenchmark, which takes long to build.
-WITHOUT_CLIENT = ["files", "history", "import", "tenants", "writes"]
+WITHOUT_CLIENT = ["calm", "files", "history", "import", "tenants", "writes"]
 
 
 def machine():
@@ -307,7 +309,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__.split("\n")[0])
     parser.add_argument("--command", required=True, help="the built etcd-playbook")
     parser.add_argument("--client", help=f"the built EtcdBenchmark; optional for {', '.join(WITHOUT_CLIENT)}")
-    parser.add_argument("--earlier", type=os.path.abspath, help="an earlier etcd-playbook, for tenants and history")
+    parser.add_argument("--earlier", type=os.path.abspath, help="an earlier etcd-playbook, to name the rows that have become slower")
     parser.add_argument("--go", help="the built clientv3 benchmark; without it those figures stand alone")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--pause-rounds", type=int, default=3, help="the rounds for the pauses of other clients")
@@ -320,18 +322,20 @@ def main():
         parser.error("--client or --go is needed for files")
     options.command = os.path.abspath(options.command)
     folder = tempfile.mkdtemp(prefix="etcd-playbook-bench-")
-    # The journals of the runs that are measured are nobody's history.
-    os.environ["XDG_STATE_HOME"] = f"{folder}/state"
     table = Table()
+    comparison = options.earlier and Comparison(options, folder)
     try:
         for name, part in PARTS.items():
             if name in options.only:
-                with tempfile.TemporaryDirectory(dir=folder) as own:
-                    part(table, options, own)
+                measured = run_part(part, table, options, folder)
+                if comparison:
+                    comparison.add(name, part, measured)
     finally:
         shutil.rmtree(folder, ignore_errors=True)
     print(f"Measured on: {machine()}. Medians of {options.rounds} rounds, the two sides taking turns.\n")
     print(table.markdown())
+    if comparison:
+        print("\n" + comparison.markdown())
 
 
 if __name__ == "__main__":

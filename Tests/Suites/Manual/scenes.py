@@ -7,7 +7,7 @@ import signal
 import time
 import urllib.error
 
-from launcher import ETCD, eventually
+from launcher import ETCD, encoded, eventually
 from pages import REPOSITORY
 
 GUIDES = {}
@@ -58,6 +58,16 @@ def getting_started(stage):
     stage.run("plan first.yaml", known_bugs=True)
     stage.run("--report html")
     stage.run("etcd-playbook run first.yaml --yes")
+    endpoint = stage.environment["ETCDCTL_ENDPOINTS"].split(",")[0]
+
+    def keys():
+        pairs = stage.call(endpoint, "/v3/kv/range", {"key": encoded("sandbox/"), "range_end": encoded("sandbox0")})
+        return {pair["key"]: pair["value"] for pair in pairs["kvs"]}
+
+    saved = keys()
+    stage.run("del --prefix")
+    stage.run("undelete --prefix")
+    assert keys() == saved, "the restore has not brought back the keys of the backup"
 
 
 @guide("other-tools.md")
