@@ -1,9 +1,29 @@
 # The built-in playbooks that suit a schedule, each with those of its inputs that the chart sets. `folder` is the name of
-# the input for the folder of the backups. A test compares this file with the playbooks.
-application-users: {}
-backup: {folder: folder, encrypt_for: true, notify: true, heartbeat: true}
-check-control-plane: {}
-health-check: {}
-kubeadm-weekly: {folder: backups, encrypt_for: true, notify: true, heartbeat: true}
-rolling-defragmentation: {notify: true, heartbeat: true}
-space-recovery: {folder: backup}
+# the input for the folder of the backups, and `others` lists the inputs that are left to the operator. A test compares
+# this file with the playbooks.
+application-users:
+  others: [orders, billing, reports]
+backup:
+  folder: folder
+  encrypt_for: true
+  notify: true
+  heartbeat: true
+  others: [keep, detect_mass_deletion, accept]
+check-control-plane:
+  others: [prefix, wait]
+health-check:
+  others: [voters, compare_hashes, accept]
+kubeadm-weekly:
+  folder: backups
+  encrypt_for: true
+  notify: true
+  heartbeat: true
+  others: [endpoints, pki, voters, keep, detect_mass_deletion, min_reclaim, min_reclaim_share, rest, order, max_data,
+    allow_downtime, accept, max_quota_usage]
+rolling-defragmentation:
+  notify: true
+  heartbeat: true
+  others: [min_reclaim, min_reclaim_share, rest, order, member_timeout, allow_downtime, accept]
+space-recovery:
+  folder: backup
+  others: [keep_revisions, allow_downtime, remove_learners, below]

@@ -124,6 +124,7 @@ class Rendering(unittest.TestCase):
             notes = Release(CONTROL_PLANE, BUCKET, jobs(weekly=WEEKLY), *values).notes
             self.assertEqual(notes.count("nobody will hear of it"), warnings, notes)
             self.assertIn("kubectl -n shop create job --from=cronjob/etcd-weekly", notes)
+            self.assertEqual(notes.count("kubectl -n shop describe pod"), 1)
 
 
 class Refusals(unittest.TestCase):
@@ -170,6 +171,7 @@ class Refusals(unittest.TestCase):
         self.refuses("No job is enabled", *base, jobs(backup=None))
         self.refuses("has no schedule", *base, ALERT, jobs(weekly={"playbook": "backup"}))
         self.refuses("one of application-users, backup", *base, jobs(weekly={"schedule": "@daily"}))
+        self.refuses("you can set keep, ", *base, jobs(backup={"inputs": {"kep": 3}}))
         self.refuses("only one file", *base, calling("include: common.yaml"))
         self.refuses("more than 52 characters", *base, jobs(**{"x" * 48: WEEKLY}))
         self.refuses("would hide the failure", *base, HEARD, jobs(weekly=WEEKLY | heartbeat))
@@ -198,4 +200,5 @@ class Sources(unittest.TestCase):
             for step in playbook["steps"]:
                 if step.get("action") == "snapshot":
                     found["folder"] = step["with"]["to"].split()[1].removeprefix("inputs.")
+            found["others"] = [key for key in playbook["inputs"] if key not in found and key != found.get("folder")]
             self.assertEqual(listed, found, name)

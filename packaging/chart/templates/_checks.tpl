@@ -134,6 +134,8 @@
     {{- fail (printf "jobs.%s.inputs.encrypt_for would replace the release's encryption. Set backups.encryptFor instead." $job.id) -}}
   {{- else if has $name (list "notify" "heartbeat") -}}
     {{- fail (printf "jobs.%s.inputs.%s would be readable in the CronJob. Put the URL into a Secret, and set %s.secret." $job.id $name (ternary "webhook" (printf "jobs.%s.heartbeat" $job.id) (eq $name "notify"))) -}}
+  {{- else if not (or $job.playbookText (has $name $job.takes.others)) -}}
+    {{- fail (printf "The playbook %s has no input %q, so each run would fail. In jobs.%s.inputs, you can set %s." $job.playbook $name $job.id (join ", " $job.takes.others)) -}}
   {{- end -}}
 {{- end -}}
 {{- range $job.args -}}
