@@ -190,7 +190,7 @@ def slow_decline(cluster, volume):
 
 
 def unmarked_loss(cluster, volume):
-    """The backup after the second purge is taken by hand, without retention. It tells the loss, and a later one marks it."""
+    """The backup after the second purge has no retention. It tells the loss, and a later one marks it."""
     series = Series(cluster, volume, "hand", "keep=3")
     volume.hold(32 << 20)
     for day in range(1, 10):
