@@ -64,19 +64,27 @@
             forKey key: AbsoluteConfigKey, type: ConfigType,
             updatesHandler: (ConfigUpdatesAsyncSequence<Result<LookupResult, any Error>, Never>) async throws -> Return
         ) async throws -> Return {
-            let (snapshots, sink) = AsyncStream<any ConfigSnapshot>.makeStream(bufferingPolicy: .bufferingNewest(1))
-            async let _: Void = feed(sink, name: SettingLookup.name(of: key))
-            let values = snapshots.map { snapshot in Result { try snapshot.value(forKey: key, type: type) } }
-            return try await updatesHandler(ConfigUpdatesAsyncSequence(values))
+            try await following(SettingLookup.name(of: key)) { snapshots in
+                let values = snapshots.map { snapshot in Result { try snapshot.value(forKey: key, type: type) } }
+                return try await updatesHandler(ConfigUpdatesAsyncSequence(values))
+            }
         }
 
         /// Reports a snapshot once the provider is ready, and then after each change.
         public func watchSnapshot<Return: ~Copyable>(
             updatesHandler: (ConfigUpdatesAsyncSequence<any ConfigSnapshot, Never>) async throws -> Return
         ) async throws -> Return {
+            try await following(nil) { try await updatesHandler(ConfigUpdatesAsyncSequence($0)) }
+        }
+
+        /// Feeds a stream of snapshots while `body` runs. A task group cannot return a value that is not copyable.
+        private func following<Return: ~Copyable>(
+            _ name: String?, _ body: (AsyncStream<any ConfigSnapshot>) async throws -> Return
+        ) async throws -> Return {
             let (snapshots, sink) = AsyncStream<any ConfigSnapshot>.makeStream(bufferingPolicy: .bufferingNewest(1))
-            async let _: Void = feed(sink, name: nil)
-            return try await updatesHandler(ConfigUpdatesAsyncSequence(snapshots))
+            let feeding = Task { await feed(sink, name: name) }
+            defer { feeding.cancel() }
+            return try await body(snapshots)
         }
 
         /// - Parameter name: the only setting whose changes matter; nil for all.

@@ -85,7 +85,7 @@ package struct RetentionLoop<Job: BackupJob> {
             let allowance = size / 10 * 9 - sacrificed
             let next =
                 if let free {
-                    allowance > 0 ? policy.givingWay(toGain: size - free) : []
+                    allowance > 0 ? policy.givingWay(toGain: size - free, isKnown: free < expected) : []
                 } else {
                     policy.givingWay(atMost: allowance)
                 }

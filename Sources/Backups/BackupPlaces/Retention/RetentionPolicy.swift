@@ -105,15 +105,13 @@ package struct RetentionPolicy: Sendable {
         }
     }
 
-    /// Rules 4 and 5. A backup is that of its period until the new one exists.
+    /// Rules 4 and 5.
     private mutating func rank() {
         let newestMarked = verdicts.lastIndex { $0.loss != nil }
-        let periods = retention.keptByPeriods(inventory.backups.reversed().map(\.time))
         for (index, verdict) in verdicts.enumerated() {
-            let isOfPeriod = periods.contains(verdicts.count - 1 - index)
             let isProtected =
                 index == newestMarked || !verdict.reasons.isDisjoint(with: [.fullest, .period, .evidence])
-            guard !isOfPeriod, !isProtected, verdict.backup.freedBytes > 0 else { continue }
+            guard !isProtected, verdict.backup.freedBytes > 0 else { continue }
             verdicts[index].rank = verdict.isHeld ? .held : verdict.stays ? .ordinary : .surplus
         }
     }
@@ -132,9 +130,11 @@ package struct RetentionPolicy: Sendable {
     }
 
     /// The backups that go so that a disk gains so many bytes; none if the rules cannot free that much.
-    package func givingWay(toGain missing: Int64) -> [StoredBackup] {
+    ///
+    /// - Parameter isKnown: false if the new backup may need even more, so that the newest one must stay.
+    package func givingWay(toGain missing: Int64, isKnown: Bool = true) -> [StoredBackup] {
         guard missing > 0 else { return [] }
-        let chosen = Self.first(of: candidates(withNewest: true), freeing: missing)
+        let chosen = Self.first(of: candidates(withNewest: isKnown), freeing: missing)
         return chosen.reduce(0) { $0 + $1.freedBytes } >= missing ? chosen : []
     }
 
@@ -146,11 +146,12 @@ package struct RetentionPolicy: Sendable {
         return surplus.isEmpty ? Self.first(of: candidates, freeing: bytes) : surplus.map(\.backup)
     }
 
-    /// All backups that may go for room, in their order. At least `keep` files remain.
+    /// All backups that may go for room, in their order. At least `keep` files remain, and as many as the periods have.
     func candidates(withNewest: Bool) -> [Verdict] {
         let allowed = verdicts.dropLast(withNewest ? 0 : 1)
         let ranked = Rank.allCases.flatMap { rank in allowed.filter { $0.rank == rank } }
-        return Array(ranked.prefix(max(verdicts.count - retention.newest, 0)))
+        let ofPeriods = retention.keptByPeriods(inventory.backups.reversed().map(\.time)).count
+        return Array(ranked.prefix(max(verdicts.count - max(retention.newest, ofPeriods), 0)))
     }
 
     private static func first(of candidates: [Verdict], freeing bytes: Int64) -> [StoredBackup] {

@@ -52,7 +52,7 @@ package struct SideChoice: Sendable {
             side = FollowedSide(
                 members: beginsAgain ? chosen : own.union(chosen),
                 others: beginsAgain ? rest : foreign.union(rest).subtracting(chosen))
-        } else if foreign.isEmpty {
+        } else if foreign.isEmpty || own.isEmpty {
             beginsAgain = known != nil && own.isEmpty
         } else if !own.isDisjoint(with: serving) || serving.isEmpty {
             side = FollowedSide(members: own, others: foreign)

@@ -61,7 +61,6 @@ struct RetentionJudge {
 
     private mutating func keepByCount(_ cluster: File) {
         let ofPeriods = lastOfPeriods(files.map(\.night) + [cluster.night])
-        let ofPeriodsSoFar = lastOfPeriods(files.map(\.night))
         let ahead = files.filter { $0.revision > cluster.revision }.map(\.night)
         let keptAhead = ahead.suffix(settings.keep) + lastOfPeriods(ahead)
         for (index, file) in files.enumerated() {
@@ -69,7 +68,7 @@ struct RetentionJudge {
             let higher = files.count { ($0.revision, $0.night) >= (file.revision, file.night) }
             let isOfPeriod = ofPeriods.contains(file.night)
             standings[index].stays = min(newer, higher) < settings.keep || isOfPeriod || keptAhead.contains(file.night)
-            if isOfPeriod || ofPeriodsSoFar.contains(file.night) { standings[index].neverGoesForRoom = true }
+            if isOfPeriod { standings[index].neverGoesForRoom = true }
         }
     }
 
@@ -117,6 +116,7 @@ struct RetentionJudge {
         let order =
             allowed.filter { !standings[$0].stays } + allowed.filter { standings[$0].isHeld }
             + allowed.filter { standings[$0].stays && !standings[$0].isHeld }
-        return Array(order.prefix(max(0, files.count - settings.keep)))
+        let fewest = max(settings.keep, Set(lastOfPeriods(files.map(\.night))).count)
+        return Array(order.prefix(max(0, files.count - fewest)))
     }
 }

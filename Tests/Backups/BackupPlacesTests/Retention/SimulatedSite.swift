@@ -74,6 +74,8 @@ final class SimulatedSite: BackupJob {
     private var free: Int { max(0, capacity - uncounted - files.reduce(0) { $0 + $1.bytes }) }
     /// The size of the database, which a plain backup has too.
     private var most: Int { compresses ? 4 * cluster.bytes : cluster.bytes }
+    /// A write that has failed although the expected size was free shows that the real size is unknown.
+    private var mayNewestGo: Bool { kind == .disk && !(night.hasFailedWrite && free >= night.expected) }
     private var isDead: Bool { night.changesUntilKill < 0 }
 
     private func expect(_ holds: Bool, _ rule: @autoclosure () -> String) {
@@ -171,7 +173,7 @@ final class SimulatedSite: BackupJob {
     private func judgeLackOfRoom() {
         failedNights += 1
         seen.insert("no room")
-        let order = judge.givingWay(withNewest: kind == .disk)
+        let order = judge.givingWay(withNewest: mayNewestGo)
         let size = kind == .disk ? max(night.expected, free + 1) : night.expected
         let cannotFit = kind == .disk ? free + order.reduce(0) { $0 + files[$1].bytes } < size : order.isEmpty
         expect(cannotFit || night.sacrificed >= size / 10 * 9, "a night fails only where the rules leave no room")
@@ -272,7 +274,7 @@ final class SimulatedSite: BackupJob {
             night.hasFailedWrite || kind == .disk && free < night.expected, "nothing goes early unless room is short")
         expect(files.count - chosen.count >= settings.keep, "at least keep files remain")
         expect(!chosen.contains { judge.standings[$0].neverGoesForRoom }, "rule 5 protects \(chosen)")
-        expect(judge.givingWay(withNewest: kind == .disk).starts(with: chosen), "\(chosen) go in the order of rule 4")
+        expect(judge.givingWay(withNewest: mayNewestGo).starts(with: chosen), "\(chosen) go in the order of rule 4")
         let size = kind == .disk && night.hasFailedWrite ? max(night.expected, free + 1) : night.expected
         let sizes = chosen.map { files[$0].bytes }
         if kind == .disk {
