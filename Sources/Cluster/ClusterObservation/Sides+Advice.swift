@@ -47,7 +47,9 @@ extension Sides {
         let member = suspects[0]
         let comparison = """
             remove no member yet, because either side may have the right data. Save a snapshot of \(member.shortName), \
-            and another with from=\(all[0].members[0].shortName). Compare the two files with etcd-playbook diff.
+            and another with from=\(all[0].members[0].shortName). Compare the two files with etcd-playbook diff. \
+            If a member that you have just replaced differs again, it has replayed the raft log, and the others have lost \
+            writes: then keep its data.
             """
         guard view.learners.isEmpty else {
             let repair = """

@@ -67,7 +67,7 @@ struct EtcdctlTests {
 
     @Test(
         "Jobs stay on one side, and advice leads on", .needs(.v35),
-        arguments: ["jobs_on_sides", "lost_log", "no_new_client", "moved_mirror"]
+        arguments: ["jobs_on_sides", "lost_log", "no_new_client", "moved_mirror", "mirror_within_a_side"]
             + Repetitions.first(0, of: ["chosen_minority", "other_hash", "silent_authority", "long_history"]))
     func randomDeadEnds(name: String) async throws { try await EtcdctlTrial.run(name) }
 

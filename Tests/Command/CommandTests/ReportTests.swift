@@ -1,6 +1,7 @@
 import EtcdClient
 import EtcdSandbox
 import Foundation
+import PlaybookLanguage
 import TestSupport
 import Testing
 
@@ -92,8 +93,9 @@ extension Command {
                 try folder.read("metrics/\(name).prom").split(separator: "\n").filter { !$0.hasPrefix("#") }
             }
             let series = lines.compactMap { $0.split(separator: " ").first }
-            #expect(series.count == 10 && Set(series).count == 10, "\(series)")
-            #expect(series.count { $0.hasSuffix(",file=\"hourly.prom\"}") } == 5, "\(series)")
+            let ofOneFile = 5 + AttentionCode.allCases.count
+            #expect(series.count == 2 * ofOneFile && Set(series).count == series.count, "\(series)")
+            #expect(series.count { $0.contains(",file=\"hourly.prom\"") } == ofOneFile, "\(series)")
         }
 
         @Test("A metrics file of something else, or one that no collector would read, is refused before the run")

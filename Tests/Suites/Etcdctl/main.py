@@ -59,7 +59,7 @@ from sides import (
     jobs_on_sides,
     long_history,
     lost_log,
-    moved_mirror,
+    mirror_within_a_side, moved_mirror,
     no_new_client,
     other_hash,
     sides,
@@ -294,7 +294,7 @@ TRIALS = {
         application_leases, hidden_leases, only_leader, raft_snapshot, dead_cluster, short_lived_peers, only_peers,
         lost_writes, minority_ahead, revisions, situations, culprits, missing_user, damaged_founder, only_member,
         sides, chosen_minority, jobs_on_sides, other_hash, silent_authority, lost_log, long_history, no_new_client,
-        moved_mirror,
+        mirror_within_a_side, moved_mirror,
     )
 }
 for chosen in sys.argv[1:2] or TRIALS:

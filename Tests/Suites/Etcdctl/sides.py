@@ -248,6 +248,20 @@ def moved_mirror():
         assert "copied/later" not in keys_of(target.urls[0])
 
 
+def mirror_within_a_side():
+    """A mirror whose endpoints are all of the majority outlives the member that it reads from."""
+    with Cluster(3, election=2000) as cluster, Cluster() as target:
+        move_leader(cluster, 2)
+        diverge(cluster, [0])
+        source = f"from={{endpoints: [{cluster.urls[1]}, {cluster.urls[2]}]}}"
+        cluster.ctl("put", "copied/first", "x", "--endpoints", cluster.urls[2])
+        target.follow(TOOL, "do", "mirror", source, "prefix=copied/", "follow=10m", "--yes")
+        eventually("the first key is copied", lambda: "copied/first" in keys_of(target.urls[0]))
+        kill(cluster.members[1])
+        with repeating((lambda: call(cluster.urls[2], "kv/put", {"key": encoded("copied/later")}), 0.2)):
+            eventually("the later key is copied", lambda: "copied/later" in keys_of(target.urls[0]), seconds=60)
+
+
 def other_hash():
     """At equal revisions, check-hash names the member that differs, and its advice heals the cluster."""
     with OldCluster(3, election=2000) as cluster:

@@ -296,7 +296,8 @@ extension CopyMaking {
         guard !live.setting.scope.version.has(rule) else {
             throw SessionFailure(.failed, entry.message, help: entry.help)
         }
-        warnings.append(RunWarning("\(entry.message); with version: 2, the rehearsal fails").raising(entry))
+        warnings.append(
+            RunWarning("\(entry.message); with version: 2, the rehearsal fails").raising(entry.code, help: entry.help))
     }
 
     /// - Parameter hasSchedule: whether the stored backups show how often they are taken. A single backup may be a

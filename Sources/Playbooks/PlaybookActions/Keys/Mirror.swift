@@ -296,7 +296,8 @@ struct Mirror: Action, HasMomentaryOutputs {
             var sender = try await Self.count(.key(source.key), other).header.memberID
             let request = WatchRequest(source, startRevision: revision + 1)
             try await other.updates(of: request, for: follow.duration) { update throws(StepFailure) in
-                if update.header.memberID != sender, let difference = await other.currentDifference() {
+                let isFamiliar = update.header.memberID == sender || other.areOnOneSide(sender, update.header.memberID)
+                if !isFamiliar, let difference = await other.currentDifference() {
                     throw .otherSide(difference)
                 }
                 sender = update.header.memberID

@@ -188,8 +188,9 @@ struct Snapshot: Action {
             let inventory = try await series.inventory(
                 beside: notes, keeping: kept.retention, isShort: isShort, places)
             let policy = RetentionPolicy(kept.retention ?? keepingAll, inventory)
-            // A recorded state can be older than the last backup.
-            if let loss = policy.newLoss, !cluster.isRecorded { cluster.add(loss) }
+            // A recorded state can be older than the last backup. Single files of named members are no series of backups.
+            let isSeries = kept.retention != nil || from == nil
+            if let loss = policy.newLoss, isSeries, !cluster.isRecorded { cluster.add(loss) }
             guard kept.retention != nil else { return idle }
             inventory.notes.forEach(cluster.add)
             if keys == nil, kept.detectMassDeletion, !policy.surplus.isEmpty, !cluster.isRecorded {

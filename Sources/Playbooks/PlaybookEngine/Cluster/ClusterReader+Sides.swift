@@ -49,21 +49,30 @@ extension ClusterReader {
         add(StepNote(Attention(.membersDiffer, message, remedy: remedy)))
     }
 
-    /// Like ``reading(in:_:)``, for a step that reads over time. If the members are known to differ, all reads of the
-    /// run go to one member, of the majority if possible, because a revision means something else on each side.
+    /// Like ``reading(in:_:)``, for a step that reads over time. A revision means something else on each side. So if the
+    /// members are known to differ, all reads of the run go to one side, which is the majority if possible.
     package func readingOneSide<Answer>(
         in cluster: ClusterSettings?, _ body: (ClusterReader) async throws(StepFailure) -> Answer
     ) async throws(StepFailure) -> Answer {
         try await reading(in: cluster) { reader throws(StepFailure) in
             guard let difference = cluster == nil ? lastDifference : await reader.differenceOfOtherCluster(),
                 let member = difference.sides.all.flatMap(\.voters).first(where: \.isServing),
-                let endpoint = member.endpoint
+                let endpoint = member.endpoint, let side = difference.sides.side(of: member.id)
             else { return try await body(reader) }
             if cluster != nil { add(StepNote(Self.attention(forSource: member, difference))) }
+            // A client that knows only members of that side can keep changing between them.
+            let ofSide = side.members.filter { !$0.isAtForeignAddress }.compactMap(\.endpoint)
+            guard !reader.client.endpoints.allSatisfy(ofSide.contains) else { return try await body(reader) }
             var pinned = reader.context
             pinned.client = reader.context.client.pinned(to: endpoint)
             return try await body(ClusterReader(pinned))
         }
+    }
+
+    /// Whether a comparison of this run has found both members on the same side.
+    package func areOnOneSide(_ one: UInt64, _ other: UInt64) -> Bool {
+        let known = comparisons.state.withLock { [$0.own] + $0.others.values }
+        return known.contains { $0?.sides.side(of: one)?.contains(other) == true }
     }
 
     /// Observes the members again, and compares them; nil also if they cannot be observed.

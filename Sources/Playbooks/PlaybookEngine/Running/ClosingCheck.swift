@@ -39,12 +39,15 @@ struct ClosingCheck {
         // What a step has seen may have been repaired since. Only maintenance can make members equal again, or add a voter.
         entries.removeAll { entry in
             switch entry.code {
-            case .membersDiffer: hasMaintained && found.view != nil && !found.has(.membersDiffer)
+            case .membersDiffer: hasMaintained && found.view != nil
             case .corruptAlarm: hasMaintained || !found.has(.corruptAlarm)
             case .twoVoters: found.view.map { $0.voters.count != 2 } ?? false
             default: entry.code.isCondition
             }
         }
+        // Each step that finds a difference has its own words for it, and the first one is enough.
+        let difference = entries.first { $0.code == .membersDiffer }
+        entries.removeAll { $0.code == .membersDiffer && $0 != difference }
         let told = Set(entries.map(\.code))
         entries += found.entries.filter { !told.contains($0.code) }
         record.raise(entries, accepting: configuration.reporting.accepted)
