@@ -64,8 +64,10 @@ extension OnRealClusters {
                 let key = try await client.get(GetRequest(key: settings.key)).keyValues.first
                 try await client.leaseRevoke(try #require(key).lease)
                 #expect(lock.loss == nil)
+                let warnings = await lock.release()
+                #expect(warnings.map(\.attention?.code) == [.lockLost])
                 #expect(
-                    await lock.release() == [
+                    warnings.texts == [
                         "the run lock was lost before the run ended; another run may have changed the cluster at the same time"
                     ])
             }

@@ -139,7 +139,7 @@ def backups():
         cluster.wait()
         save_after(0)
         for _ in range(2):
-            save_after(20, says="because the revision fell")
+            save_after(20, says="the last backup before the revision fell")
         with_data.unlink()
         save_after(1)
         assert len(list(cluster.folder.glob("kept/*.db"))) == 1

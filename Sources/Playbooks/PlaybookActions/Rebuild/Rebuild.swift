@@ -243,7 +243,7 @@ struct Rebuild: Action {
                 """
             ).raising(
                 .rebuildUnfinished,
-                cause: "the last revision of the old cluster was unknown, so the revision may have gone backwards",
+                cause: "the last revision of the old cluster is unknown, so the revision may go backwards",
                 help: "restart the clients that watch or cache keys, such as the API servers of Kubernetes"),
         ]
     }
