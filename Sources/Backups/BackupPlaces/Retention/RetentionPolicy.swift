@@ -105,12 +105,14 @@ package struct RetentionPolicy: Sendable {
         }
     }
 
-    /// Rules 4 and 5.
+    /// Rules 4 and 5. The newest backup is that of its period until the new one exists.
     private mutating func rank() {
         let newestMarked = verdicts.lastIndex { $0.loss != nil }
+        let ofCurrentPeriod = retention.keptByPeriods([inventory.new.time]).isEmpty ? nil : verdicts.indices.last
         for (index, verdict) in verdicts.enumerated() {
             let isProtected =
-                index == newestMarked || !verdict.reasons.isDisjoint(with: [.fullest, .period, .evidence])
+                index == newestMarked || index == ofCurrentPeriod
+                || !verdict.reasons.isDisjoint(with: [.fullest, .period, .evidence])
             guard !isProtected, verdict.backup.freedBytes > 0 else { continue }
             verdicts[index].rank = verdict.isHeld ? .held : verdict.stays ? .ordinary : .surplus
         }

@@ -68,7 +68,7 @@ struct RetentionJudge {
             let higher = files.count { ($0.revision, $0.night) >= (file.revision, file.night) }
             let isOfPeriod = ofPeriods.contains(file.night)
             standings[index].stays = min(newer, higher) < settings.keep || isOfPeriod || keptAhead.contains(file.night)
-            if isOfPeriod { standings[index].neverGoesForRoom = true }
+            if isOfPeriod || newer == 1 && !ofPeriods.isEmpty { standings[index].neverGoesForRoom = true }
         }
     }
 

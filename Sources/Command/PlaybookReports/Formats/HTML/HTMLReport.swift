@@ -80,7 +80,7 @@ package struct HTMLReport {
 
     private var entries: Markup {
         .joined(
-            (record.attention ?? []).map { entry -> Markup in
+            (record.alerts + record.acceptedEntries).map { entry -> Markup in
                 let cause: Markup = "<p>\(entry.message) (<code>\(entry.code.rawValue)</code>)</p>"
                 guard !entry.accepted else { return "<section class=\"message\"><h2>Accepted</h2>\(cause)</section>\n" }
                 let help: Markup = "<p class=\"help\">\(entry.help)</p>"

@@ -40,7 +40,7 @@ package struct MarkdownReport {
             add("> **Error:** \(MarkdownText.of(error.message))\(help)")
         }
         if let resume = record.advisedResume { add("To resume the run: \(MarkdownText.code(resume))") }
-        for entry in record.attention ?? [] {
+        for entry in record.alerts + record.acceptedEntries {
             let cause = "\(MarkdownText.of(entry.message)) (\(MarkdownText.code(entry.code.rawValue)))"
             let help = "<br>**Help:** \(MarkdownText.of(entry.help))"
             add(entry.accepted ? "Accepted: \(cause)" : "> **Needs attention:** \(cause)\(help)")

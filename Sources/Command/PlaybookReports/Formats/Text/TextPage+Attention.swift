@@ -4,7 +4,7 @@ package import PlaybookRecord
 extension TextPage {
     /// The entries of a run, each with its next step. Accepted ones come first, so that the text ends with the others.
     mutating func addEntries(of record: RunRecord, withAccepted: Bool = true) {
-        for entry in record.attention ?? [] where entry.accepted && withAccepted {
+        for entry in record.acceptedEntries where withAccepted {
             prose(entry.headline, head: "accepted: ", tone: .faint)
         }
         // An outage that has stopped a run before it did anything is the subject of its failure.
@@ -44,6 +44,9 @@ extension [Attention] {
 }
 
 extension RunRecord {
+    /// The entries that alert nobody.
+    var acceptedEntries: [Attention] { attention?.filter(\.accepted) ?? [] }
+
     /// The warnings that no entry repeats.
     var otherWarnings: [RunWarning] { warnings.filter { !hasEntry(for: $0) } }
 }
