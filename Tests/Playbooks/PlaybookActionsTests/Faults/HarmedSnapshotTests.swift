@@ -37,9 +37,19 @@ extension OnRealClusters {
         func cut(how: ProxyCut) async throws {
             try await onOne { cluster, proxy, configuration in
                 let before = proxy.traffic.bytesToClient
-                let whole = try await Rig.run(steps, on: cluster, client: configuration)
+                // The closing check reads more, after the stream.
+                let afterStream = Mutex(0)
+                let counting = RunLog { event in
+                    if case .effectEnded = event { afterStream.withLock { $0 = proxy.traffic.bytesToClient } }
+                }
+                let whole = try await withEtcdClient(configuration) { client in
+                    var planned = try await PlaybookSession(client: client).plan(steps)
+                    planned.setting.log = counting
+                    return await planned.run()
+                }
                 #expect(whole.verdict == .done, "\(whole.problems)")
-                let bytes = proxy.traffic.bytesToClient - before
+                let bytes = afterStream.withLock { $0 } - before
+                try #require(bytes > 2_000_000)
                 try FileManager.default.removeItem(atPath: folder.file("s.db"))
                 // The digest is a message of its own, with its frame in the last hundred bytes or so.
                 for end in [0, bytes / 3, bytes / 2, bytes - 4096, bytes - 160, bytes - 120, bytes - 90, bytes - 60] {
