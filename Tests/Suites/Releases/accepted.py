@@ -80,7 +80,7 @@ ACCEPTED = [
         "a saved plan has no entry for the transfer of leadership that is left out",
     ),
     Accepted(
-        r"rolling-defragmentation|kubeadm-weekly|docs/team.md|run backup",
+        r"rolling-defragmentation|kubeadm-weekly|docs/team.md|run backup|health-check",
         r"\.steps\[\d+\]\.place\.line: ",
         "these built-in playbooks have more inputs, such as `heartbeat` and `accept`, which move their steps down",
     ),
@@ -128,5 +128,10 @@ ACCEPTED = [
         r"^8c00ffa .* (rolling-defragmentation|downgrade)[ `]",
         r"\.steps\[\d\]\.place\.line:",
         "these built-in playbooks have gained the input `rest`, so their steps are on later lines",
+    ),
+    Accepted(
+        r"upgrade|downgrade",
+        r'\.outputs\.install: was "3\.\d\.\d+", is "3\.(5\.36|6\.17|7\.4)"',
+        "etcd has published newer releases, which the tool now recommends",
     ),
 ]
