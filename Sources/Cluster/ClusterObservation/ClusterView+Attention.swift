@@ -51,9 +51,14 @@ extension ClusterView {
         guard hasLostQuorum else {
             return Attention(.noQuorum, "no member that this host reaches has a quorum", help: helpWithoutQuorum)
         }
-        return Attention(
-            .noQuorum, "the cluster has no quorum, so it rejects writes",
-            remedy: .noQuorum(missing: voters.filter { !$0.isReachable }.map(\.shortName)))
+        return Attention(.noQuorum, "the cluster has no quorum, so it rejects writes", remedy: remedyForLostQuorum)
+    }
+
+    /// Names the voters to start. One that was added and has never run cannot be started "again".
+    package var remedyForLostQuorum: Remedy {
+        let missing = voters.filter { !$0.isReachable }
+        return .noQuorum(
+            missing: missing.filter(\.isStarted).map(\.name), unstarted: missing.filter { !$0.isStarted }.map(\.hexID))
     }
 
     private var corruptionEntry: Attention? {

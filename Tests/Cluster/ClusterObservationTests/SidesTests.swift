@@ -34,6 +34,15 @@ struct SidesTests {
         #expect(try Self.difference(gaps, in: Self.view(voters: voters)).sides.all.map(\.words) == expected)
     }
 
+    @Test("Without a majority, a voter that has never run is named as the new member")
+    func unstartedVoter() {
+        var view = Self.view(voters: 1, leader: 0)
+        view.members.append(MemberView(id: 0xab, name: ""))
+        #expect(view.remedyForLostQuorum.help?.hasPrefix("start the new member ab. ") == true)
+        view.members[1] = MemberView(id: 0xab, name: "m2")
+        #expect(view.remedyForLostQuorum.help?.hasPrefix("start m2 again. ") == true)
+    }
+
     @Test("A learner makes no majority")
     func learner() throws {
         #expect(try Self.difference([21, 24], in: Self.view(voters: 3, learner: 4)).sides.majority == nil)

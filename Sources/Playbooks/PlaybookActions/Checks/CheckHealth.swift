@@ -118,7 +118,7 @@ struct CheckHealth: Action {
         let alarms = counted(view).map(\.name)
         if alarms.contains(.corrupt) { return view.corruptMembers.isEmpty ? .corruptWithoutMember : .corrupt }
         if view.hasLostQuorum {
-            return .noQuorum(missing: view.voters.filter { !$0.isReachable }.map(\.reference.shortName))
+            return view.remedyForLostQuorum
         }
         if alarms.contains(.noSpace) { return .noSpace }
         return Remedy(help: help, command: ["diagnose"])

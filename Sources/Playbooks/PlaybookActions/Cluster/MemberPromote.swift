@@ -77,7 +77,8 @@ struct MemberPromote: Action {
         }
         if !wait, !seen.isOutOfReach(target), let late = Self.lateness(of: target, in: seen) { throw .late(late) }
         let effect = Effect("promote", .memberPromote(target.reference), before: "learner", after: "voter")
-        let (cause, help) = ("a cluster of two voters stops if either of them fails", "add a third voter soon")
+        let cause = "a cluster of two voters stops if either of them fails"
+        let help = "add a third voter soon"
         let fragile = StepNote.warning("\(cause): \(help)").raising(.twoVoters, cause: cause, help: help)
         return Prediction(
             effects: [effect], outputs: outputs, notes: seen.voters.count == 1 ? [fragile] : [], restsOn: [])

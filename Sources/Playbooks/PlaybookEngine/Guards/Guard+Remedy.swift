@@ -91,7 +91,7 @@ extension ClusterView {
     /// What the operator reads if the cluster is not known to have a quorum.
     var remedyWithoutQuorum: Remedy {
         guard hasLostQuorum else { return Remedy(help: helpWithoutQuorum, command: ["diagnose"]) }
-        return .noQuorum(missing: voters.filter { !$0.isReachable }.map(\.reference.shortName))
+        return remedyForLostQuorum
     }
 }
 
