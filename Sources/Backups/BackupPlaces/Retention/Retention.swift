@@ -12,9 +12,15 @@ package struct Retention: Sendable, Equatable {
     package var detectsMassDeletions = true
 
     package init(newest: Int, daily: Int = 0, weekly: Int = 0, monthly: Int = 0, yearly: Int = 0) {
-        (self.newest, self.daily, self.weekly) = (newest, daily, weekly)
-        (self.monthly, self.yearly) = (monthly, yearly)
+        self.newest = newest
+        self.daily = daily
+        self.weekly = weekly
+        self.monthly = monthly
+        self.yearly = yearly
     }
+
+    /// Whether any period keeps backups.
+    var hasPeriods: Bool { max(daily, weekly, monthly, yearly) > 0 }
 
     /// Those that remain, of the times when backups were taken.
     ///
@@ -24,6 +30,7 @@ package struct Retention: Sendable, Equatable {
 
     /// The same for the periods alone.
     func keptByPeriods(_ times: [Timestamp]) -> Set<Int> {
+        guard hasPeriods else { return [] }
         var kept: Set<Int> = []
         let periods = [(daily, Self.day), (weekly, Self.week), (monthly, Self.month), (yearly, Self.year)]
         for (count, period) in periods where count > 0 {

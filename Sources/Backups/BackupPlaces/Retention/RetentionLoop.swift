@@ -99,12 +99,12 @@ package struct RetentionLoop<Job: BackupJob> {
     private mutating func countAgain() async {
         // A failed count must not undo a loss that has no marker yet.
         let keys = await job.countKeys() ?? (original.newLoss == nil ? nil : policy.inventory.new.keys)
-        update { $0.new.keys = keys }
-        if original.newLoss == nil {
-            var inventory = original.inventory
-            inventory.new.keys = keys
-            original = RetentionPolicy(original.retention, inventory)
-            if let loss = original.newLoss { job.report(loss) }
+        if keys != policy.inventory.new.keys {
+            policy.inventory.new.keys = keys
+            if original.newLoss == nil {
+                original.inventory.new.keys = keys
+                if let loss = original.newLoss { job.report(loss) }
+            }
         }
         await mark()
     }
@@ -120,7 +120,7 @@ package struct RetentionLoop<Job: BackupJob> {
                 backup.markers.insert(kind)
                 backup.markerProblem = nil
             } catch { backup.markerProblem = error.message }
-            update { $0.backups[index] = backup }
+            policy.inventory.backups[index] = backup
         }
     }
 
@@ -143,14 +143,13 @@ package struct RetentionLoop<Job: BackupJob> {
             sacrificed += verdicts.filter(\.stays).reduce(0) { $0 + $1.backup.freedBytes }
             policy.notes(onDeletingEarly: verdicts).forEach(job.report)
         }
-        update { inventory in
-            inventory.backups.removeAll { gone.contains($0.address) }
-            // It is not tried twice.
-            for index in inventory.backups.indices where problems[inventory.backups[index].address] != nil {
-                inventory.backups[index].isLocked = true
-                inventory.backups[index].freedBytes = 0
-            }
+        var remaining = policy.inventory.backups.filter { !gone.contains($0.address) }
+        // A failed deletion is not tried again.
+        for index in remaining.indices where problems[remaining[index].address] != nil {
+            remaining[index].isLocked = true
+            remaining[index].freedBytes = 0
         }
+        policy.inventory.backups = remaining
         if let failure { throw failure }
         await deleteHidden(
             verdicts.map(\.backup).flatMap { backup in backup.markers.map { $0.marker(of: backup.address) } })
@@ -163,11 +162,5 @@ package struct RetentionLoop<Job: BackupJob> {
                 if error.kind != .cancelled { undeleted.append(error.message) }
             }
         }
-    }
-
-    private mutating func update(_ change: (inout BackupInventory) -> Void) {
-        var inventory = policy.inventory
-        change(&inventory)
-        policy = RetentionPolicy(policy.retention, inventory)
     }
 }

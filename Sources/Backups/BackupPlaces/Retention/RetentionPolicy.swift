@@ -46,9 +46,10 @@ package struct RetentionPolicy: Sendable {
     }
 
     package let retention: Retention
-    package let inventory: BackupInventory
+    /// After each change, the policy decides again.
+    package var inventory: BackupInventory { didSet { decide() } }
     /// In the order of the inventory.
-    private(set) var verdicts: [Verdict]
+    private(set) var verdicts: [Verdict] = []
 
     /// A purge can be routine, and must not fill the disk.
     private static let heldMassDeletions = 3
@@ -56,6 +57,10 @@ package struct RetentionPolicy: Sendable {
     package init(_ retention: Retention, _ inventory: BackupInventory) {
         self.retention = retention
         self.inventory = inventory
+        decide()
+    }
+
+    private mutating func decide() {
         let all = inventory.backups + [inventory.new]
         verdicts = inventory.backups.indices.map {
             Verdict(backup: all[$0], loss: .after($0, in: all, detectsMassDeletions: retention.detectsMassDeletions))
@@ -108,7 +113,7 @@ package struct RetentionPolicy: Sendable {
     /// Rules 4 and 5. The newest backup is that of its period until the new one exists.
     private mutating func rank() {
         let newestMarked = verdicts.lastIndex { $0.loss != nil }
-        let ofCurrentPeriod = retention.keptByPeriods([inventory.new.time]).isEmpty ? nil : verdicts.indices.last
+        let ofCurrentPeriod = retention.hasPeriods ? verdicts.indices.last : nil
         for (index, verdict) in verdicts.enumerated() {
             let isProtected =
                 index == newestMarked || index == ofCurrentPeriod
