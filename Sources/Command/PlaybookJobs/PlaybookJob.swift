@@ -126,14 +126,13 @@ package struct PlaybookJob: Sendable {
     /// Rejects reports and event files that would replace a file of a step, and steps that would replace the playbook;
     /// nil if there is no conflict.
     private func clash(_ plan: Plan, _ prepared: PreparedPlaybook, saving: String? = nil) -> Outcome? {
-        let record = Runner.record(of: plan, prepared.setting)
-        let files = record.filesOfSteps
+        let files = plan.steps.flatMap(\.record.files)
         let ours = options.reports.map(\.path) + [options.events, saving, request.source.path].compactMap { $0 }
         let clash = ours.first { path in files.contains { FileIdentity.isSamePlace(path, $0) } }
         guard let clash else { return nil }
         var failure: SessionFailure = clash == request.source.path ? .replacesPlaybook(clash) : .replacesStepFile(clash)
         failure.playbook = prepared.setting.identity
-        return Outcome(record: Self.record(of: failure, record.kind, request), failure: failure, keeps: files)
+        return Outcome(record: Self.record(of: failure, .plan, request), failure: failure, keeps: files)
     }
 
     /// Plans, asks for a confirmation if necessary, and runs.
@@ -210,14 +209,14 @@ package struct PlaybookJob: Sendable {
             // The run may take another course than its plan.
             setting.consent.approval = Approval(unconfirmed: setting.identity.name)
         }
-        let planned = Runner.record(of: plan, prepared.setting)
+        let planned = isShown || prepared.rehearsal != nil ? Runner.record(of: plan, prepared.setting) : nil
         let journal = try await start.value().journal.get()
         journal.hide(prepared.inputs.webhooks)
         keepPlaybook(of: prepared)
         var outcome = await journalled(setting, journal) { [plan] setting in
             var record = await progress.during { await Runner.run(plan, setting) }
             var rehearsal = prepared.rehearsal
-            rehearsal?.compare(planned, with: record)
+            if let planned { rehearsal?.compare(planned, with: record) }
             record.rehearsal = rehearsal
             if record.verdict == .done, let failure = await shortcoming?() {
                 (record.verdict, record.exitCode, record.error) = (.failed, Verdict.failed.exitCode, failure)

@@ -128,8 +128,13 @@ enum FileIdentity {
 
 extension RunRecord {
     /// The files that the steps write.
-    var filesOfSteps: [String] {
-        steps.lazy.flatMap(\.effects).compactMap { effect in
+    var filesOfSteps: [String] { steps.flatMap(\.files) }
+}
+
+extension StepRecord {
+    /// The files that it writes.
+    var files: [String] {
+        effects.compactMap { effect in
             guard case .file(let path, _) = effect.change else { return nil }
             return path
         }

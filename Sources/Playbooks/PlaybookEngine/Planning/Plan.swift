@@ -139,7 +139,7 @@ package struct PlannedStep: Sendable {
         /// Whether it would ask for a confirmation that this playbook does not need.
         var needsConfirmation = false
         /// Why it would reject the step's arguments; nil if it would not.
-        var refusal: StepFailure?
+        @Indirect var refusal: StepFailure?
     }
 
     init(_ step: PlaybookStep, _ place: Placement) {
@@ -176,15 +176,15 @@ package struct PlannedStep: Sendable {
     /// Why the step will fail whatever earlier steps do; nil if it may succeed, or if the run continues after its
     /// failure.
     var certainFailure: StepFailure? {
-        guard step.onFailure == .stop, failureEffect == .endsRun, let (kind, error) = failure else { return nil }
+        guard failureEffect == .endsRun, let (kind, error) = failure, step.onFailure == .stop else { return nil }
         return StepFailure(
             kind, "step \(record.number), \"\(record.title)\": \(error.message)", advisedAs: StepFailure(error))
     }
 
     /// Whether the later steps of its list will not run, because this one will fail or be refused.
     var endsList: Bool {
-        guard step.onFailure == .stop, uncertainties?.isEmpty != false else { return false }
-        return failure != nil || record.status == .refused
+        guard failure != nil || record.status == .refused else { return false }
+        return step.onFailure == .stop && uncertainties?.isEmpty != false
     }
 
     /// Whether its failure makes the run fail, even if the run continues.

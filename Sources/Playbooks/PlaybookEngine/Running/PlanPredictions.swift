@@ -4,7 +4,9 @@ import PlaybookRecord
 /// The predictions of a plan, as far as its run can use them instead of observing the cluster again.
 struct PlanPredictions {
     private let catalog: Catalog
-    private let steps: [Int: [PlannedStep]]
+    private let steps: [PlannedStep]
+    /// Where the steps with each number are in `steps`.
+    private let indices: [Int: [Int]]
     private let iterations: [StepPath: any PlannedAction]
     /// The checks for which the result of the plan is enough while nothing has changed, by number.
     let checks: Set<Int>
@@ -13,16 +15,17 @@ struct PlanPredictions {
 
     init(_ plan: Plan, _ configuration: RunConfiguration) {
         catalog = configuration.catalog
-        steps = Dictionary(grouping: plan.steps, by: \.step.number)
+        steps = plan.steps
+        indices = Dictionary(grouping: plan.steps.indices) { plan.steps[$0].record.number }
         iterations = Dictionary(
-            plan.steps.filter(\.isCertainIteration).compactMap { step in step.action.map { (step.path, $0) } }
+            plan.steps.compactMap { step in step.isCertainIteration ? step.action.map { (step.path, $0) } : nil }
         ) { first, _ in first }
         checks = plan.hasChanges ? [] : configuration.checksThatFollowPlan
     }
 
     /// The plan of a step, or of each iteration of its own loop; empty inside another loop or a retry.
     func all(of step: PlaybookStep, _ place: Placement) -> [PlannedStep] {
-        place.isRepeated ? [] : steps[step.number] ?? []
+        place.isRepeated ? [] : indices[step.number, default: []].map { steps[$0] }
     }
 
     /// The prediction that neither an earlier step nor an unknown value can have made wrong; nil if there is none.
