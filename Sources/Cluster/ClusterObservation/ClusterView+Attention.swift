@@ -19,8 +19,7 @@ extension ClusterView {
         guard member.certificateFault == nil else { return true }
         // Without a quorum, no member serves, and that has its own entry.
         if member.isReachable { return !member.isServing && hasQuorum }
-        // A learner shows nothing to a user without the role root.
-        if member.respondsWithError { return !member.isLearner }
+        if member.respondsWithError { return true }
         guard member.peerReport != .heard, !mayWorkOutOfReach(member), !member.lacksForward || member.peerReport != nil
         else { return false }
         return hasAskedPeers || member.refusesConnections || !member.isStarted

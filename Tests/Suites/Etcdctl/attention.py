@@ -4,6 +4,7 @@ import contextlib
 import itertools
 import json
 import re
+import shlex
 import shutil
 import signal
 import subprocess
@@ -11,6 +12,7 @@ import time
 from pathlib import Path
 from xml.etree import ElementTree
 
+from calm_nights import add_narrow_user
 from defragmentation import Tuned
 from launcher import ETCDCTL, encoded, eventually, free_port, kill
 from lost_writes import lose_writes
@@ -272,6 +274,9 @@ def closing_look():
         cluster.members[number].send_signal(signal.SIGSTOP)
         assert codes(cluster, "do", "snapshot", "to=frozen.db") == ["member-down"]
         kill(cluster.members[number])
+        # A backup that fails for another reason still names the dead member.
+        ended = cluster.run(TOOL, "do", "snapshot", "to=frozen.db")
+        assert ended.returncode != 0 and b"[member-down]" in ended.stdout + ended.stderr, ended
         failed = json.loads(cluster.tool("run", "health-check", "--format=json", code=1))
         assert [entry["code"] for entry in failed["attention"]] == ["member-down"], failed
         ended = cluster.run(TOOL, "put", "a", "1")
@@ -284,6 +289,33 @@ def closing_look():
         cluster.tool("run", "backup", "--set", "accept=member-dwon", code=65, says='did you mean "member-down"')
         for code in re.findall(r"^attention (\S+)", cluster.tool("explain", "attention").decode(), re.MULTILINE):
             cluster.tool("explain", code, says=f"accept: [{code}]")
+
+
+def silent_learner():
+    """A learner that hides its status from a user is no trouble, and a dead learner is."""
+    with Cluster() as cluster:
+        cluster.peers["learner"] = f"http://127.0.0.1:{free_port()}"
+        cluster.urls.append(f"http://127.0.0.1:{free_port()}")
+        cluster.ctl("member", "add", "learner", "--learner", "--peer-urls", cluster.peers["learner"])
+        cluster.start(1, "existing")
+        eventually("it has started", lambda: cluster.urls[1].encode() in cluster.ctl("member", "list"))
+        add_narrow_user(cluster)
+        for user in "reader:Kd93hTw5", "root:Xr7pQ2mz":
+            assert codes(cluster, "do", "check-health", "--user", user) == [], user
+        kill(cluster.members[1])
+        assert codes(cluster, "do", "snapshot", "to=a.db", "--user", "root:Xr7pQ2mz") == ["member-down"]
+
+
+def command_after_deletion():
+    """The next step after a mass deletion can be pasted. It lists the keys, and changes nothing."""
+    with Cluster() as cluster:
+        put_keys(cluster)
+        cluster.tool("run", "backup")
+        cluster.ctl("del", "app/", "--prefix")
+        revision = cluster.revision()
+        command = re.search(r"^next: etcd-playbook (.*)", cluster.tool("run", "backup").decode(), re.MULTILINE)[1]
+        cluster.tool(*shlex.split(command), says="app/0 (deleted)")
+        assert cluster.revision() == revision
 
 
 def heartbeat():

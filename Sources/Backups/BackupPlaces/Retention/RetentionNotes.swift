@@ -20,8 +20,8 @@ extension RetentionPolicy {
             "most keys were deleted since the last backup: \(backup.address) has "
             + "\(HumanValue.count(Int(backup.keys ?? 0), "key")) without a lease, and the cluster has \(inventory.new.keys ?? 0)"
         let remedy = Remedy(
-            help: "\(Self.adviceForQueue); if the deletion was a mistake, restore the keys",
-            command: ["undelete", "--prefix", "PREFIX", "--from", "\(backup.address)"])
+            help: "\(Self.adviceForQueue); if the deletion was a mistake, list the keys that you can restore",
+            command: ["undelete", "--from", "\(backup.address)"])
         return StepNote(Attention(.massDeletion, cause, remedy: remedy))
     }
 

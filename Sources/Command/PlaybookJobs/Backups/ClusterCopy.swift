@@ -235,7 +235,8 @@ private struct CopyMaking {
 
     private func rehearsal(_ cluster: EtcdCluster) -> Rehearsal {
         var rehearsal = Rehearsal(endpoints: cluster.endpoints, record: record)
-        (rehearsal.warnings, rehearsal.longestAge) = (live.accessWarnings.asNotes + warnings, longestAge)
+        rehearsal.warnings = live.accessWarnings.asNotes + warnings
+        rehearsal.longestAge = longestAge
         rehearsal.restart = { name in
             guard let member = cluster.members.first(where: { $0.name == name }) else {
                 return "the copy has no member \(name)"

@@ -56,7 +56,9 @@ package struct Follower: Sendable {
         _ cluster: any FollowedCluster, to place: BackupAddress, _ places: Places, _ folder: FollowerFolder,
         _ settings: Settings = Settings(), report: @escaping @Sendable (_ text: String, _ isProblem: Bool) -> Void
     ) {
-        (self.wholeCluster, self.place, self.places) = (cluster, place.withoutSlash, places)
+        wholeCluster = cluster
+        self.place = place.withoutSlash
+        self.places = places
         (self.folder, self.settings, self.report) = (folder, settings, report)
     }
 

@@ -97,7 +97,8 @@ extension Planner {
     mutating func visitEmpty(_ step: PlaybookStep, _ place: Placement) {
         var planned = PlannedStep(step, place)
         planned.record.status = place.uncertainties.isEmpty ? .planned : .may
-        (planned.record.notes, planned.record.doubt) = ([.emptyLoop], place.uncertainties.first)
+        planned.record.notes = [.emptyLoop]
+        planned.record.doubt = place.uncertainties.first
         for step in step.withInner {
             if let id = scope.id(of: step) { uncertainSteps[id, default: []].formUnion(place.uncertainties) }
         }

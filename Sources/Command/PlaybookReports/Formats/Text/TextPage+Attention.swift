@@ -7,8 +7,10 @@ extension TextPage {
         for entry in record.acceptedEntries where withAccepted {
             prose(entry.headline, head: "accepted: ", tone: .faint)
         }
-        // An outage that has stopped a run before it did anything is the subject of its failure.
-        let isStopped = record.error != nil && !record.hasChanges && record.savedFiles.isEmpty
+        // An outage that has stopped a run before it did anything is the subject of its failure. A backup works in
+        // spite of an outage, so it fails for other reasons.
+        let isBackup = record.steps.contains { $0.presentation.has(.savesSnapshot) }
+        let isStopped = record.error != nil && !record.hasChanges && record.savedFiles.isEmpty && !isBackup
         var commands: Set<[String]> = []
         for entry in record.alerts where !(isStopped && (entry.code.isOutage || entry.code == .membersDiffer)) {
             advice(entry.headline, head: "attention: ", tone: .doubtfulHead)
