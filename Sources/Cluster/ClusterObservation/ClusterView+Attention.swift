@@ -47,10 +47,16 @@ extension ClusterView {
 
     private var quorumEntry: Attention? {
         guard !hasQuorum else { return nil }
-        guard hasLostQuorum else {
-            return Attention(.noQuorum, "no member that this host reaches has a quorum", help: helpWithoutQuorum)
+        if hasLostQuorum {
+            return Attention(.noQuorum, "the cluster has no quorum, so it rejects writes", remedy: remedyForLostQuorum)
         }
-        return Attention(.noQuorum, "the cluster has no quorum, so it rejects writes", remedy: remedyForLostQuorum)
+        // An error of a member, or of a proxy in front of it, says nothing about the quorum.
+        let errors = voters.filter(\.respondsWithError).map { "\($0.reference): \($0.healthProblem)" }.sorted()
+        guard errors.isEmpty else {
+            let cause = "the health of the cluster is unknown: \(HumanValue.merged(errors).joined(separator: "; "))"
+            return Attention(.healthUnknown, cause, help: helpWithoutQuorum)
+        }
+        return Attention(.noQuorum, "no member that this host reaches has a quorum", help: helpWithoutQuorum)
     }
 
     /// Names the voters to start. One that was added and has never run cannot be started "again".

@@ -29,7 +29,7 @@ extension AttentionCode {
         case .certificateExpiring:
             "The certificate of a member or of this client expires within 30 days, or that of their CA within 90 days, and less than a quarter of its lifetime is left."
         case .peerLinkMissing: "Two voters cannot reach each other, so the cluster tolerates fewer failures."
-        case .healthUnknown: "The cluster did not respond at the end of the run."
+        case .healthUnknown: "At the end of the run, the cluster did not respond, or only with errors."
         case .massDeletion:
             "Most keys were deleted since the previous backup. Only the first backup after that says so."
         case .revisionFell:
