@@ -121,10 +121,12 @@ def names_of_loops(scene):
 def old_value_beside_an_open_one(scene):
     scene.etcd.put("/shop/db", OLDER)
     read = {"id": "read", **step("lease-grant", ttl="1m")}
-    writer = step("put", key="/shop/db", value=SECRET + "${{ steps.read.outputs.id }}")
-    scene.write("main", [step("delete", key="/shop/db"), read, writer], secrets=SECRETS)
-    scene.expect(0, "plan", "main.yaml", "--show-values", "--report", "json=plan.json", DATABASE=PASSWORD)
-    assert OLDER not in (scene.folder / "plan.json").read_text()
+    first = {"id": "first", **FIRST}
+    late = "${{ steps.read.outputs.id }}", "${{ steps.first.outputs.revision }}"
+    for writer in [writer for value in late for writer in writers(SECRET + value)]:
+        scene.write("main", [first, step("delete", key="/shop/db"), read, writer], secrets=SECRETS)
+        scene.expect(0, "plan", "main.yaml", "--show-values", "--report", "json=plan.json", DATABASE=PASSWORD)
+        assert OLDER not in (scene.folder / "plan.json").read_text(), writer
 
 
 def context_of_a_saved_plan(scene):

@@ -23,13 +23,15 @@ extension Planner {
             return Set(open).union(step.action?.secretKeys ?? [])
         }
         let all = Set(ofSteps.joined())
-        guard !all.isEmpty else { return }
+        // A step without a prediction may write its secret to any key.
+        let isAnyKey = planned.contains { !$0.secretsOfOpenValues.isEmpty && $0.record.effects.isEmpty }
+        guard isAnyKey || !all.isEmpty else { return }
         for (step, own) in ofSteps.enumerated() {
             for (index, effect) in planned[step].record.effects.enumerated() where effect.diff != nil {
                 let isSecret =
                     effect.change.singleKey.map(all.contains)
                     ?? all.subtracting(own).contains { effect.change.keyRange?.contains($0) == true }
-                if isSecret { planned[step].record.effects[index].diff = nil }
+                if isSecret || isAnyKey && effect.before != nil { planned[step].record.effects[index].diff = nil }
             }
         }
     }
