@@ -220,6 +220,13 @@ def jobs_on_sides():
             report = json.loads(cluster.tool("do", *words, "from=keys.yaml", "--yes", "--format=json"))
             assert [entry["code"] for entry in report["attention"]] == ["members-differ"], report
 
+        # A change of the leader repairs nothing, so the entry still says how to save the other side.
+        move_leader(cluster, 1)
+        steps = "[{action: snapshot, with: {to: side.db}}, {action: move-leader}]"
+        (cluster.folder / "both.yaml").write_text(f"version: 2\nname: both\nsteps: {steps}\n")
+        report = json.loads(cluster.tool("run", "both.yaml", "--yes", "--format=json"))
+        assert ["save the data of m0 too" in entry["help"] for entry in report["attention"]] == [True], report["attention"]
+
         for leader, successor in (1, "m2"), (2, "m1"):
             move_leader(cluster, leader)
             cluster.tool("do", "move-leader", "--yes", says=f"→ {successor}")
@@ -249,17 +256,23 @@ def moved_mirror():
 
 
 def mirror_within_a_side():
-    """A mirror whose endpoints are all of the majority outlives the member that it reads from."""
-    with Cluster(3, election=2000) as cluster, Cluster() as target:
+    """A mirror outlives the member of the majority that it reads from, also if its endpoints include the minority."""
+    with Cluster(3, election=2000) as cluster, Cluster() as one, Cluster() as other:
         move_leader(cluster, 2)
         diverge(cluster, [0])
-        source = f"from={{endpoints: [{cluster.urls[1]}, {cluster.urls[2]}]}}"
-        cluster.ctl("put", "copied/first", "x", "--endpoints", cluster.urls[2])
-        target.follow(TOOL, "do", "mirror", source, "prefix=copied/", "follow=10m", "--yes")
-        eventually("the first key is copied", lambda: "copied/first" in keys_of(target.urls[0]))
+        for target, urls in (one, cluster.urls[1:]), (other, cluster.urls):
+            source = f"from={{endpoints: [{', '.join(urls)}]}}"
+            target.follow(TOOL, "do", "mirror", source, "prefix=copied/", "follow=10m", "--yes")
+
+        def expect_copies(name):
+            key = f"copied/{name}"
+            with repeating((lambda: call(cluster.urls[2], "kv/put", {"key": encoded(key)}), 0.2)):
+                eventually(f"{key} is copied", lambda: all(key in keys_of(c.urls[0]) for c in (one, other)), seconds=60)
+
+        expect_copies("first")
+        expect_copies("followed")
         kill(cluster.members[1])
-        with repeating((lambda: call(cluster.urls[2], "kv/put", {"key": encoded("copied/later")}), 0.2)):
-            eventually("the later key is copied", lambda: "copied/later" in keys_of(target.urls[0]), seconds=60)
+        expect_copies("later")
 
 
 def other_hash():

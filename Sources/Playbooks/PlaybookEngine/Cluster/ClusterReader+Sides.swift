@@ -60,9 +60,14 @@ extension ClusterReader {
                 let endpoint = member.endpoint, let side = difference.sides.side(of: member.id)
             else { return try await body(reader) }
             if cluster != nil { add(StepNote(Self.attention(forSource: member, difference))) }
-            // A client that knows only members of that side can keep changing between them.
-            let ofSide = side.members.filter { !$0.isAtForeignAddress }.compactMap(\.endpoint)
-            guard !reader.client.endpoints.allSatisfy(ofSide.contains) else { return try await body(reader) }
+            let ofSide = side.voters.filter { !$0.isAtForeignAddress }.compactMap(\.endpoint)
+            var isWithinSide = reader.client.endpoints.allSatisfy(ofSide.contains)
+            // The client of another cluster belongs to this step alone, so it can forget the other sides.
+            if !isWithinSide, cluster != nil, !ofSide.isEmpty {
+                reader.client.setEndpoints(ofSide)
+                isWithinSide = true
+            }
+            guard !isWithinSide else { return try await body(reader) }
             var pinned = reader.context
             pinned.client = reader.context.client.pinned(to: endpoint)
             return try await body(ClusterReader(pinned))

@@ -10,6 +10,8 @@ struct ClosingCheck {
     private let start: ClusterView?
     /// Whether the run has changed members or their storage.
     private let hasMaintained: Bool
+    /// Whether it has removed, restarted or rebuilt members, so that their data may be equal again.
+    private let hasReplacedData: Bool
     /// The actions of the steps that have started; those of all steps if a check has failed in the plan already.
     private let started: [any Action.Type]
     /// Whether the record gets the field `remaining`: the run has maintained, or has succeeded without such work.
@@ -19,8 +21,9 @@ struct ClosingCheck {
     init(after record: RunRecord, hasBegun: Bool, from start: ClusterView?, _ configuration: RunConfiguration) {
         self.configuration = configuration
         self.start = start
-        hasMaintained =
-            hasBegun && record.steps.lazy.flatMap(\.effects).contains { $0.outcome == .done && $0.change.isMaintenance }
+        let maintenance = record.steps.flatMap { $0.effects.filter { $0.outcome == .done && $0.change.isMaintenance } }
+        hasMaintained = hasBegun && !maintenance.isEmpty
+        hasReplacedData = hasBegun && maintenance.contains(where: \.change.mayReplaceData)
         let ran = record.steps.filter {
             hasBegun ? $0.started != nil && $0.status != .skipped : record.verdict == .failed
         }
@@ -36,10 +39,10 @@ struct ClosingCheck {
     func complete(_ record: inout RunRecord) async {
         var entries = record.raisedEntries
         let found = await condition()
-        // What a step has seen may have been repaired since. Only maintenance can make members equal again, or add a voter.
+        // What a step has seen may have been repaired since.
         entries.removeAll { entry in
             switch entry.code {
-            case .membersDiffer: hasMaintained && found.view != nil
+            case .membersDiffer: hasReplacedData && found.view != nil
             case .corruptAlarm: hasMaintained || !found.has(.corruptAlarm)
             case .twoVoters: found.view.map { $0.voters.count != 2 } ?? false
             default: entry.code.isCondition
@@ -192,6 +195,13 @@ struct ClosingCheck {
 }
 
 extension Change {
+    fileprivate var mayReplaceData: Bool {
+        switch self {
+        case .restart, .rebuild, .memberRemove: true
+        default: false
+        }
+    }
+
     /// Whether it changes members or their storage, so that earlier observations say nothing about their health.
     var isMaintenance: Bool {
         switch self {
