@@ -268,6 +268,13 @@ def closing_look():
         cluster.ctl("del", "large/", "--prefix")
         cluster.ctl("compaction", str(cluster.revision()), "--physical")
         assert codes(cluster, "do", "check-health") == ["quota-nearly-full"]
+        # A run that fails before its closing look must not clear the alert.
+        waits = "[{action: status}, {action: wait-for, with: {until: 'inputs.goes_on'}, timeout: 1s}, {action: check-health}]"
+        inputs = "{goes_on: {type: boolean}}"
+        (cluster.folder / "waits.yaml").write_text(f"version: 2\nname: waits\ninputs: {inputs}\nsteps: {waits}\n")
+        for value, code in ("true", 0), ("false", 1):
+            cluster.tool("run", "waits.yaml", "--set", f"goes_on={value}", "--report=prometheus=report.prom", code=code)
+            assert alerts(cluster) == {"quota-nearly-full"}, value
         assert codes(cluster, "run", "rolling-defragmentation", "--yes") == []
 
         number = follower(cluster)
@@ -310,10 +317,12 @@ def command_after_deletion():
     """The next step after a mass deletion can be pasted. It lists the keys, and changes nothing."""
     with Cluster() as cluster:
         put_keys(cluster)
-        cluster.tool("run", "backup")
+        # A series of a named member, and without keep, tells a loss too.
+        backup = "do", "snapshot", "to=etcd-${{ run.stamp }}.db", "from=m0"
+        cluster.tool(*backup)
         cluster.ctl("del", "app/", "--prefix")
         revision = cluster.revision()
-        command = re.search(r"^next: etcd-playbook (.*)", cluster.tool("run", "backup").decode(), re.MULTILINE)[1]
+        command = re.search(r"^next: etcd-playbook (.*)", cluster.run(TOOL, *backup).stderr.decode(), re.MULTILINE)[1]
         cluster.tool(*shlex.split(command), says="app/0 (deleted)")
         assert cluster.revision() == revision
 

@@ -122,11 +122,12 @@ package struct PrometheusReport {
         }
     }
 
-    // Every code has a series, so that it drops to 0. A run that has not seen the cluster resolves none of its conditions.
+    // Every code has a series, so that it drops to 0. A run that fails may not have judged the cluster, so
+    // only a successful one resolves its conditions.
     private var attention: [PrometheusSample] {
         let name = Self.prefix + Metric.attention.rawValue
         let raised = Set(record.alerts.map(\.code))
-        let hasLooked = record.verdict == .failed || record.steps.contains { $0.started != nil }
+        let hasLooked = record.verdict == .done && record.steps.contains { $0.started != nil }
         let isBlind = record.cluster == nil || !hasLooked || raised.contains(.healthUnknown)
         return AttentionCode.allCases.map { code in
             let earlier = old.first { $0.name == name && isOwn($0) && $0["code"] == code.rawValue }?.value

@@ -42,7 +42,8 @@ struct Snapshot: Action {
 
         For room, a run deletes at most about the new snapshot's size beyond the files that would go anyway, and \
         nothing if a disk's free space shows that this is not enough. It expects a compressed snapshot to be as large \
-        as the newest one. After each deletion, it waits up to three minutes for a store to count the freed space.
+        as the newest one, so a database that has grown much can cost a backup and still not fit. After \
+        each deletion, it waits up to three minutes for a store to count the freed space.
 
         A backup whose name contains a timestamp from run.stamp records, unencrypted, the time of its snapshot and \
         the number of keys just before it. The time shows that overlapping runs lost no data. A plain file has both in \
@@ -188,8 +189,9 @@ struct Snapshot: Action {
             let inventory = try await series.inventory(
                 beside: notes, keeping: kept.retention, isShort: isShort, places)
             let policy = RetentionPolicy(kept.retention ?? keepingAll, inventory)
-            // A recorded state can be older than the last backup. Single files of named members are no series of backups.
-            let isSeries = kept.retention != nil || from == nil
+            // A recorded state can be older than the last backup. The files that save each side of a diverged cluster
+            // are no series of backups.
+            let isSeries = kept.retention != nil || from == nil || cluster.lastDifference == nil
             if let loss = policy.newLoss, isSeries, !cluster.isRecorded { cluster.add(loss) }
             guard kept.retention != nil else { return idle }
             inventory.notes.forEach(cluster.add)
