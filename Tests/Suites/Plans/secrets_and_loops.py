@@ -127,6 +127,10 @@ def old_value_beside_an_open_one(scene):
         scene.write("main", [first, step("delete", key="/shop/db"), read, writer], secrets=SECRETS)
         scene.expect(0, "plan", "main.yaml", "--show-values", "--report", "json=plan.json", DATABASE=PASSWORD)
         assert OLDER not in (scene.folder / "plan.json").read_text(), writer
+    # The new values of other keys are no secret.
+    scene.etcd.put("/mode", "old")
+    scene.write("main", [first, step("put", key="/mode", value="green"), writers(SECRET + late[1])[2]], secrets=SECRETS)
+    scene.expect(0, "plan", "main.yaml", "--show-new-values", says=["green"], DATABASE=PASSWORD)
 
 
 def context_of_a_saved_plan(scene):

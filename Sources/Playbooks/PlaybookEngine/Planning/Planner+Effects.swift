@@ -102,7 +102,7 @@ extension Planner {
 
     /// A plan that shows only new values must not show those that a step copies from the cluster or from a backup, nor a
     /// value from a file, which may be a password. Files of keys are configuration, unless they are encrypted.
-    private func shownValues(of step: PlaybookStep) -> ShownValues {
+    func shownValues(of step: PlaybookStep) -> ShownValues {
         let shown = configuration.reporting.shownValues
         guard case .new = shown, let action = configuration.catalog.action(named: step.action) else { return shown }
         let readsValueFile = step.arguments.namesAFile && !(action is any ReadsFiles.Type)

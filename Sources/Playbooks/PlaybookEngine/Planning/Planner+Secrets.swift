@@ -1,3 +1,4 @@
+import ClusterReading
 import EtcdClient
 import PlaybookLanguage
 import PlaybookRecord
@@ -24,15 +25,22 @@ extension Planner {
         }
         let all = Set(ofSteps.joined())
         // A step without a prediction may write its secret to any key.
-        let isAnyKey = planned.contains { !$0.secretsOfOpenValues.isEmpty && $0.record.effects.isEmpty }
+        let isAnyKey = planned.contains { !$0.secretsOfOpenValues.isEmpty && $0.action == nil }
         guard isAnyKey || !all.isEmpty else { return }
         for (step, own) in ofSteps.enumerated() {
+            let hidesOld = isAnyKey && shownValues(of: planned[step].step).showsOldValues
             for (index, effect) in planned[step].record.effects.enumerated() where effect.diff != nil {
                 let isSecret =
                     effect.change.singleKey.map(all.contains)
                     ?? all.subtracting(own).contains { effect.change.keyRange?.contains($0) == true }
-                if isSecret || isAnyKey && effect.before != nil { planned[step].record.effects[index].diff = nil }
+                if isSecret || hidesOld && effect.before != nil { planned[step].record.effects[index].diff = nil }
             }
         }
+    }
+}
+
+extension ShownValues {
+    fileprivate var showsOldValues: Bool {
+        if case .all = self { true } else { false }
     }
 }
