@@ -284,6 +284,9 @@ def closing_look():
         # A backup that fails for another reason still names the dead member.
         ended = cluster.run(TOOL, "do", "snapshot", "to=frozen.db")
         assert ended.returncode != 0 and b"[member-down]" in ended.stdout + ended.stderr, ended
+        # A failed check has judged the cluster, so it clears what was repaired.
+        cluster.tool("run", "waits.yaml", "--set", "goes_on=true", "--report=prometheus=report.prom", code=1)
+        assert alerts(cluster) == {"member-down"}
         failed = json.loads(cluster.tool("run", "health-check", "--format=json", code=1))
         assert [entry["code"] for entry in failed["attention"]] == ["member-down"], failed
         ended = cluster.run(TOOL, "put", "a", "1")
@@ -317,8 +320,7 @@ def command_after_deletion():
     """The next step after a mass deletion can be pasted. It lists the keys, and changes nothing."""
     with Cluster() as cluster:
         put_keys(cluster)
-        # A series of a named member, and without keep, tells a loss too.
-        backup = "do", "snapshot", "to=etcd-${{ run.stamp }}.db", "from=m0"
+        backup = "do", "snapshot", "to=etcd-${{ run.stamp }}.db"
         cluster.tool(*backup)
         cluster.ctl("del", "app/", "--prefix")
         revision = cluster.revision()

@@ -122,12 +122,13 @@ package struct PrometheusReport {
         }
     }
 
-    // Every code has a series, so that it drops to 0. A run that fails may not have judged the cluster, so
-    // only a successful one resolves its conditions.
+    // Every code has a series, so that it drops to 0. A run that fails and finds no condition may not have
+    // judged the cluster, so it resolves none.
     private var attention: [PrometheusSample] {
         let name = Self.prefix + Metric.attention.rawValue
         let raised = Set(record.alerts.map(\.code))
-        let hasLooked = record.verdict == .done && record.steps.contains { $0.started != nil }
+        let hasSucceeded = record.verdict == .done && record.steps.contains { $0.started != nil }
+        let hasLooked = hasSucceeded || record.attention?.contains(where: \.code.isCondition) == true
         let isBlind = record.cluster == nil || !hasLooked || raised.contains(.healthUnknown)
         return AttentionCode.allCases.map { code in
             let earlier = old.first { $0.name == name && isOwn($0) && $0["code"] == code.rawValue }?.value

@@ -189,9 +189,8 @@ struct Snapshot: Action {
             let inventory = try await series.inventory(
                 beside: notes, keeping: kept.retention, isShort: isShort, places)
             let policy = RetentionPolicy(kept.retention ?? keepingAll, inventory)
-            // A recorded state can be older than the last backup. The files that save each side of a diverged cluster
-            // are no series of backups.
-            let isSeries = kept.retention != nil || from == nil || cluster.lastDifference == nil
+            // A recorded state can be older than the last backup. Single files of named members are no series of backups.
+            let isSeries = kept.retention != nil || from == nil
             if let loss = policy.newLoss, isSeries, !cluster.isRecorded { cluster.add(loss) }
             guard kept.retention != nil else { return idle }
             inventory.notes.forEach(cluster.add)
