@@ -6,6 +6,7 @@ answer of `history`.
 """
 
 import ctypes
+import itertools
 import json
 import os
 import random
@@ -143,6 +144,8 @@ class Year:
         self.precious, self.losses, self.largest = None, 0, 0
         # The code of the loss since the last backup, and the backup from before each loss.
         self.untold, self.before_losses = None, {}
+        # The revision of each backup, and whether it has the queue.
+        self.contents = {}
 
     def begin(self):
         """The state directory is full from the start, as an earlier release has left it."""
@@ -196,10 +199,22 @@ class Year:
         self.host.expect("every night with a cluster has its backup", saved and not ended.returncode, ended)
         if saved:
             self.last, self.revision, self.untold = saved[0], self.cluster.revision(), None
+            self.contents[self.last] = self.revision, self.has_queue
+            self.pass_on_losses()
             self.largest = max(self.largest, space(self.last))
             # The manual advises room for keep plus one backups, and at least four.
             self.volume.hold(self.largest * (max(self.keep + 1, 4) + 0.5))
         return run
+
+    def pass_on_losses(self):
+        """If the backup from before a loss has gone, an older one can be the last that has the lost data."""
+        existing = [path for path in self.contents if path.exists()]
+        for earlier, later in itertools.pairwise(existing):
+            (revision, had_queue), (next_revision, has_queue) = self.contents[earlier], self.contents[later]
+            if next_revision < revision:
+                self.before_losses[earlier] = "revision-fell"
+            elif had_queue and not has_queue:
+                self.before_losses.setdefault(earlier, "mass-deletion")
 
     def judge_attention(self, entries, gone, free):
         expect = self.host.expect
