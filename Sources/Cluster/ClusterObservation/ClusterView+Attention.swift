@@ -78,7 +78,10 @@ extension ClusterView {
 
     var noSpaceEntry: Attention? {
         guard hasAlarm(.noSpace) else { return nil }
-        return Attention(.noSpaceAlarm, "the cluster rejects writes: the NOSPACE alarm is active", remedy: .noSpace)
+        // The guards refuse a defragmentation under CORRUPT.
+        let remedy =
+            hasAlarm(.corrupt) ? Remedy(help: "clear the CORRUPT alarm first, and then reclaim the space") : .noSpace
+        return Attention(.noSpaceAlarm, "the cluster rejects writes: the NOSPACE alarm is active", remedy: remedy)
     }
 
     /// Makes one entry of those that have the same code and the same next step.
