@@ -12,7 +12,15 @@ extension ClusterView {
         guard !members.isEmpty else { return [] }
         let noted = notes(at: now).compactMap(\.attention).filter { $0.code != .noSpaceAlarm }
         let down = downEntry(for: members.filter { isDown($0, hasAskedPeers: hasAskedPeers) })
-        return [quorumEntry, corruptionEntry, down, noSpaceEntry].compactMap(\.self) + Self.joined(noted)
+        let others = [down, noSpaceEntry].compactMap(\.self) + Self.joined(noted)
+        return [quorumEntry, corruptionEntry].compactMap(\.self) + others.map(postponedByCorruption)
+    }
+
+    /// Under CORRUPT, the guards would refuse the command of another repair, and point back to the alarm.
+    private func postponedByCorruption(_ entry: Attention) -> Attention {
+        guard hasAlarm(.corrupt), let command = entry.remedy?.command, command != ["diagnose"] else { return entry }
+        return Attention(
+            entry.code, entry.message, help: "clear the CORRUPT alarm first, because it blocks this repair")
     }
 
     private func isDown(_ member: MemberView, hasAskedPeers: Bool) -> Bool {
@@ -78,10 +86,7 @@ extension ClusterView {
 
     var noSpaceEntry: Attention? {
         guard hasAlarm(.noSpace) else { return nil }
-        // The guards refuse a defragmentation under CORRUPT.
-        let remedy =
-            hasAlarm(.corrupt) ? Remedy(help: "clear the CORRUPT alarm first, and then reclaim the space") : .noSpace
-        return Attention(.noSpaceAlarm, "the cluster rejects writes: the NOSPACE alarm is active", remedy: remedy)
+        return Attention(.noSpaceAlarm, "the cluster rejects writes: the NOSPACE alarm is active", remedy: .noSpace)
     }
 
     /// Makes one entry of those that have the same code and the same next step.
