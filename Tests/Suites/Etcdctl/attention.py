@@ -269,7 +269,8 @@ def closing_look():
         cluster.ctl("compaction", str(cluster.revision()), "--physical")
         assert codes(cluster, "do", "check-health") == ["quota-nearly-full"]
         # A run that fails before its closing look must not clear the alert.
-        waits = "[{action: status}, {action: wait-for, with: {until: 'inputs.goes_on'}, timeout: 1s}, {action: check-health}]"
+        wait = "{action: wait-for, with: {until: 'inputs.goes_on'}, timeout: 1s}"
+        waits = f"[{{action: status}}, {wait}, {{action: check-health}}]"
         inputs = "{goes_on: {type: boolean}}"
         (cluster.folder / "waits.yaml").write_text(f"version: 2\nname: waits\ninputs: {inputs}\nsteps: {waits}\n")
         for value, code in ("true", 0), ("false", 1):

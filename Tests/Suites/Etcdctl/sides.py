@@ -224,8 +224,8 @@ def jobs_on_sides():
         move_leader(cluster, 1)
         steps = "[{action: snapshot, with: {to: side.db}}, {action: move-leader}]"
         (cluster.folder / "both.yaml").write_text(f"version: 2\nname: both\nsteps: {steps}\n")
-        report = json.loads(cluster.tool("run", "both.yaml", "--yes", "--format=json"))
-        assert ["save the data of m0 too" in entry["help"] for entry in report["attention"]] == [True], report["attention"]
+        entries = json.loads(cluster.tool("run", "both.yaml", "--yes", "--format=json"))["attention"]
+        assert ["save the data of m0 too" in entry["help"] for entry in entries] == [True], entries
 
         for leader, successor in (1, "m2"), (2, "m1"):
             move_leader(cluster, leader)
