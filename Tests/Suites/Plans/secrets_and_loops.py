@@ -130,7 +130,24 @@ def old_value_beside_an_open_one(scene):
     # The new values of other keys are no secret.
     scene.etcd.put("/mode", "old")
     scene.write("main", [first, step("put", key="/mode", value="green"), writers(SECRET + late[1])[2]], secrets=SECRETS)
-    scene.expect(0, "plan", "main.yaml", "--show-new-values", says=["green"], DATABASE=PASSWORD)
+    for shown in "--show-new-values", "--show-values":
+        scene.expect(0, "plan", "main.yaml", shown, says=["+ green"], DATABASE=PASSWORD)
+    # One secret of a transaction has a known key, and the other does not.
+    puts = [{"put": {"key": "/known", "value": SECRET}}, {"put": {"key": "/shop/db", "value": SECRET + late[0]}}]
+    scene.write("main", [step("delete", key="/shop/db"), read, step("txn", then=puts)], secrets=SECRETS)
+    scene.expect(0, "plan", "main.yaml", "--show-values", omits=[OLDER], DATABASE=PASSWORD)
+
+
+def old_values_beside_a_known_secret(scene):
+    """Files and leases do not keep a plan from telling which key gets the secret, so other keys show both values."""
+    scene.etcd.put("/shop/db", OLDER)
+    scene.etcd.put("/shop/mode", "blue")
+    (scene.folder / "keys.yaml").write_text("/shop/mode: green\n")
+    sync = step("sync", prefix="/shop/", keys=[{"key": "/shop/db", "value": SECRET}], **{"from": "keys.yaml"})
+    for before in [], [step("lease-grant", ttl="1m"), step("put", key="/shop/db", value="placeholder")]:
+        scene.write("main", [*before, sync], secrets=SECRETS)
+        scene.expect(
+            0, "plan", "main.yaml", "--show-values", says=["- blue", "+ green"], omits=[OLDER], DATABASE=PASSWORD)
 
 
 def context_of_a_saved_plan(scene):
@@ -150,4 +167,4 @@ if __name__ == "__main__":
     main([
         secrets_elsewhere, secrets_are_not_read_without_the_cluster, missing_secrets,
         saved_plans_write_the_present_secret, variables_as_values, encrypted_layer, names_of_loops,
-        old_value_beside_an_open_one, context_of_a_saved_plan])
+        old_value_beside_an_open_one, old_values_beside_a_known_secret, context_of_a_saved_plan])

@@ -102,11 +102,15 @@ extension Planner {
 
     /// A plan that shows only new values must not show those that a step copies from the cluster or from a backup, nor a
     /// value from a file, which may be a password. Files of keys are configuration, unless they are encrypted.
-    func shownValues(of step: PlaybookStep) -> ShownValues {
-        let shown = configuration.reporting.shownValues
+    private func shownValues(of step: PlaybookStep, asked shown: ShownValues) -> ShownValues {
         guard case .new = shown, let action = configuration.catalog.action(named: step.action) else { return shown }
         let readsValueFile = step.arguments.namesAFile && !(action is any ReadsFiles.Type)
         return action.has(.writesGivenValues) && !step.copiesValueOfKey && !readsValueFile ? shown : .none
+    }
+
+    private func diff(of effect: Effect, in step: PlaybookStep, showing shown: ShownValues) -> [String]? {
+        shownValues(of: step, asked: shown)
+            .diff(of: effect, hasOldValues: configuration.cluster.recorded == nil, configuration.host.redact)
     }
 
     /// The members and alarms after the steps so far.
@@ -133,8 +137,8 @@ extension Planner {
         record.reviewedRevision = effect.contents.oldRevision.map { max(StandIn.real($0), view?.revision ?? 0, 1) }
         record.facts = ValueDigest { [effect] in effect.digestOfFacts }
         if configuration.reporting.isSaved { planned.review.effects.append(binding(of: effect, isOpen: reason != nil)) }
-        record.diff = shownValues(of: planned.step).diff(
-            of: effect, hasOldValues: configuration.cluster.recorded == nil, configuration.host.redact)
+        record.diff = diff(of: effect, in: planned.step, showing: configuration.reporting.shownValues)
+        if mayShowOldSecrets { planned.diffsOfNewValues[effect.id] = diff(of: effect, in: planned.step, showing: .new) }
         planned.record.effects.append(record)
         if severity.isLenient(about: effect) { planned.version2.needsConfirmation = true }
         guard let refusal, planned.record.error == nil else { return }

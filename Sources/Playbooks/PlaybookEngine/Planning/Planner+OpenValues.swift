@@ -4,6 +4,8 @@ import YAMLSyntax
 
 /// The values of a step's arguments that are known only after the run.
 struct OpenValues {
+    /// Whether the step has any.
+    var exist = false
     /// Whether one of them may be equal to what the cluster has. A new id or revision is not.
     var mayBeOld = false
     /// The earlier step that may not give one of them; nil if all will.
@@ -32,7 +34,9 @@ extension Planner {
                 case .missing, .failed: return nil
                 }
             }
-            return isOpen ? standIn : nil
+            guard isOpen else { return nil }
+            open.exist = true
+            return standIn
         }
         return (try bind(step, arguments), open)
     }

@@ -187,6 +187,7 @@ package struct Planner: PlaybookWalk {
             planned.emptyDefault = emptyDefault(in: step)
             let (action, open) = if let bound = early?.action { (bound, OpenValues()) } else { try bindOpen(step) }
             bound = action
+            planned.hasStandIns = open.exist
             planned.version2.refusal = refusalInVersion2(of: step)
             if try await isOver(action, step, before) {
                 if waitsForOthers(step) { external.waitedFor = step.title }
