@@ -77,7 +77,8 @@ extension Remedy {
     /// - Parameter unstarted: the IDs of further members that were added, and have never run.
     package static func noQuorum(missing known: [String], unstarted: [String] = []) -> Remedy {
         let names = known.sorted() + unstarted.map { "the new member \($0)" }
-        let (list, isOne) = (HumanValue.list(names), names.count == 1)
+        let list = HumanValue.list(names)
+        let isOne = names.count == 1
         let start = unstarted.isEmpty ? "start \(list) again" : "start \(list)"
         return Remedy(
             cause: names.isEmpty ? nil : "the cluster has no quorum: \(list) \(isOne ? "does" : "do") not respond",

@@ -59,7 +59,9 @@ package struct Follower: Sendable {
         wholeCluster = cluster
         self.place = place.withoutSlash
         self.places = places
-        (self.folder, self.settings, self.report) = (folder, settings, report)
+        self.folder = folder
+        self.settings = settings
+        self.report = report
     }
 
     /// What is stored now.
