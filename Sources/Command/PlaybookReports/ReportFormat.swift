@@ -60,7 +60,9 @@ package enum ReportFormat: String, Sendable, Hashable, CaseIterable {
                 return step
             }
         }
-        let clean = try redactor.redact(record)
+        var clean = try redactor.redact(record)
+        // The redactor copies only the fields that JSON has.
+        clean.resolvesConditions = record.resolvesConditions
         return switch self {
         case .text:
             redactor.redact(TextReport.render(clean, style: style, after: try plan.map { try redactor.redact($0) }))

@@ -29,6 +29,8 @@ package struct RunRecord: Sendable, Codable {
     package var warnings: [RunWarning]
     /// The trouble that a run has found, whatever its verdict. Nil for a plan, and for runs of releases up to 0.8.0.
     package var attention: [Attention]?
+    /// Whether a condition that ``attention`` lacks counts as resolved. Only the metrics need this, so no file has it.
+    package var resolvesConditions = false
     /// Why the run did not succeed; nil if it did.
     package var error: FailureRecord?
     /// What `health` would report after a run that has worked on members or their storage; nil if it would say "OK".
@@ -38,6 +40,11 @@ package struct RunRecord: Sendable, Codable {
     package var rehearsal: RehearsalRecord?
     /// The command that resumes the run; nil if there is nothing to resume.
     package var resume: String?
+
+    private enum CodingKeys: String, CodingKey {
+        case schemaVersion, kind, verdict, exitCode, playbook, cluster, run, quorum, steps, changed, confirmation
+        case against, warnings, attention, error, remaining, diagnostics, rehearsal, resume
+    }
 
     package init(
         kind: Kind, verdict: Verdict = .done, playbook: PlaybookIdentity, cluster: ClusterRecord? = nil,

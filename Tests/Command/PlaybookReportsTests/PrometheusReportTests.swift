@@ -1,3 +1,4 @@
+import PlaybookLanguage
 import PlaybookRecord
 import PlaybookReports
 import Testing
@@ -18,6 +19,23 @@ import Testing
         var step = SampleRecords.step(1, "Back up", "snapshot", .succeeded)
         step.outputs = [RecordedOutput(name: "bytes", value: .size(4096))]
         return step
+    }
+
+    @Test("Only a run that resolves conditions clears their alerts, also in a report from which a secret is removed")
+    func conditions() throws {
+        var troubled = run(.done, at: 100)
+        troubled.attention = [.quotaNearlyFull, .massDeletion].map { Attention($0, "a cause", help: "a step") }
+        let previous = PrometheusReport.render(troubled, previous: nil)
+        let redactor = Redactor()
+        redactor.register(Secret(Array("Xr7pQ2mz".utf8)))
+        for resolves in [false, true] {
+            var record = run(.failed, at: 200)
+            record.error = FailureRecord(kind: "failed", message: "Xr7pQ2mz was refused")
+            record.resolvesConditions = resolves
+            let text = try ReportFormat.prometheus.render(record, redactor, previous: previous)
+            #expect(value("attention", text, "quota-nearly-full") == (resolves ? "0" : "1"))
+            #expect(value("attention", text, "mass-deletion") == "0")
+        }
     }
 
     @Test("A run tells when it ended, how, how long it took, what was given back and how large the snapshot is")

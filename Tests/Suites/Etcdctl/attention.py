@@ -261,6 +261,14 @@ def codes(cluster, *words):
     return [entry["code"] for entry in json.loads(cluster.tool(*words, "--format=json"))["attention"]]
 
 
+def alerts_of_failure(cluster, after):
+    """The alerts once the playbook `waits` has failed after one step with this action."""
+    steps = [{"action": after}, {"action": "assert", "with": {"that": ["false"]}}]
+    (cluster.folder / "fails.yaml").write_text(json.dumps({"version": 2, "name": "waits", "steps": steps}))
+    cluster.tool("run", "fails.yaml", "--report=prometheus=report.prom", code=1)
+    return alerts(cluster)
+
+
 def closing_look():
     """The look judges the end of a run. Runs that use single keys make none."""
     with small_cluster() as cluster:
@@ -276,7 +284,15 @@ def closing_look():
         for value, code in ("true", 0), ("false", 1):
             cluster.tool("run", "waits.yaml", "--set", f"goes_on={value}", "--report=prometheus=report.prom", code=code)
             assert alerts(cluster) == {"quota-nearly-full"}, value
+        # Neither must one that has seen a dead member at its start.
+        number = follower(cluster)
+        kill(cluster.members[number])
+        assert alerts_of_failure(cluster, after="status") == {"quota-nearly-full", "member-down"}
+        cluster.start(number)
+        eventually("the member is back", lambda: cluster.run(TOOL, "health").returncode == 0)
         assert codes(cluster, "run", "rolling-defragmentation", "--yes") == []
+        # A run that has looked resolves what was repaired, although it fails.
+        assert alerts_of_failure(cluster, after="check-health") == set()
 
         number = follower(cluster)
         cluster.members[number].send_signal(signal.SIGSTOP)
@@ -285,7 +301,6 @@ def closing_look():
         # A backup that fails for another reason still names the dead member.
         ended = cluster.run(TOOL, "do", "snapshot", "to=frozen.db")
         assert ended.returncode != 0 and b"[member-down]" in ended.stdout + ended.stderr, ended
-        # A failed check has judged the cluster, so it clears what was repaired.
         cluster.tool("run", "waits.yaml", "--set", "goes_on=true", "--report=prometheus=report.prom", code=1)
         assert alerts(cluster) == {"member-down"}
         failed = json.loads(cluster.tool("run", "health-check", "--format=json", code=1))

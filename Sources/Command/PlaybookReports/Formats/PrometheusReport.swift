@@ -122,17 +122,14 @@ package struct PrometheusReport {
         }
     }
 
-    // Every code has a series, so that it drops to 0. A run that fails and finds no condition may not have
-    // judged the cluster, so it resolves none.
+    // Every code has a series, so that it drops to 0.
     private var attention: [PrometheusSample] {
         let name = Self.prefix + Metric.attention.rawValue
         let raised = Set(record.alerts.map(\.code))
-        let hasSucceeded = record.verdict == .done && record.steps.contains { $0.started != nil }
-        let hasLooked = hasSucceeded || record.attention?.contains(where: \.code.isCondition) == true
-        let isBlind = record.cluster == nil || !hasLooked || raised.contains(.healthUnknown)
         return AttentionCode.allCases.map { code in
             let earlier = old.first { $0.name == name && isOwn($0) && $0["code"] == code.rawValue }?.value
-            let value = raised.contains(code) ? "1" : isBlind && code.isCondition ? earlier ?? "0" : "0"
+            let kept = code.isCondition && !record.resolvesConditions ? earlier : nil
+            let value = raised.contains(code) ? "1" : kept ?? "0"
             return PrometheusSample(name, labels + [("code", code.rawValue)], value)
         }
     }

@@ -35,7 +35,7 @@ struct ClosingCheck {
         tellsRemaining = hasMaintained || hadNoWork && record.verdict == .done
     }
 
-    /// Gives the record its list `attention`, and its field `remaining`. It never changes the verdict.
+    /// Gives the record its fields `attention`, `resolvesConditions` and `remaining`. It never changes the verdict.
     func complete(_ record: inout RunRecord) async {
         var entries = record.raisedEntries
         let found = await condition()
@@ -54,6 +54,9 @@ struct ClosingCheck {
         let told = Set(entries.map(\.code))
         entries += found.entries.filter { !told.contains($0.code) }
         record.raise(entries, accepting: configuration.reporting.accepted)
+        // Some playbooks never look, and only their success can end what one of their failures has raised.
+        let hasSucceeded = record.verdict == .done && !started.isEmpty
+        record.resolvesConditions = (found.view != nil || hasSucceeded) && !found.has(.healthUnknown)
         guard tellsRemaining, let remaining = found.remaining else { return }
         record.remaining = remaining
         var warning = RunWarning([remaining.message, remaining.help].compactMap(\.self).joined(separator: "; "))
