@@ -58,6 +58,8 @@ def missing_secrets(scene):
         scene.write("main", [FIRST, read, writer], secrets=SECRETS)
         for value in None, "":
             scene.expect(78, "run", "main.yaml", "--confirm", "main", says=["DATABASE"], DATABASE=value)
+    scene.write("main", [{"block": [FIRST], "rescue": writers(DOCUMENT)[:1]}], secrets=SECRETS)
+    scene.expect(78, "run", "main.yaml", says=["DATABASE"])
     assert scene.etcd.keys() == {}
     scene.write("main", [FIRST, {**writers(DOCUMENT)[0], "when": "false"}], secrets=SECRETS)
     scene.expect(0, "run", "main.yaml")
@@ -138,6 +140,20 @@ def old_value_beside_an_open_one(scene):
     scene.expect(0, "plan", "main.yaml", "--show-values", omits=[OLDER], DATABASE=PASSWORD)
 
 
+def old_value_beside_a_step_that_does_not_run(scene):
+    """A reviewer may lack the secret, and a rotation may be turned off. The key has a password all the same."""
+    scene.etcd.put("/shop/db", OLDER)
+    delete = step("delete", key="/shop/db")
+    fails = step("assert", that=["false"])
+    named_by_item = each(["BASE"], step("put", key="/shop/db", value={"env": "DATA${{ item }}"}))
+    for writer in [*writers(DOCUMENT), named_by_item]:
+        for code, steps, secret in (
+                (78, [writer], None), (0, [{"when": "false", "block": [writer]}], PASSWORD),
+                (1, [fails, writer], PASSWORD)):
+            scene.write("main", [delete, *steps], secrets=SECRETS)
+            scene.expect(code, "plan", "main.yaml", "--show-values", says=["/shop/db"], omits=[OLDER], DATABASE=secret)
+
+
 def old_values_beside_a_known_secret(scene):
     """Files and leases do not keep a plan from telling which key gets the secret, so other keys show both values."""
     scene.etcd.put("/shop/db", OLDER)
@@ -148,6 +164,12 @@ def old_values_beside_a_known_secret(scene):
         scene.write("main", [*before, sync], secrets=SECRETS)
         scene.expect(
             0, "plan", "main.yaml", "--show-values", says=["- blue", "+ green"], omits=[OLDER], DATABASE=PASSWORD)
+
+
+def new_ids_in_values(scene):
+    owner = {"key": "/shop/owner", "value": "lease-${{ steps.lease.outputs.id }}"}
+    scene.write("main", [{"id": "lease", **step("lease-grant", ttl="1m")}, step("sync", prefix="/shop/", keys=[owner])])
+    scene.expect(0, "plan", "main.yaml", "--show-values", says=["+ lease-(known after the run)"])
 
 
 def context_of_a_saved_plan(scene):
@@ -167,4 +189,5 @@ if __name__ == "__main__":
     main([
         secrets_elsewhere, secrets_are_not_read_without_the_cluster, missing_secrets,
         saved_plans_write_the_present_secret, variables_as_values, encrypted_layer, names_of_loops,
-        old_value_beside_an_open_one, old_values_beside_a_known_secret, context_of_a_saved_plan])
+        old_value_beside_an_open_one, old_value_beside_a_step_that_does_not_run, old_values_beside_a_known_secret,
+        new_ids_in_values, context_of_a_saved_plan])

@@ -154,7 +154,7 @@ extension Node {
     }
 
     /// Whether this is true for the node, or for one inside it.
-    private func holds(_ isSo: (Node) -> Bool) -> Bool {
+    func holds(_ isSo: (Node) -> Bool) -> Bool {
         if isSo(self) { return true }
         if let entries { return entries.contains { $0.value.holds(isSo) } }
         return items?.contains { $0.holds(isSo) } ?? false

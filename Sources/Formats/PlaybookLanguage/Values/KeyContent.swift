@@ -103,7 +103,7 @@ extension KeyContent: ArgumentValue {
     }
 
     /// The paths below `secrets` in a text, also in an encoded one. The path of a file is not a part of the value.
-    private static func pathsOfSecrets(in node: Node) -> [[String]] {
+    fileprivate static func pathsOfSecrets(in node: Node) -> [[String]] {
         guard let scalar = (node["base64"] ?? node["hex"] ?? node).scalar, Template.isTemplate(scalar) else {
             return []
         }
@@ -111,6 +111,15 @@ extension KeyContent: ArgumentValue {
             guard case .expression(let expression) = part else { return [] }
             return expression.paths.filter { $0[0] == secrets }
         }
+    }
+}
+
+extension Node {
+    /// Whether these arguments have a secret in the value of a key. It needs no scope, so it also knows of a step that
+    /// cannot be bound.
+    package var hasSecretValue: Bool {
+        let isSecret = { (node: Node) in node["env"] != nil || !KeyContent.pathsOfSecrets(in: node).isEmpty }
+        return holds { $0["value"]?.holds(isSecret) == true }
     }
 }
 

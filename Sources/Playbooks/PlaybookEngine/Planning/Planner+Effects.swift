@@ -109,8 +109,9 @@ extension Planner {
     }
 
     private func diff(of effect: Effect, in step: PlaybookStep, showing shown: ShownValues) -> [String]? {
-        shownValues(of: step, asked: shown)
+        let lines = shownValues(of: step, asked: shown)
             .diff(of: effect, hasOldValues: configuration.cluster.recorded == nil, configuration.host.redact)
+        return model.hasNewIDs ? lines?.map(StandIn.shown) : lines
     }
 
     /// The members and alarms after the steps so far.

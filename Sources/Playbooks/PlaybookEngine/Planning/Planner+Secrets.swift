@@ -5,11 +5,10 @@ import PlaybookRecord
 
 /// What a plan does about the keys whose values have secrets.
 extension Planner {
-    /// The secrets in the values of a step that has no prediction, or whose prediction lacks some values.
+    /// The secrets in the values of a step whose prediction may lack them, because it lacks the values themselves.
     func secretsOfOpenValues(of planned: PlannedStep) -> [SecretReference] {
         let step = planned.step
-        guard configuration.playbook.mayWriteSecrets, [.planned, .may, .undetermined].contains(planned.record.status),
-            planned.action == nil || planned.hasStandIns,
+        guard configuration.playbook.mayWriteSecrets, planned.record.status != .skipped, !planned.hasAllValues,
             let action = configuration.catalog.action(named: step.action)
         else { return [] }
         return action.declaration.secretsOfValues(in: step.arguments, scope.names(of: step))
@@ -25,7 +24,7 @@ extension Planner {
     mutating func hideValuesOfSecretKeys() {
         guard mayShowOldSecrets else { return }
         let secretKeys = Set(planned.flatMap { $0.action?.secretKeys ?? [] })
-        let isEveryKey = planned.contains { !$0.secretsOfOpenValues.isEmpty }
+        let isEveryKey = planned.contains { !$0.hasAllValues && $0.step.arguments.hasSecretValue }
         for step in planned.indices {
             // In a range of keys, a step hides its own secrets one by one.
             let ofOthers = secretKeys.subtracting(planned[step].action?.secretKeys ?? [])
@@ -38,4 +37,9 @@ extension Planner {
             }
         }
     }
+}
+
+extension PlannedStep {
+    /// Whether it has a prediction with all its values, which therefore names each key that gets a secret.
+    fileprivate var hasAllValues: Bool { action != nil && !hasStandIns }
 }
