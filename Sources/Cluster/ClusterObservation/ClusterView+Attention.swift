@@ -12,15 +12,7 @@ extension ClusterView {
         guard !members.isEmpty else { return [] }
         let noted = notes(at: now).compactMap(\.attention).filter { $0.code != .noSpaceAlarm }
         let down = downEntry(for: members.filter { isDown($0, hasAskedPeers: hasAskedPeers) })
-        let others = [down, noSpaceEntry].compactMap(\.self) + Self.joined(noted)
-        return [quorumEntry, corruptionEntry].compactMap(\.self) + others.map(postponedByCorruption)
-    }
-
-    /// Under CORRUPT, the guards would refuse the command of another repair, and point back to the alarm.
-    private func postponedByCorruption(_ entry: Attention) -> Attention {
-        guard hasAlarm(.corrupt), let command = entry.remedy?.command, command != ["diagnose"] else { return entry }
-        return Attention(
-            entry.code, entry.message, help: "clear the CORRUPT alarm first, because it blocks this repair")
+        return [quorumEntry, corruptionEntry, down, noSpaceEntry].compactMap(\.self) + Self.joined(noted)
     }
 
     private func isDown(_ member: MemberView, hasAskedPeers: Bool) -> Bool {
@@ -40,7 +32,9 @@ extension ClusterView {
         }
         let remedy: Remedy =
             if down.allSatisfy({ !$0.isStarted }) {
-                .neverStarted(first.hexID)
+                corruptMembers.isEmpty
+                    ? .neverStarted(first.hexID)
+                    : Remedy(help: "start the new member; the CORRUPT alarm blocks its removal")
             } else if down.allSatisfy({ $0.certificateFault != nil }) {
                 Remedy(help: Self.renewCertificate)
             } else {
@@ -86,7 +80,9 @@ extension ClusterView {
 
     var noSpaceEntry: Attention? {
         guard hasAlarm(.noSpace) else { return nil }
-        return Attention(.noSpaceAlarm, "the cluster rejects writes: the NOSPACE alarm is active", remedy: .noSpace)
+        let remedy =
+            hasAlarm(.corrupt) ? Remedy(help: "clear the CORRUPT alarm first: it blocks a compaction") : .noSpace
+        return Attention(.noSpaceAlarm, "the cluster rejects writes: the NOSPACE alarm is active", remedy: remedy)
     }
 
     /// Makes one entry of those that have the same code and the same next step.
