@@ -16,6 +16,9 @@ struct AttentionTests {
 
     @Test(
         "The end of the run decides, a heartbeat follows only a success, and long leases get advice", .needs(.v35),
-        arguments: ["closing_look", "silent_learner", "command_after_deletion", "heartbeat", "long_leases"])
+        arguments: [
+            "closing_look", "alerts_without_a_look", "advice_under_corruption", "silent_learner",
+            "command_after_deletion", "heartbeat", "long_leases",
+        ])
     func cases(name: String) async throws { try await EtcdctlTrial.run(name) }
 }

@@ -317,6 +317,45 @@ def closing_look():
             cluster.tool("explain", code, says=f"accept: [{code}]")
 
 
+def alerts_without_a_look():
+    """A run whose steps are all skipped resolves an alert, and one whose look is interrupted does not."""
+    with small_cluster() as cluster:
+        steps = [{"when": "len(cluster.alarms) > 1", "action": "defragment"}]
+        (cluster.folder / "idle.yaml").write_text(json.dumps({"version": 2, "name": "idle", "steps": steps}))
+        idle = "run", "idle.yaml", "--yes", "--report=prometheus=report.prom"
+        with nospace_alarm(cluster):
+            cluster.tool(*idle)
+            assert alerts(cluster) == {"nospace-alarm"}
+        cluster.tool(*idle)
+        assert alerts(cluster) == set()
+
+        cluster.members[follower(cluster)].send_signal(signal.SIGSTOP)
+        backup = "do", "snapshot", "to=${{ run.id }}.db", "--report=prometheus=report.prom"
+        cluster.tool(*backup)
+        assert alerts(cluster) == {"member-down"}
+        events = cluster.folder / "events"
+        process, _ = cluster.follow(TOOL, *backup, "--events", events)
+        eventually("the snapshot is saved", lambda: events.exists() and '"succeeded"' in events.read_text())
+        process.terminate()
+        process.wait()
+        assert alerts(cluster) == {"member-down"}
+
+
+def advice_under_corruption():
+    """An entry offers the removal of a member that never started exactly if the guards allow it."""
+    for names_member in True, False:
+        with small_cluster() as cluster:
+            add = ETCDCTL, "member", "add", "new", "--peer-urls", f"http://127.0.0.1:{free_port()}"
+            eventually("etcd adds the member", lambda: cluster.run(*add).returncode == 0)
+            new = next(f"{one['ID']:x}" for one in cluster.read("member", "list")["members"] if "name" not in one)
+            cluster.raise_alarm("CORRUPT", cluster.statuses()[0]["header"]["member_id"] if names_member else 0)
+            entries = json.loads(cluster.run(TOOL, "do", "check-health", "--format=json").stdout)["attention"]
+            [advice] = [entry["help"] for entry in entries if entry["code"] == "member-down"]
+            assert (f"member-remove member=id:{new}" in advice) != names_member, advice
+            removal = "do", "member-remove", f"member=id:{new}", "--confirm", "member-remove"
+            cluster.tool(*removal, code=3 if names_member else 0)
+
+
 def silent_learner():
     """A learner that hides its status from a user is no trouble, and a dead learner is."""
     with Cluster() as cluster:

@@ -19,7 +19,16 @@ import subprocess
 import sys
 
 from access import access
-from attention import closing_look, command_after_deletion, heartbeat, long_leases, matrix, silent_learner
+from attention import (
+    advice_under_corruption,
+    alerts_without_a_look,
+    closing_look,
+    command_after_deletion,
+    heartbeat,
+    long_leases,
+    matrix,
+    silent_learner,
+)
 from calm_nights import calm_nights
 from certificates import (
     certificates,
@@ -286,7 +295,8 @@ TRIALS = {
     for trial in (
         keys, empty, watch, members, shortcuts, single, unlocked, lease_errors, twins, scripts, access, certificates,
         room, year,
-        matrix, calm_nights, closing_look, silent_learner, command_after_deletion, heartbeat, long_leases,
+        matrix, calm_nights, closing_look, alerts_without_a_look, advice_under_corruption, silent_learner,
+        command_after_deletion, heartbeat, long_leases,
         runs, backups, advice, pods, other_causes, positions, one_cluster, inputs, contexts, silence, handover, risks,
         wrappers, wrapper_connections, shims, any_format, failed_read, passwords, lock_waits,
         careless, remaining_alarm, outlived_corruption, living_leases, pasting, retention, forgotten_peers,

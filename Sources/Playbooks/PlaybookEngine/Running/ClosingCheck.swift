@@ -54,9 +54,9 @@ struct ClosingCheck {
         let told = Set(entries.map(\.code))
         entries += found.entries.filter { !told.contains($0.code) }
         record.raise(entries, accepting: configuration.reporting.accepted)
-        // Some playbooks never look, and only their success can end what one of their failures has raised.
-        let hasSucceeded = record.verdict == .done && !started.isEmpty
-        record.resolvesConditions = (found.view != nil || hasSucceeded) && !found.has(.healthUnknown)
+        // A playbook may never look again, so its success must suffice. Otherwise an alert could fire for ever.
+        let hasFinished = found.view != nil || record.verdict == .done && !Task.isCancelled
+        record.resolvesConditions = hasFinished && !found.has(.healthUnknown)
         guard tellsRemaining, let remaining = found.remaining else { return }
         record.remaining = remaining
         var warning = RunWarning([remaining.message, remaining.help].compactMap(\.self).joined(separator: "; "))
