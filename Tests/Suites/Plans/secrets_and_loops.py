@@ -60,6 +60,9 @@ def missing_secrets(scene):
             scene.expect(78, "run", "main.yaml", "--confirm", "main", says=["DATABASE"], DATABASE=value)
     scene.write("main", [{"block": [FIRST], "rescue": writers(DOCUMENT)[:1]}], secrets=SECRETS)
     scene.expect(78, "run", "main.yaml", says=["DATABASE"])
+    scene.write("main", [step("snapshot", to="before.db"), writers(DOCUMENT)[0]], secrets=SECRETS)
+    scene.expect(78, "run", "main.yaml", says=["DATABASE"])
+    assert (scene.folder / "before.db").exists()
     assert scene.etcd.keys() == {}
     scene.write("main", [FIRST, {**writers(DOCUMENT)[0], "when": "false"}], secrets=SECRETS)
     scene.expect(0, "run", "main.yaml")
