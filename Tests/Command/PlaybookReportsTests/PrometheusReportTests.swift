@@ -21,7 +21,7 @@ import Testing
         return step
     }
 
-    @Test("Only a run that resolves conditions clears their alerts, also in a report from which a secret is removed")
+    @Test("An alert stays until a run resolves or accepts its condition, also if the record has a secret")
     func conditions() throws {
         var troubled = run(.done, at: 100)
         troubled.attention = [.quotaNearlyFull, .massDeletion].map { Attention($0, "a cause", help: "a step") }
@@ -36,6 +36,9 @@ import Testing
             #expect(value("attention", text, "quota-nearly-full") == (resolves ? "0" : "1"))
             #expect(value("attention", text, "mass-deletion") == "0")
         }
+        var accepting = run(.failed, at: 300)
+        accepting.raise([Attention(.quotaNearlyFull, "a cause", help: "a step")], accepting: [.quotaNearlyFull])
+        #expect(value("attention", PrometheusReport.render(accepting, previous: previous), "quota-nearly-full") == "0")
     }
 
     @Test("A run tells when it ended, how, how long it took, what was given back and how large the snapshot is")

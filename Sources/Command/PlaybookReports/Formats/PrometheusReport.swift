@@ -128,7 +128,8 @@ package struct PrometheusReport {
         let raised = Set(record.alerts.map(\.code))
         return AttentionCode.allCases.map { code in
             let earlier = old.first { $0.name == name && isOwn($0) && $0["code"] == code.rawValue }?.value
-            let kept = code.isCondition && !record.resolvesConditions ? earlier : nil
+            let isAccepted = record.acceptedEntries.contains { $0.code == code }
+            let kept = code.isCondition && !record.resolvesConditions && !isAccepted ? earlier : nil
             let value = raised.contains(code) ? "1" : kept ?? "0"
             return PrometheusSample(name, labels + [("code", code.rawValue)], value)
         }

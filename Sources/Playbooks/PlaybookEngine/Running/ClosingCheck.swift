@@ -56,7 +56,7 @@ struct ClosingCheck {
         record.raise(entries, accepting: configuration.reporting.accepted)
         // A playbook may never look again, so its success must suffice. Otherwise an alert could fire for ever.
         let hasFinished = found.view != nil || record.verdict == .done && !Task.isCancelled
-        record.resolvesConditions = hasFinished && !found.has(.healthUnknown)
+        record.resolvesConditions = hasFinished && !record.alerts.contains { $0.code == .healthUnknown }
         guard tellsRemaining, let remaining = found.remaining else { return }
         record.remaining = remaining
         var warning = RunWarning([remaining.message, remaining.help].compactMap(\.self).joined(separator: "; "))
