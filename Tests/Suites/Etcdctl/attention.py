@@ -341,13 +341,18 @@ def alerts_without_a_look():
         assert alerts(cluster) == {"member-down"}
 
 
+def add_unstarted_voter(cluster):
+    """Returns its ID. etcd refuses a new voter until the members have been connected for five seconds."""
+    add = ETCDCTL, "member", "add", "new", "--peer-urls", f"http://127.0.0.1:{free_port()}"
+    eventually("etcd adds the member", lambda: cluster.run(*add).returncode == 0)
+    return next(f"{one['ID']:x}" for one in cluster.read("member", "list")["members"] if "name" not in one)
+
+
 def advice_under_corruption():
     """An entry offers the removal of a member that never started exactly if the guards allow it."""
     for names_member in True, False:
         with small_cluster() as cluster:
-            add = ETCDCTL, "member", "add", "new", "--peer-urls", f"http://127.0.0.1:{free_port()}"
-            eventually("etcd adds the member", lambda: cluster.run(*add).returncode == 0)
-            new = next(f"{one['ID']:x}" for one in cluster.read("member", "list")["members"] if "name" not in one)
+            new = add_unstarted_voter(cluster)
             cluster.raise_alarm("CORRUPT", cluster.statuses()[0]["header"]["member_id"] if names_member else 0)
             entries = json.loads(cluster.run(TOOL, "do", "check-health", "--format=json").stdout)["attention"]
             [advice] = [entry["help"] for entry in entries if entry["code"] == "member-down"]
