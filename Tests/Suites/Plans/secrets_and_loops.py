@@ -58,11 +58,10 @@ def missing_secrets(scene):
         scene.write("main", [FIRST, read, writer], secrets=SECRETS)
         for value in None, "":
             scene.expect(78, "run", "main.yaml", "--confirm", "main", says=["DATABASE"], DATABASE=value)
-    scene.write("main", [{"block": [FIRST], "rescue": writers(DOCUMENT)[:1]}], secrets=SECRETS)
-    scene.expect(78, "run", "main.yaml", says=["DATABASE"])
-    scene.write("main", [step("snapshot", to="before.db"), writers(DOCUMENT)[0]], secrets=SECRETS)
-    scene.expect(78, "run", "main.yaml", says=["DATABASE"])
-    assert (scene.folder / "before.db").exists()
+    for code, steps in (78, writers(DOCUMENT)), (1, [step("assert", that=["false"]), *writers(DOCUMENT)]):
+        scene.write("main", [step("snapshot", to=f"{code}.db"), *steps], secrets=SECRETS)
+        scene.expect(code, "run", "main.yaml", "--confirm", "main")
+        assert (scene.folder / f"{code}.db").exists()
     assert scene.etcd.keys() == {}
     scene.write("main", [FIRST, {**writers(DOCUMENT)[0], "when": "false"}], secrets=SECRETS)
     scene.expect(0, "run", "main.yaml")

@@ -8,11 +8,9 @@ extension Planner {
     /// The secrets in the values of a step whose prediction may lack them, because it lacks the values themselves.
     func secretsOfOpenValues(of planned: PlannedStep) -> [SecretReference] {
         let step = planned.step
-        // Outside a rescue, a step that will fail stops the run by itself, after the backups before it.
-        let mayRun =
-            [.planned, .may, .undetermined].contains(planned.record.status)
-            || planned.record.status == .failed && planned.isConditional
-        guard configuration.playbook.mayWriteSecrets, mayRun, !planned.hasAllValues,
+        // A step that will fail is left out: it stops the run by itself, after the backups before it.
+        guard configuration.playbook.mayWriteSecrets, [.planned, .may, .undetermined].contains(planned.record.status),
+            !planned.hasAllValues,
             let action = configuration.catalog.action(named: step.action)
         else { return [] }
         return action.declaration.secretsOfValues(in: step.arguments, scope.names(of: step))
