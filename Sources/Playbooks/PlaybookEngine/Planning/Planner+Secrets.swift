@@ -29,11 +29,11 @@ extension Planner {
         let isEveryKey = planned.contains { !$0.hasAllValues && $0.step.arguments.hasSecretValue }
         for step in planned.indices {
             // In a range of keys, a step hides its own secrets one by one.
-            let ofOthers = secretKeys.subtracting(planned[step].action?.secretKeys ?? [])
+            let own = planned[step].action?.secretKeys ?? []
             for (index, effect) in planned[step].record.effects.enumerated() where effect.diff != nil {
                 let hasSecretKey =
                     effect.change.singleKey.map(secretKeys.contains)
-                    ?? ofOthers.contains { effect.change.keyRange?.contains($0) == true }
+                    ?? secretKeys.contains { effect.change.keyRange?.contains($0) == true && !own.contains($0) }
                 guard isEveryKey || hasSecretKey else { continue }
                 planned[step].record.effects[index].diff = planned[step].diffsOfNewValues[effect.id]
             }
