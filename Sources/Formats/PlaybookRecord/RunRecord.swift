@@ -41,6 +41,7 @@ package struct RunRecord: Sendable, Codable {
     /// The command that resumes the run; nil if there is nothing to resume.
     package var resume: String?
 
+    // Add each new field here. Otherwise JSON reports lack it, and the redactor drops it from a record with a secret.
     private enum CodingKeys: String, CodingKey {
         case schemaVersion, kind, verdict, exitCode, playbook, cluster, run, quorum, steps, changed, confirmation
         case against, warnings, attention, error, remaining, diagnostics, rehearsal, resume
