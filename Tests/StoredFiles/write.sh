@@ -18,6 +18,7 @@ cd "$work/files"
 await() { until "$@" >/dev/null 2>&1; do sleep 0.2; done; }
 end() { kill -s "$1" "$2" && { wait "$2" || true; }; }
 has() { "$tool" --help | grep "^  $1 " >/dev/null; }
+has_action() { "$tool" explain "$1" >/dev/null 2>&1; }
 prints() { "$tool" "${@:2}" | grep "$1"; }
 
 # new_cluster [FLAG]...: a new cluster, with the IDs that StoredFileTests.swift gives its own.
@@ -61,7 +62,7 @@ if has context; then
     rm -r "$XDG_CONFIG_HOME"
 fi
 
-if "$tool" actions | grep record-state >/dev/null; then
+if has_action record-state; then
     new_cluster
     etcdctl put /recorded/mode green
     etcdctl role add reader
@@ -88,7 +89,7 @@ if has follow; then
 fi
 
 # The release that added rebuild also added the notes of defragmentations, and version 2 of saved plans.
-if prints '^ *rebuild ' actions >/dev/null; then
+if has_action rebuild; then
     new_cluster
     for key in /old/a /old/b /source/a /copy/stale /synced/changed /synced/stale; do etcdctl put $key before; done
     echo '[{"key": "/synced/changed", "value": "after"}, {"key": "/synced/new", "value": "after"}]' >synced.json
@@ -169,10 +170,10 @@ steps:
     with: {key: "/reads/${{ inputs.name }}/${{ item }}", value: "version ${{ steps.began.outputs.version }}"}
 END
     tenants='tenants=[{name: orders}, {name: reports, quota: 5, reads: [orders, billing]}, {name: billing}]'
-    # killed NAME ARGUMENT...: a run of a CI job, which is killed while its second call waits.
+    # killed NAME ARGUMENT...: a run of a CI job, which is killed while a step waits.
     killed() {
         GITHUB_ACTOR=ann GITHUB_SHA=0123456789abcdef0123456789abcdef01234567 \
-            "$tool" run "${@:2}" --confirm tenants --state-dir "$work/$1" 2>"$work/$1.log" &
+            "$tool" run "${@:2}" --state-dir "$work/$1" 2>"$work/$1.log" &
         await grep ': waiting' "$work/$1.log"
         end KILL $!
         cp "$work/$1"/runs/*.jsonl "$1.jsonl"
@@ -182,10 +183,48 @@ END
     new_cluster
     for key in /old/a /old/b; do etcdctl put $key before; done
     "$tool" plan tenants.yaml --set "$tenants" --out tenants.plan
-    killed tenants-planned tenants.plan
+    killed tenants-planned tenants.plan --confirm tenants
     new_cluster
     for key in /old/a /old/b; do etcdctl put $key before; done
-    killed tenants tenants.yaml --set "$tenants"
+    killed tenants tenants.yaml --set "$tenants" --confirm tenants
+
+    # Version 1 hides the quotas, also in the labels of the loop. Up to 0.9.0, its deletions needed no confirmation.
+    cat >quotas.yaml <<'END'
+version: 1
+name: quotas
+steps:
+  - for-each: [{name: a, quota: 7001}, {name: b, quota: 7002}]
+    block:
+      - {when: index == 1, action: watch, with: {key: /continue, from-revision: 1}, timeout: 10m}
+      - {action: put, with: {key: "/quotas/${{ item.name }}", value: "${{ item.quota }}", always: true}}
+  - for-each: [{folder: old, key: a}, {folder: old, key: b}]
+    action: delete
+    with: {key: "/${{ item.folder }}/${{ item.key }}"}
+END
+    new_cluster
+    for key in /old/a /old/b; do etcdctl put $key before; done
+    "$tool" plan quotas.yaml --out quotas.plan
+    killed quotas quotas.yaml
+
+    # Up to 0.9.0, an empty default could leave the prefix of all tenants.
+    cat >offboard.yaml <<'END'
+version: 1
+name: offboard
+inputs: {tenant: {type: string, default: ""}}
+steps:
+  - {action: watch, with: {key: /continue, from-revision: 1}, timeout: 10m}
+  - {action: delete, with: {prefix: "/old/${{ inputs.tenant }}"}}
+END
+    new_cluster
+    for key in /old/a /old/b; do etcdctl put $key before; done
+    "$tool" plan offboard.yaml --out offboard.plan
+    killed offboard offboard.yaml --confirm offboard
+
+    # A command keeps the playbook that it has written among its journals.
+    "$tool" "do" watch key=/continue from-revision=1 timeout=10m --state-dir "$work/files/command" \
+        2>"$work/command.log" &
+    await grep ': waiting' "$work/command.log"
+    end KILL $!
 
     # Retention compares the numbers of keys in the notes of a series.
     new_cluster "$advertised"
