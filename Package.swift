@@ -111,7 +111,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [String]>> = [
         ],
         "EtcdProtos": ["SwiftProtobuf"],
     ],
-    // The operating system and its C libraries. Most of these are loaded at run time, and need only their headers.
+    // The operating system and its C libraries. libcurl and OpenSSL are loaded at run time, for a faster start.
     "System": [
         "YAMLSyntax": ["CLibYAML"],
         "HTTP2Wire": ["HTTPCommon", "CLibNGHTTP2", "CLibSSL", "CEpoll"],
@@ -119,8 +119,8 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [String]>> = [
         "HTTPCommon": [], "SystemTools": ["CSpawn", "CFileAttributes"],
         "Digests": ["CLibCrypto", "CChecksum"],
         "NameService": ["CLibResolv"],
-        "CLibCurl": ["CLoader"], "CLibNGHTTP2": ["CLoader"], "CLibSSL": ["CLoader"], "CLibCrypto": ["CLoader"],
-        "CLibZ": ["CLoader"], "CLibZstd": ["CLoader"],
+        "CLibCurl": ["CLoader"], "CLibSSL": ["CLoader"], "CLibCrypto": ["CLoader"],
+        "CLibNGHTTP2": [], "CLibZ": [], "CLibZstd": [],
         "ProtobufFields": [], "ShellQuoting": [], "CLibYAML": [], "CLoader": [],
         "CLibResolv": [], "CFileAttributes": [], "CEpoll": [], "CProgramImage": [], "CChecksum": [], "CSpawn": [],
     ],
@@ -257,7 +257,8 @@ for (layer, targets) in layers {
             case "etcd-playbook": .executableTarget(name: name, dependencies: imports.map(dependency), path: path)
             case "CLibYAML":
                 .systemLibrary(name: name, path: path, pkgConfig: "yaml-0.1", providers: [.apt(["libyaml-dev"])])
-            case "CLibResolv", "CEpoll", "CFileAttributes": .systemLibrary(name: name, path: path)
+            case "CLibNGHTTP2", "CLibZ", "CLibZstd", "CLibResolv", "CEpoll", "CFileAttributes":
+                .systemLibrary(name: name, path: path)
             default: .target(name: name, dependencies: imports.map(dependency), path: path)
             }
         package.targets.append(target)

@@ -7,7 +7,7 @@
 # --tests adds the packages of `make test`, and --servers those of all tests with servers.
 set -euo pipefail
 
-packages=(libyaml-dev libcurl4-openssl-dev libnghttp2-dev libssl-dev pkg-config)
+packages=(libyaml-dev libcurl4-openssl-dev libnghttp2-dev libssl-dev libzstd-dev zlib1g-dev pkg-config)
 of_tests=(openssl python3-jsonschema zstd)
 case ${1:-} in
     --tests)

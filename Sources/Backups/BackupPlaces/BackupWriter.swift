@@ -18,9 +18,6 @@ package struct BackupEncoding: Sendable {
         // zstd can add 1/256 to random data, and age adds 16 bytes to each 64 KiB.
         bytes + 4096 + (compresses ? bytes / 256 : 0) + (recipients.isEmpty ? 0 : bytes / 4096)
     }
-
-    /// Compression for a service: without libzstd, the files are larger.
-    package static var canCompress: Bool { ZstdCompression() != nil }
 }
 
 /// Takes the bytes of a new backup, and compresses and encrypts them. Call one function after the other.
@@ -46,11 +43,6 @@ package actor BackupWriter {
         backlog = spools ? Backlog() : nil
         lastNotes = encoding.appendsNotes && encoding.compresses && encoding.recipients.isEmpty ? notes : nil
         compression = encoding.compresses ? ZstdCompression() : nil
-        guard !encoding.compresses || compression != nil else {
-            throw BackupProblem(
-                .configuration, "libzstd.so.1 cannot be loaded, so \(address) cannot be compressed",
-                advice: "install libzstd1, or do not compress")
-        }
         if !encoding.recipients.isEmpty {
             encryption = AgeEncryption(for: encoding.recipients, notes: notes?.words ?? [])
             guard encryption != nil else {

@@ -3,35 +3,35 @@ import Glibc
 
 /// Compresses a stream with zstd.
 package final class ZstdCompression {
-    private let stream: UnsafeMutableRawPointer
+    private let stream = ZSTD_createCCtx()
 
-    /// Nil if libzstd is missing.
-    package init?() {
-        guard let stream = zstd_shim_new_compression() else { return nil }
-        self.stream = stream
+    /// Begins a stream.
+    package init() {
+        // Level 1 keeps up with the stream of a member, and its files are only a little larger.
+        ZSTD_CCtx_setParameter(stream, ZSTD_c_compressionLevel, 1)
+        ZSTD_CCtx_setParameter(stream, ZSTD_c_checksumFlag, 1)
     }
 
-    deinit { zstd_shim_free_compression(stream) }
+    deinit { ZSTD_freeCCtx(stream) }
 
     /// The compressed form of these bytes, as far as it is complete; nil if libzstd fails, as without memory.
     ///
     /// - Parameter ends: whether these are the last bytes.
     package func add(_ bytes: [UInt8], ends: Bool = false) -> [UInt8]? {
-        var result: [UInt8] = []
-        var output = [UInt8](repeating: 0, count: 1 << 17)
-        var place = 0
-        while true {
-            var (read, written) = (bytes.count - place, output.count)
-            let state = bytes.withUnsafeBytes { input in
-                output.withUnsafeMutableBytes {
-                    let start = input.baseAddress.map { $0 + place }
-                    return zstd_shim_compress(stream, start, &read, $0.baseAddress, &written, ends ? 1 : 0)
+        bytes.withUnsafeBytes { input in
+            var result: [UInt8] = []
+            var source = ZSTD_inBuffer(src: input.baseAddress, size: input.count, pos: 0)
+            var output = [UInt8](repeating: 0, count: 1 << 17)
+            while true {
+                let (rest, written) = output.withUnsafeMutableBytes { output in
+                    var target = ZSTD_outBuffer(dst: output.baseAddress, size: output.count, pos: 0)
+                    let rest = ZSTD_compressStream2(stream, &target, &source, ends ? ZSTD_e_end : ZSTD_e_continue)
+                    return (rest, target.pos)
                 }
+                guard ZSTD_isError(rest) == 0 else { return nil }
+                result += output[..<written]
+                guard source.pos < source.size || ends && rest != 0 else { return result }
             }
-            guard state >= 0 else { return nil }
-            place += read
-            result += output[..<written]
-            guard place < bytes.count || (ends && state == 0) else { return result }
         }
     }
 }

@@ -64,9 +64,9 @@ public final class EtcdClient: Sendable {
         self.init(core: core, pin: nil)
     }
 
-    /// Loads the libraries for HTTP and TLS, which the first call would otherwise load.
+    /// Loads OpenSSL, which the first call with TLS would otherwise load.
     ///
-    /// It takes some milliseconds, in which a program can do other work before it connects. It never fails: if a
+    /// It takes some milliseconds, in which a program can do other work before it connects. It never fails: if the
     /// library is missing, calls report it. Do not exit the process while this runs.
     public static func prepare() { GRPCTransport.prepare() }
 

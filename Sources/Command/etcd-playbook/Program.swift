@@ -68,12 +68,9 @@ struct Program {
         ChildLaunch.withhold { [environment] in
             ContextFile.secretVariables(environment).union([EtcdctlLine.passwordVariable])
         }
-        // The network libraries are loaded before there is a second thread. Otherwise the system interrupts every thread
-        // of the process for each mapped library and each page that is first written.
-        if command?.contactsCluster == true {
-            program_image_populate()
-            EtcdClient.prepare()
-        }
+        // The program is paged in before there is a second thread. Otherwise the system interrupts every thread of the
+        // process for each page that is first written.
+        if command?.contactsCluster == true { program_image_populate() }
     }
 
     private func run(_ command: ParsedCommand) throws {

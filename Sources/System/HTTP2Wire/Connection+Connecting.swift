@@ -82,23 +82,16 @@ extension Connection {
 
     /// Starts HTTP/2. No request is sent before the server's SETTINGS arrive.
     func greet() {
-        let me = Unmanaged.passUnretained(self).toOpaque()
-        var callbacks = Self.callbacks
-        guard let made = nghttp2_shim_client_new(&callbacks, Int32(Self.streamWindow), Self.connectionWindow, me) else {
-            return fail(.noMemory)
-        }
+        guard let made = newSession() else { return fail(.noMemory) }
         session = made
         stage = .greeting
         pump()
     }
 
-    /// Large, and opened again as data arrives: a reader that stops must block only its own stream.
-    private static let connectionWindow: Int32 = 64 << 20
-
     /// Reads the server's limit of concurrent streams. The first SETTINGS also open the connection for requests.
     func takeSettings() {
         guard let session else { return }
-        limit = Int(nghttp2_shim_stream_limit(session))
+        limit = Int(nghttp2_session_get_remote_settings(session, NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS))
         guard case .greeting = stage else { return }
         stage = .open
         connectEnd = .max

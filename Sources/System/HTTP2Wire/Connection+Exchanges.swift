@@ -55,8 +55,8 @@ extension Connection {
         guard exchange.deadline > now else { return end(exchange, .deadline(.nothing)) }
         head.write(exchange.request, timeLeft: exchange.deadline == .max ? nil : exchange.deadline - now)
         let place = Unmanaged.passRetained(exchange).toOpaque()
-        let id = nghttp2_shim_request(
-            session, head.fields.bytes, head.fields.lengths, head.fields.lengths.count, Self.readBody, place)
+        var body = nghttp2_data_provider(source: nghttp2_data_source(ptr: place), read_callback: Self.readBody)
+        let id = head.fields.withPairs { nghttp2_submit_request(session, nil, $0.baseAddress, $0.count, &body, place) }
         guard id > 0 else {
             // No stream IDs left, or out of memory.
             Unmanaged<Exchange>.fromOpaque(place).release()
@@ -111,7 +111,7 @@ extension Connection {
     /// Resets the stream of the exchange.
     func reset(_ exchange: Exchange) {
         guard let session else { return }
-        _ = nghttp2_shim_reset(session, exchange.id, UInt32(NGHTTP2_CANCEL.rawValue))
+        _ = nghttp2_submit_rst_stream(session, 0, exchange.id, UInt32(NGHTTP2_CANCEL.rawValue))
     }
 
     /// Whether this connection still has the exchange. It may have moved since the command was sent.
@@ -136,7 +136,7 @@ extension Connection {
         // etcd 3.5.30 and later reset a stream whose deadline has passed.
         case UInt32(NGHTTP2_CANCEL.rawValue) where exchange.isOverdue: end(exchange, .deadline(sent(exchange)))
         case UInt32(NGHTTP2_NO_ERROR.rawValue): end(exchange, .lostAnswer(origin, sent(exchange)))
-        default: end(exchange, .reset(origin, String(cString: nghttp2_shim_http2_strerror(code)), sent(exchange)))
+        default: end(exchange, .reset(origin, String(cString: nghttp2_http2_strerror(code)), sent(exchange)))
         }
         unsent -= exchange.outgoing.count - exchange.outgoingOffset
         if exchange.isStream { streamCount -= 1 }
@@ -176,7 +176,7 @@ extension Connection {
     /// Closes the connection if it has failed, or has no more work.
     func endWhereDone() {
         if let sessionError {
-            let reason = String(cString: nghttp2_shim_http2_strerror(sessionError))
+            let reason = String(cString: nghttp2_http2_strerror(sessionError))
             lose { self.broken("the server does not speak HTTP/2: \(reason)", $0) }
         } else if active.isEmpty && waiting.isEmpty && (isLeaving || (!takesCalls && hasServed)) {
             lose { .lost(self.origin, .beforeAnswer, $0) }
@@ -213,7 +213,7 @@ extension Connection {
 
     /// Frees the nghttp2 session, the TLS session and the socket.
     func endSession() {
-        if let session { nghttp2_shim_session_del(session) }
+        if let session { nghttp2_session_del(session) }
         session = nil
         // The session held a reference to each.
         for exchange in active {

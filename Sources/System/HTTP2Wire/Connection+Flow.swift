@@ -23,7 +23,7 @@ extension Connection {
 
     /// Sends acknowledgements soon, even if no request follows.
     private func postpone() {
-        guard let session, owesBy == .max, nghttp2_shim_session_want_write(session) != 0 else { return }
+        guard let session, owesBy == .max, nghttp2_session_want_write(session) != 0 else { return }
         owesBy = monotonicTime() + Self.longestDebt
         look(at: owesBy)
     }
@@ -86,11 +86,11 @@ extension Connection {
 
     private func feed(_ bytes: UnsafeRawBufferPointer) {
         guard let session else { return }
-        let taken = nghttp2_shim_session_mem_recv(
+        let taken = nghttp2_session_mem_recv(
             session, bytes.baseAddress?.assumingMemoryBound(to: UInt8.self), bytes.count)
         if taken < 0 {
             lose { self.broken("the server does not speak HTTP/2", $0) }
-        } else if nghttp2_shim_session_want_read(session) == 0 {
+        } else if nghttp2_session_want_read(session) == 0 {
             // The session has failed. Its GOAWAY has the reason.
             pump()
         }
@@ -155,7 +155,7 @@ extension Connection {
     /// The session's next frame: empty if there is none, nil if out of memory.
     private func nextFrame(_ session: OpaquePointer) -> UnsafeRawBufferPointer? {
         var bytes: UnsafePointer<UInt8>?
-        let length = nghttp2_shim_session_mem_send(session, &bytes)
+        let length = nghttp2_session_mem_send(session, &bytes)
         guard length >= 0 else { return nil }
         let frame = UnsafeRawBufferPointer(start: bytes, count: length)
         produced += UInt64(length)

@@ -5,8 +5,37 @@ import Synchronization
 
 /// The callbacks of nghttp2. Only the connection's owner runs the session, so they can use its fields.
 extension Connection {
-    static let callbacks = nghttp2_shim_callbacks(
-        header: { session, frame, name, nameLength, value, length, _, user in
+    /// Large, and opened again as data arrives: a reader that stops must block only its own stream.
+    private static let connectionWindow: Int32 = 64 << 20
+
+    /// A client session with its first SETTINGS; nil if there is no memory. All data that it reads must be consumed.
+    func newSession() -> OpaquePointer? {
+        var callbacks: OpaquePointer?
+        var options: OpaquePointer?
+        defer {
+            nghttp2_session_callbacks_del(callbacks)
+            nghttp2_option_del(options)
+        }
+        guard nghttp2_session_callbacks_new(&callbacks) == 0, nghttp2_option_new(&options) == 0 else { return nil }
+        Self.fill(callbacks)
+        nghttp2_option_set_no_auto_window_update(options, 1)
+        var session: OpaquePointer?
+        guard nghttp2_session_client_new2(&session, callbacks, Unmanaged.passUnretained(self).toOpaque(), options) == 0
+        else { return nil }
+        let settings = [(NGHTTP2_SETTINGS_ENABLE_PUSH, 0), (NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, Self.streamWindow)]
+            .map { nghttp2_settings_entry(settings_id: Int32($0.rawValue), value: UInt32($1)) }
+        guard nghttp2_submit_settings(session, 0, settings, settings.count) == 0,
+            nghttp2_session_set_local_window_size(session, 0, 0, Self.connectionWindow) == 0
+        else {
+            nghttp2_session_del(session)
+            return nil
+        }
+        return session
+    }
+
+    private static func fill(_ callbacks: OpaquePointer?) {
+        nghttp2_session_callbacks_set_on_header_callback(callbacks) {
+            session, frame, name, nameLength, value, length, _, user in
             guard let frame, let exchange = Exchange.of(session, frame.pointee.hd.stream_id) else { return 0 }
             Connection.of(user) {
                 $0.received(
@@ -14,24 +43,25 @@ extension Connection {
                     UnsafeBufferPointer(start: value, count: length), exchange)
             }
             return 0
-        },
-        data: { session, _, id, bytes, length, user in
+        }
+        nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks) { session, _, id, bytes, length, user in
             let exchange = Exchange.of(session, id)
             Connection.of(user) { $0.received(UnsafeBufferPointer(start: bytes, count: length), exchange, id) }
             return 0
-        },
-        frame: { session, frame, user in
+        }
+        nghttp2_session_callbacks_set_on_frame_recv_callback(callbacks) { session, frame, user in
             guard let head = frame?.pointee.hd else { return 0 }
             Connection.of(user) { $0.received(head, session) }
             return 0
-        },
-        close: { session, id, code, user in
+        }
+        nghttp2_session_callbacks_set_on_stream_close_callback(callbacks) { session, id, code, user in
             guard let exchange = Exchange.of(session, id) else { return 0 }
             Connection.of(user) { $0.closed(exchange, code: code) }
             // The session held a reference.
             Unmanaged.passUnretained(exchange).release()
             return 0
-        })
+        }
+    }
 
     /// Gives the next bytes of a request to the session.
     static let readBody: nghttp2_data_source_read_callback = { _, _, room, size, flags, source, user in
@@ -54,7 +84,7 @@ extension Connection {
 extension Exchange {
     /// The exchange that belongs to a stream.
     fileprivate static func of(_ session: OpaquePointer?, _ id: Int32) -> Exchange? {
-        nghttp2_shim_session_get_stream_user_data(session, id).map {
+        nghttp2_session_get_stream_user_data(session, id).map {
             Unmanaged<Exchange>.fromOpaque($0).takeUnretainedValue()
         }
     }
@@ -72,7 +102,7 @@ extension Connection {
 
     /// A part of a body has arrived.
     private func received(_ piece: UnsafeBufferPointer<UInt8>, _ exchange: Exchange?, _ id: Int32) {
-        _ = nghttp2_shim_session_consume_connection(session, piece.count)
+        _ = nghttp2_session_consume_connection(session, piece.count)
         guard let exchange, !exchange.isOver else { return }
         if exchange.isStream && exchange.answer.isGRPC {
             let reader = exchange.mailbox.withLock { box in
@@ -83,7 +113,7 @@ extension Connection {
             if let reader { due.tasks.append(reader) }
             return
         }
-        _ = nghttp2_shim_session_consume_stream(session, id, piece.count)
+        _ = nghttp2_session_consume_stream(session, id, piece.count)
         if exchange.answer.take(piece, limit: exchange.request.maxMessageBytes) { return }
         end(exchange, nil)
         reset(exchange)
@@ -112,13 +142,13 @@ extension Connection {
     func resume(_ exchange: Exchange) {
         guard isMine(exchange), exchange.slot >= 0, exchange.waitsForMore, let session else { return }
         exchange.waitsForMore = false
-        _ = nghttp2_shim_session_resume_data(session, exchange.id)
+        _ = nghttp2_session_resume_data(session, exchange.id)
     }
 
     /// The reader of a stream has taken bytes, so the server may send as many more.
     func consume(_ exchange: Exchange, _ count: Int) {
         guard isMine(exchange), exchange.slot >= 0, let session else { return }
-        _ = nghttp2_shim_session_consume_stream(session, exchange.id, count)
+        _ = nghttp2_session_consume_stream(session, exchange.id, count)
     }
 
     /// Fills in the next bytes of a request. Returns their number, or an nghttp2 error.

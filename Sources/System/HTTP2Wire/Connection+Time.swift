@@ -69,7 +69,7 @@ extension Connection {
     /// PING in five seconds.
     private func ask(_ now: UInt64, _ patience: Duration, needsProof: Bool = false) {
         guard question == nil, let session, case .open = stage else { return }
-        _ = nghttp2_shim_ask(session)
+        _ = nghttp2_submit_settings(session, 0, nil, 0)
         question = (now.after(patience.nanoseconds), patience, 0, needsProof)
         pump()
         question?.backlog = backlog

@@ -85,7 +85,6 @@ final class ConnectionPool: Sendable {
     private func makeConnection(_ origin: HTTPOrigin, _ state: inout State, isStandIn: Bool = false) throws(HTTPError)
         -> Connection
     {
-        try HTTP2Library.load()
         guard !origin.host.isEmpty, origin.host.isSendable else { throw .invalidRequest("the host") }
         guard configuration.tls.serverName?.isSendable ?? true else { throw .invalidRequest("the server name") }
         if origin.usesTLS && state.context == nil {

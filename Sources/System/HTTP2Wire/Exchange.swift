@@ -132,17 +132,42 @@ final class Exchange: @unchecked Sendable {
 
 /// Header fields in one buffer.
 struct HeadFields {
+    /// The lengths of a field. Its value follows its name in the buffer.
+    struct Lengths {
+        var name: Int
+        var value: Int
+        /// Whether the field differs in each request, so that it must not fill the header table.
+        var isFleeting: Bool
+    }
+
     private(set) var bytes: [UInt8] = []
-    private(set) var lengths: [nghttp2_shim_field] = []
+    private(set) var lengths: [Lengths] = []
+
+    /// Calls `body` with the fields as nghttp2 takes them. They are valid only during the call.
+    func withPairs(_ body: (UnsafeMutableBufferPointer<nghttp2_nv>) -> Int32) -> Int32 {
+        bytes.withUnsafeBufferPointer { bytes in
+            withUnsafeTemporaryAllocation(of: nghttp2_nv.self, capacity: lengths.count) { pairs in
+                var name = UnsafeMutablePointer(mutating: bytes.baseAddress)
+                for (index, field) in lengths.enumerated() {
+                    let value = name?.advanced(by: field.name)
+                    let flag = field.isFleeting ? NGHTTP2_NV_FLAG_NO_INDEX : NGHTTP2_NV_FLAG_NONE
+                    let pair = nghttp2_nv(
+                        name: name, value: value, namelen: field.name, valuelen: field.value,
+                        flags: UInt8(flag.rawValue))
+                    pairs.initializeElement(at: index, to: pair)
+                    name = value?.advanced(by: field.value)
+                }
+                return body(UnsafeMutableBufferPointer(rebasing: pairs[..<lengths.count]))
+            }
+        }
+    }
 
     mutating func add(_ name: String, _ value: String, isFleeting: Bool = false) {
         let start = bytes.count
         bytes.append(contentsOf: name.utf8)
         let middle = bytes.count
         bytes.append(contentsOf: value.utf8)
-        lengths.append(
-            nghttp2_shim_field(
-                name: UInt32(middle - start), value: UInt32(bytes.count - middle), is_fleeting: isFleeting))
+        lengths.append(Lengths(name: middle - start, value: bytes.count - middle, isFleeting: isFleeting))
     }
 
     mutating func add(_ other: HeadFields) {

@@ -1,4 +1,3 @@
-import CLibNGHTTP2
 import CLibSSL
 package import HTTPCommon
 import Synchronization
@@ -122,15 +121,10 @@ package final class HTTP2Tie: Sendable {
     package var number: UInt64? { connection?.number }
 }
 
-/// libnghttp2 and libssl, which are loaded when they are first used.
-package enum HTTP2Library {
-    /// Loads libnghttp2, if it is not loaded yet.
-    package static func load() throws(HTTPError) { try check(nghttp2_shim_load()) }
-
-    /// Loads libssl, if it is not loaded yet.
-    static func loadTLS() throws(HTTPError) { try check(tls_shim_load()) }
-
-    private static func check(_ failure: UnsafePointer<CChar>?) throws(HTTPError) {
-        if let failure { throw HTTPError(.resources, String(cString: failure), sent: .nothing) }
+/// libssl, which is loaded when it is first used.
+package enum TLSLibrary {
+    /// Loads it, if it is not loaded yet.
+    package static func load() throws(HTTPError) {
+        if let failure = tls_shim_load() { throw HTTPError(.resources, String(cString: failure), sent: .nothing) }
     }
 }

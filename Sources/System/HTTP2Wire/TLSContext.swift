@@ -8,7 +8,7 @@ final class TLSContext: @unchecked Sendable {
     fileprivate let settings: HTTPTLSSettings
 
     init(_ settings: HTTPTLSSettings, _ files: TLSFiles.Contents) throws(HTTPError) {
-        try HTTP2Library.loadTLS()
+        try TLSLibrary.load()
         if let path = settings.trustedCAFile, files.authorities == nil { throw .tlsFile(.badAuthorities(path)) }
         if let path = settings.certFile, files.certificate == nil { throw .tlsFile(.badClientCertificate(path)) }
         if let path = settings.keyFile, settings.certFile != nil, files.key == nil { throw .tlsFile(.badKey(path)) }

@@ -18,9 +18,8 @@ for library in "$("$toolchain/clang" -print-file-name=libstdc++.a)" "$tools/lib/
     ln -s "$path" "$work/${library##*/}"
 done
 
-grep -ohE 'DO\([A-Za-z0-9_]+\)' Sources/System/CLib{SSL,Crypto,NGHTTP2,Curl}/*.c |
+grep -ohE 'DO\([A-Za-z0-9_]+\)' Sources/System/CLib{SSL,Crypto,Curl}/*.c |
     sed -nE 's/^DO\((.+_.+)\)$/FUNCTION(\1)/p' | sort -u >"$work/functions.inc"
-sed -nE 's/.*loader_shim_find\(library, "(.+)"\).*/FUNCTION(\1)/p' Sources/System/CLib{Z,Zstd}/*.c >>"$work/functions.inc"
 "$toolchain/clang" -O2 -fPIC -I"$work" -c scripts/package/portable/start.c -o "$work/start.o"
 
 objects=()

@@ -4,8 +4,8 @@
 #include <string.h>
 #include <unistd.h>
 
-// Functions of libssl, libcrypto, libnghttp2, libcurl, libzstd and zlib. Other builds load these libraries at run time;
-// this one has them linked in. link.sh writes the list from the sources that load them.
+// Functions of libssl, libcrypto and libcurl. Other builds load these libraries at run time; this one has them linked
+// in. link.sh writes the list from the sources that load them.
 
 #define FUNCTION(name) extern void name(void);
 #include "functions.inc"

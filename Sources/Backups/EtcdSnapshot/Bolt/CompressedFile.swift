@@ -1,5 +1,3 @@
-import CLibZ
-import CLibZstd
 import Glibc
 import SystemTools
 
@@ -136,7 +134,7 @@ struct CompressedFile {
     private static func content(
         of bytes: [UInt8], name: String, keeping most: Int
     ) throws(SnapshotError) -> (start: [UInt8], size: Int)? {
-        let stream = try newStream(.zstd, for: name)
+        let stream = DecompressedStream(.zstd)
         var (start, size) = ([UInt8](), 0)
         var (output, rest) = ([UInt8](repeating: 0, count: 1 << 16), bytes[...])
         while let step = stream.decompress(rest, to: &output) {
@@ -178,7 +176,7 @@ struct CompressedFile {
         }
         var input = [UInt8](repeating: 0, count: 1 << 18)
         var output = [UInt8](repeating: 0, count: 1 << 20)
-        var stream = try Self.newStream(format, for: path)
+        var stream = DecompressedStream(format)
         var isComplete = false
         while true {
             let count = pread(source, &input, input.count, off_t(place))
@@ -189,7 +187,7 @@ struct CompressedFile {
             if isComplete {
                 // Several streams can follow each other. Like gzip, ignore everything else that follows one.
                 guard format != .zip, Format(Array(input[..<count].prefix(4))) == format else { return }
-                stream = try Self.newStream(format, for: path)
+                stream = DecompressedStream(format)
                 isComplete = false
             }
             guard count > 0 else { throw damage("its end is missing") }
@@ -206,14 +204,6 @@ struct CompressedFile {
         }
     }
 
-    private static func newStream(_ format: Format, for path: String) throws(SnapshotError) -> DecompressedStream {
-        if let stream = DecompressedStream(format) { return stream }
-        let library = format == .zstd ? "libzstd.so.1" : "libz.so.1"
-        throw SnapshotError(
-            .unreadable, "\(path) is compressed, and \(library) cannot be loaded",
-            advice: "install this library, or decompress the file first")
-    }
-
     private func copy(
         _ range: Range<Int>, _ body: (ArraySlice<UInt8>) throws(SnapshotError) -> Void
     ) throws(SnapshotError) {
@@ -225,46 +215,6 @@ struct CompressedFile {
             try body(buffer[..<count])
             place += count
         }
-    }
-}
-
-/// What decompresses one stream.
-package final class DecompressedStream {
-    private let stream: UnsafeMutableRawPointer
-    private let isZstd: Bool
-
-    /// Nil if the library is missing.
-    init?(_ format: CompressedFile.Format) {
-        isZstd = format == .zstd
-        guard let stream = isZstd ? zstd_shim_new() : z_shim_new(format == .gzip ? 1 : 0) else { return nil }
-        self.stream = stream
-    }
-
-    /// Whether bytes that begin like this are compressed with gzip or zstd.
-    package static func isNeeded(for start: [UInt8]) -> Bool { [.gzip, .zstd].contains(CompressedFile.Format(start)) }
-
-    /// For bytes that begin like this; nil if they are not compressed, or if the library is missing.
-    package convenience init?(start: [UInt8]) {
-        guard let format = CompressedFile.Format(start) else { return nil }
-        self.init(format)
-    }
-
-    deinit { if isZstd { zstd_shim_free(stream) } else { z_shim_free(stream) } }
-
-    /// Returns nil if the stream is damaged.
-    package func decompress(
-        _ input: ArraySlice<UInt8>, to output: inout [UInt8]
-    ) -> (read: Int, written: Int, isComplete: Bool)? {
-        var (read, written) = (input.count, output.count)
-        let result = input.withUnsafeBytes { input in
-            output.withUnsafeMutableBytes { output in
-                isZstd
-                    ? zstd_shim_continue(stream, input.baseAddress, &read, output.baseAddress, &written)
-                    : z_shim_continue(stream, input.baseAddress, &read, output.baseAddress, &written)
-            }
-        }
-        guard result >= 0, result == 1 || read + written > 0 else { return nil }
-        return (read, written, result == 1)
     }
 }
 

@@ -18,8 +18,8 @@ package final class GRPCTransport: RPCTransport {
         userAgent = settings.userAgent
     }
 
-    /// Loads the library that the first call needs.
-    package static func prepare() { try? HTTP2Library.load() }
+    /// Loads the library that the first call with TLS needs.
+    package static func prepare() { try? TLSLibrary.load() }
 
     /// Ends every call, closes every connection, and waits for that. Later calls fail immediately with
     /// ``RPCError/isClosed`` set.

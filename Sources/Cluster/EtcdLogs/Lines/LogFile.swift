@@ -21,7 +21,7 @@ extension LogReader {
         begin(path == "-" ? "the standard input" : path, written: path == "-" ? nil : modified, isNamed: isNamed)
         var (stream, output, problem) = (DecompressedStream?.none, [UInt8](), String?.none)
         let start = Array(input.prefix(4))
-        let isCompressed = DecompressedStream.isNeeded(for: start)
+        let isCompressed = DecompressedStream(start: start) != nil
         if isCompressed { output = [UInt8](repeating: 0, count: 1 << 18) }
         while !input.isEmpty, problem == nil {
             var rest = isCompressed ? input[...] : []
@@ -29,10 +29,8 @@ extension LogReader {
             var isFull = false
             while !rest.isEmpty || isFull, !isCancelled() {
                 // Rotated files that were joined are several streams.
-                guard let current = stream ?? DecompressedStream(start: start) else {
-                    throw FileProblem(path, "is compressed, and the library for that is missing; decompress it first")
-                }
-                guard let step = current.decompress(rest, to: &output) else {
+                let current = stream ?? DecompressedStream(start: start)
+                guard let step = current?.decompress(rest, to: &output) else {
                     if !rest.isEmpty { problem = "it is corrupt" }
                     break
                 }

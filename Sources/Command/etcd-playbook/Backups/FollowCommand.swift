@@ -131,7 +131,7 @@ struct FollowCommand: ClusterCommand {
         let (place, places) = (BackupAddress(to), Places(output))
         var settings = Follower.Settings()
         settings.encoding = BackupEncoding(
-            compresses: BackupEncoding.canCompress, recipients: encryptFor.compactMap { AgeRecipient($0) })
+            compresses: true, recipients: encryptFor.compactMap { AgeRecipient($0) })
         settings.interval = interval.duration
         settings.host = JournalPerson.current.host
         settings.retention = moments.map { moments in
