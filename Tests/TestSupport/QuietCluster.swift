@@ -163,7 +163,7 @@ private struct QuietStore {
             version: (previous?.version ?? 0) + 1,
             lease: request.ignoreLease ? previous?.lease ?? 0 : request.lease)
         written = pairs
-        return PutResponse(header: header, prevKV: request.prevKV ? previous : nil)
+        return PutResponse(header: header, previous: request.returnsPrevious ? previous : nil)
     }
 
     private mutating func delete(_ request: DeleteRequest) -> DeleteResponse {
@@ -171,7 +171,7 @@ private struct QuietStore {
             .sorted { $0.key.lexicographicallyPrecedes($1.key) }
         if !deleted.isEmpty { written = pairs.filter { !request.range.contains($0.key) } }
         return DeleteResponse(
-            header: header, deleted: Int64(deleted.count), prevKVs: request.prevKV ? deleted : [])
+            header: header, deleted: Int64(deleted.count), previous: request.returnsPrevious ? deleted : [])
     }
 
     private func holds(_ compare: Compare) -> Bool {

@@ -8,11 +8,12 @@ import Synchronization
 public struct EtcdElection: Sendable {
     private let line: WaitingLine
 
-    /// The election of this name, for a session. A leadership belongs to the task that has campaigned.
-    public init(_ session: EtcdSession, name: String) { self.init(session, name: name, owner: .task) }
-
-    /// The election of this name, for a session. `owner` says whether a task leads, or the whole session.
-    public init(_ session: EtcdSession, name: String, owner: LockOwner) { line = WaitingLine(session, name, owner) }
+    /// The election of this name, for a session. By default, a leadership belongs to the task that has campaigned.
+    ///
+    /// `owner` says whether a task leads, or the whole session.
+    public init(_ session: EtcdSession, name: String, owner: LockOwner = .task) {
+        line = WaitingLine(session, name, owner)
+    }
 
     /// Waits to be elected.
     ///

@@ -13,11 +13,12 @@ import Synchronization
 public struct EtcdMutex: Sendable {
     private let line: WaitingLine
 
-    /// The lock of this name, for a session. It belongs to the task that takes it.
-    public init(_ session: EtcdSession, name: String) { self.init(session, name: name, owner: .task) }
-
-    /// The lock of this name, for a session. `owner` says whether a task holds it, or the whole session.
-    public init(_ session: EtcdSession, name: String, owner: LockOwner) { line = WaitingLine(session, name, owner) }
+    /// The lock of this name, for a session. By default, it belongs to the task that takes it.
+    ///
+    /// `owner` says whether a task holds it, or the whole session.
+    public init(_ session: EtcdSession, name: String, owner: LockOwner = .task) {
+        line = WaitingLine(session, name, owner)
+    }
 
     /// Waits for the lock.
     ///

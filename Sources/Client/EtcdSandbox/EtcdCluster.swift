@@ -10,7 +10,7 @@ public final class EtcdCluster: Sendable {
     /// The options of the cluster.
     public let options: ClusterOptions
     /// The cluster's folder with data and logs. It is deleted when the cluster is stopped.
-    public let folder: TemporaryFolder
+    package let folder: TemporaryFolder
     let program: String
     let token: String
     let knowsNoFsync: Bool

@@ -3,7 +3,7 @@ import Synchronization
 import SystemTools
 
 /// Free TCP ports on loopback.
-public enum FreePorts {
+package enum FreePorts {
     private struct Stock {
         /// The first ports of the blocks that this process has not used yet.
         var blocks = stride(from: 10_000, through: max(firstEphemeralPort(), 20_000) - blockSize, by: Int(blockSize))
@@ -21,7 +21,7 @@ public enum FreePorts {
     /// They are below the range that the kernel uses for outgoing connections, and other processes that use this type
     /// avoid them until this process ends. So a member finds its port free after a restart. An unrelated program can
     /// still take a port while nothing listens on it.
-    public static func reserve(_ count: Int) throws(SandboxError) -> [UInt16] {
+    package static func reserve(_ count: Int) throws(SandboxError) -> [UInt16] {
         var ports: [UInt16] = []
         while ports.count < count {
             guard let port = stock.withLock({ next(from: &$0) }) else { throw .noFreePort }

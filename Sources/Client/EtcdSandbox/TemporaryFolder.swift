@@ -5,15 +5,15 @@ import SystemTools
 
 /// A new folder in `TMPDIR` (otherwise `/tmp`), which only its owner can read. It is deleted when this value is
 /// released.
-public final class TemporaryFolder: Sendable {
+package final class TemporaryFolder: Sendable {
     /// The default prefix of the folders' names.
-    public static let prefix = "etcd-sandbox"
+    package static let prefix = "etcd-sandbox"
 
     /// The folder's path, with links resolved and without a slash at the end.
-    public let path: String
+    package let path: String
 
     /// Creates the folder; its name starts with `prefix`.
-    public init(prefix: String = TemporaryFolder.prefix) throws(SandboxError) {
+    package init(prefix: String = TemporaryFolder.prefix) throws(SandboxError) {
         let given = getenv("TMPDIR").map { String(cString: $0) } ?? ""
         let parent = given.isEmpty ? "/tmp" : given
         let template = strdup("\(parent)/\(prefix)-XXXXXX")
@@ -27,10 +27,10 @@ public final class TemporaryFolder: Sendable {
     deinit { remove() }
 
     /// The path of a file in the folder.
-    public func file(_ name: String) -> String { "\(path)/\(name)" }
+    package func file(_ name: String) -> String { "\(path)/\(name)" }
 
     /// Deletes the folder with its contents.
-    public func remove() { try? FileManager.default.removeItem(atPath: path) }
+    package func remove() { try? FileManager.default.removeItem(atPath: path) }
 }
 
 /// Marks a cluster's folder as in use, with a lock that the kernel releases when this process ends. A later cluster can

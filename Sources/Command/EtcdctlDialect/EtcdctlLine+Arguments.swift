@@ -128,7 +128,7 @@ extension EtcdctlLine {
             key: Array(operands[0].utf8), value: newValue() ?? [], lease: self["lease"].map(lease) ?? 0)
         request.ignoreValue = has("ignore-value")
         request.ignoreLease = has("ignore-lease")
-        request.prevKV = has("prev-kv")
+        request.returnsPrevious = has("prev-kv")
         return request
     }
 

@@ -108,7 +108,7 @@ struct Spelling: Sendable {
             line, cluster in
             let revision = try line.number("rev")
             let request = WatchRequest(
-                try line.range(), startRevision: revision > 0 ? revision : nil, previousKeyValue: line.has("prev-kv"),
+                try line.range(), startRevision: revision > 0 ? revision : nil, returnsPrevious: line.has("prev-kv"),
                 progressNotify: line.has("progress-notify"))
             try await cluster.watch(request)
         },

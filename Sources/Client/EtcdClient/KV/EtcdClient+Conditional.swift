@@ -37,12 +37,12 @@ extension EtcdClient {
         _ key: [UInt8], ifModRevision revision: Int64, options: CallOptions = .default
     ) async throws(EtcdError) -> ConditionalDeleteResponse {
         let unchanged = Compare(.key(key), .equal, .modRevision(revision))
-        let delete = DeleteRequest(.key(key), prevKV: true)
+        let delete = DeleteRequest(.key(key), returnsPrevious: true)
         let txn = Txn(if: [unchanged], then: [.delete(delete)], else: [.get(GetRequest(.key(key)))])
         let response = try await self.txn(txn, options: options)
         var answer = ConditionalDeleteResponse(header: response.header, succeeded: response.succeeded)
         switch response.responses.first {
-        case .delete(let delete): answer.deleted = delete.prevKVs.first
+        case .delete(let delete): answer.previous = delete.previous.first
         case .get(let get): answer.current = get.keyValues.first
         default: break
         }
@@ -135,17 +135,17 @@ public struct ConditionalDeleteResponse: Sendable, Hashable {
     /// Whether the key was deleted.
     public var succeeded: Bool
     /// The deleted pair if it was deleted.
-    public var deleted: KeyValue?
+    public var previous: KeyValue?
     /// The current pair if it was not deleted; nil if the key does not exist.
     public var current: KeyValue?
 
     /// A response with these values.
     public init(
-        header: ResponseHeader, succeeded: Bool, deleted: KeyValue? = nil, current: KeyValue? = nil
+        header: ResponseHeader, succeeded: Bool, previous: KeyValue? = nil, current: KeyValue? = nil
     ) {
         self.header = header
         self.succeeded = succeeded
-        self.deleted = deleted
+        self.previous = previous
         self.current = current
     }
 }

@@ -97,7 +97,7 @@ extension EtcdClient {
     public func delete(
         _ key: some EtcdBytes, returnsPrevious: Bool = false, options: CallOptions = .default
     ) async throws(EtcdError) -> DeleteResponse {
-        try await delete(DeleteRequest(.key(key.etcdBytes), prevKV: returnsPrevious), options: options)
+        try await delete(DeleteRequest(.key(key.etcdBytes), returnsPrevious: returnsPrevious), options: options)
     }
 
     /// Deletes the keys that begin with `prefix`.
@@ -116,7 +116,7 @@ extension EtcdClient {
         guard !prefix.isEmpty else {
             throw EtcdError(.emptyKey, emptyPrefix, outcome: .notSent, method: "delete")
         }
-        return try await delete(DeleteRequest(.prefix(prefix), prevKV: returnsPrevious), options: options)
+        return try await delete(DeleteRequest(.prefix(prefix), returnsPrevious: returnsPrevious), options: options)
     }
 }
 

@@ -89,7 +89,7 @@ extension PutRequest {
         message.key = Data(key)
         message.value = Data(value)
         message.lease = lease
-        message.prevKv = prevKV
+        message.prevKv = returnsPrevious
         message.ignoreValue = ignoreValue
         message.ignoreLease = ignoreLease
         return message
@@ -99,7 +99,7 @@ extension PutRequest {
 extension PutResponse {
     init(_ message: Etcdserverpb_PutResponse) {
         self.init(
-            header: ResponseHeader(message.header), prevKV: message.hasPrevKv ? KeyValue(message.prevKv) : nil)
+            header: ResponseHeader(message.header), previous: message.hasPrevKv ? KeyValue(message.prevKv) : nil)
     }
 }
 
@@ -108,7 +108,7 @@ extension DeleteRequest {
         var message = Etcdserverpb_DeleteRangeRequest()
         message.key = Data(range.key)
         message.rangeEnd = Data(range.rangeEnd)
-        message.prevKv = prevKV
+        message.prevKv = returnsPrevious
         return message
     }
 }
@@ -117,7 +117,7 @@ extension DeleteResponse {
     init(_ message: Etcdserverpb_DeleteRangeResponse) {
         self.init(
             header: ResponseHeader(message.header), deleted: message.deleted,
-            prevKVs: message.prevKvs.map { KeyValue($0) })
+            previous: message.prevKvs.map { KeyValue($0) })
     }
 }
 

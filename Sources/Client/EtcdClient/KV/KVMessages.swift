@@ -152,7 +152,7 @@ public struct PutRequest: Sendable, Hashable {
     /// The lease of the key; 0 for none.
     public var lease: Int64
     /// Return the pair before the write.
-    public var prevKV = false
+    public var returnsPrevious = false
     /// Keep the current value; the key must exist.
     public var ignoreValue = false
     /// Keep the current lease; the key must exist.
@@ -176,12 +176,12 @@ public struct PutResponse: Sendable, Hashable {
     /// The response header, with the revision of the write.
     public var header: ResponseHeader
     /// The pair before the write, if there was one and it was requested.
-    public var prevKV: KeyValue?
+    public var previous: KeyValue?
 
     /// A response with these values.
-    public init(header: ResponseHeader, prevKV: KeyValue? = nil) {
+    public init(header: ResponseHeader, previous: KeyValue? = nil) {
         self.header = header
-        self.prevKV = prevKV
+        self.previous = previous
     }
 }
 
@@ -190,12 +190,12 @@ public struct DeleteRequest: Sendable, Hashable {
     /// The keys to delete.
     public var range: KeyRange
     /// Return the pairs that are deleted.
-    public var prevKV: Bool
+    public var returnsPrevious: Bool
 
     /// Deletes a range.
-    public init(_ range: KeyRange, prevKV: Bool = false) {
+    public init(_ range: KeyRange, returnsPrevious: Bool = false) {
         self.range = range
-        self.prevKV = prevKV
+        self.returnsPrevious = returnsPrevious
     }
 
     /// Deletes one key.
@@ -209,13 +209,13 @@ public struct DeleteResponse: Sendable, Hashable {
     /// How many keys were deleted.
     public var deleted: Int64
     /// The deleted pairs, if they were requested.
-    public var prevKVs: [KeyValue]
+    public var previous: [KeyValue]
 
     /// A response with these values.
-    public init(header: ResponseHeader, deleted: Int64, prevKVs: [KeyValue] = []) {
+    public init(header: ResponseHeader, deleted: Int64, previous: [KeyValue] = []) {
         self.header = header
         self.deleted = deleted
-        self.prevKVs = prevKVs
+        self.previous = previous
     }
 }
 
@@ -230,60 +230,5 @@ public struct CompactRequest: Sendable, Hashable {
     public init(revision: Int64, physical: Bool = false) {
         self.revision = revision
         self.physical = physical
-    }
-}
-
-// What a key held before a change has one name: `previous` in a response or event, `returnsPrevious` in a request.
-// The older names `prevKV`, `prevKVs` and `previousKeyValue` mean the same, and stay.
-
-extension PutRequest {
-    /// Whether the response contains the key as it was before. Also called ``prevKV``.
-    public var returnsPrevious: Bool {
-        get { prevKV }
-        set { prevKV = newValue }
-    }
-}
-
-extension PutResponse {
-    /// The key as it was before; `nil` if it did not exist, or ``PutRequest/returnsPrevious`` was not set. Also called
-    /// ``prevKV``.
-    public var previous: KeyValue? {
-        get { prevKV }
-        set { prevKV = newValue }
-    }
-}
-
-extension DeleteRequest {
-    /// Whether the response contains the deleted keys with their values. Also called ``prevKV``.
-    public var returnsPrevious: Bool {
-        get { prevKV }
-        set { prevKV = newValue }
-    }
-
-    /// Deletes a range.
-    public init(_ range: KeyRange, returnsPrevious: Bool) { self.init(range, prevKV: returnsPrevious) }
-}
-
-extension DeleteResponse {
-    /// The deleted keys with their values, if ``DeleteRequest/returnsPrevious`` was set. Also called ``prevKVs``.
-    public var previous: [KeyValue] {
-        get { prevKVs }
-        set { prevKVs = newValue }
-    }
-}
-
-extension ConditionalDeleteResponse {
-    /// The deleted key with its value; `nil` if nothing was deleted. Also called ``deleted``.
-    public var previous: KeyValue? {
-        get { deleted }
-        set { deleted = newValue }
-    }
-}
-
-extension WatchRequest {
-    /// Whether events contain the key as it was before. Also called ``previousKeyValue``.
-    public var returnsPrevious: Bool {
-        get { previousKeyValue }
-        set { previousKeyValue = newValue }
     }
 }

@@ -86,14 +86,14 @@ extension Namespace {
     func outer(_ response: PutResponse) -> PutResponse {
         guard !prefix.isEmpty else { return response }
         var response = response
-        response.prevKV = response.prevKV.map(outer)
+        response.previous = response.previous.map(outer)
         return response
     }
 
     func outer(_ response: DeleteResponse) -> DeleteResponse {
         guard !prefix.isEmpty else { return response }
         var response = response
-        response.prevKVs = response.prevKVs.map(outer)
+        response.previous = response.previous.map(outer)
         return response
     }
 

@@ -282,7 +282,7 @@ extension WatchRequest {
         self.init(
             KeyRange(key: [UInt8](bytesOf: message.key), rangeEnd: [UInt8](bytesOf: message.rangeEnd)),
             startRevision: message.startRevision == 0 ? nil : message.startRevision,
-            previousKeyValue: message.prevKv, progressNotify: message.progressNotify)
+            returnsPrevious: message.prevKv, progressNotify: message.progressNotify)
         if message.filters.contains(.noput) { leavesOut.insert(.put) }
         if message.filters.contains(.nodelete) { leavesOut.insert(.delete) }
     }

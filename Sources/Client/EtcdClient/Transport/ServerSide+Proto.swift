@@ -37,7 +37,7 @@ extension GetRequest.Sort.Target {
 extension PutRequest {
     init(_ message: Etcdserverpb_PutRequest) {
         self.init(key: [UInt8](bytesOf: message.key), value: [UInt8](bytesOf: message.value), lease: message.lease)
-        prevKV = message.prevKv
+        returnsPrevious = message.prevKv
         ignoreValue = message.ignoreValue
         ignoreLease = message.ignoreLease
     }
@@ -47,7 +47,7 @@ extension DeleteRequest {
     init(_ message: Etcdserverpb_DeleteRangeRequest) {
         self.init(
             KeyRange(key: [UInt8](bytesOf: message.key), rangeEnd: [UInt8](bytesOf: message.rangeEnd)),
-            prevKV: message.prevKv)
+            returnsPrevious: message.prevKv)
     }
 }
 
@@ -139,7 +139,7 @@ extension PutResponse {
     var message: Etcdserverpb_PutResponse {
         var message = Etcdserverpb_PutResponse()
         message.header = header.message
-        if let prevKV { message.prevKv = prevKV.message }
+        if let previous { message.prevKv = previous.message }
         return message
     }
 }
@@ -149,7 +149,7 @@ extension DeleteResponse {
         var message = Etcdserverpb_DeleteRangeResponse()
         message.header = header.message
         message.deleted = deleted
-        message.prevKvs = prevKVs.map(\.message)
+        message.prevKvs = previous.map(\.message)
         return message
     }
 }

@@ -139,7 +139,7 @@ extension EtcdClient {
         options: CallOptions = .default, _ body: (WatchStream) async throws -> Result
     ) async throws -> Result {
         let request = WatchRequest(
-            .key(key.etcdBytes), startRevision: startRevision, previousKeyValue: returnsPrevious)
+            .key(key.etcdBytes), startRevision: startRevision, returnsPrevious: returnsPrevious)
         return try await watch(request, options: options, body)
     }
 
@@ -162,7 +162,7 @@ extension EtcdClient {
         options: CallOptions = .default, _ body: (WatchStream) async throws -> Result
     ) async throws -> Result {
         let request = WatchRequest(
-            .prefix(prefix.etcdBytes), startRevision: startRevision, previousKeyValue: returnsPrevious)
+            .prefix(prefix.etcdBytes), startRevision: startRevision, returnsPrevious: returnsPrevious)
         return try await watch(request, options: options, body)
     }
 }

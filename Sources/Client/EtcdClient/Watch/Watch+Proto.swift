@@ -48,7 +48,7 @@ extension WatchRequest {
         message.progressNotify = progressNotify
         if leavesOut.contains(.put) { message.filters.append(.noput) }
         if leavesOut.contains(.delete) { message.filters.append(.nodelete) }
-        message.prevKv = previousKeyValue
+        message.prevKv = returnsPrevious
         return message
     }
 }

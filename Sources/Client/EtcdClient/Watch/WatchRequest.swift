@@ -7,7 +7,7 @@ public struct WatchRequest: Sendable, Hashable {
     /// Kinds of events to omit.
     public var leavesOut: Set<WatchEvent.Kind>
     /// Whether events contain the previous pair.
-    public var previousKeyValue: Bool
+    public var returnsPrevious: Bool
     /// Whether the server periodically reports its revision if nothing changes.
     public var progressNotify: Bool
     /// Whether to report once that the server has created the watch; all later changes are reported.
@@ -24,12 +24,12 @@ public struct WatchRequest: Sendable, Hashable {
     /// Watches a range; see the properties for the options.
     public init(
         _ range: KeyRange, startRevision: Int64? = nil, leavesOut: Set<WatchEvent.Kind> = [],
-        previousKeyValue: Bool = false, progressNotify: Bool = false, createdNotify: Bool = false
+        returnsPrevious: Bool = false, progressNotify: Bool = false, createdNotify: Bool = false
     ) {
         self.range = range
         self.startRevision = startRevision
         self.leavesOut = leavesOut
-        self.previousKeyValue = previousKeyValue
+        self.returnsPrevious = returnsPrevious
         self.progressNotify = progressNotify
         self.createdNotify = createdNotify
     }

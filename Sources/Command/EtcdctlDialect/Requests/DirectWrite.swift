@@ -12,21 +12,21 @@ struct DirectWrite {
 
     func put(_ request: PutRequest) async throws {
         let response = try await client.put(request)
-        try direct.show(["OK"], ["header": response.header.json, "prev_kv": response.prevKV?.json])
-        try show([response.prevKV].compactMap(\.self))
+        try direct.show(["OK"], ["header": response.header.json, "prev_kv": response.previous?.json])
+        try show([response.previous].compactMap(\.self))
     }
 
     func delete(_ range: KeyRange, showingPrevious: Bool) async throws {
         var request = DeleteRequest(range)
-        request.prevKV = showingPrevious
+        request.returnsPrevious = showingPrevious
         let response = try await client.delete(request)
         try direct.show(
             ["\(response.deleted)"],
             [
                 "header": response.header.json, "deleted": .whole(response.deleted),
-                "prev_kvs": .array(response.prevKVs.map(\.json)),
+                "prev_kvs": .array(response.previous.map(\.json)),
             ])
-        try show(response.prevKVs)
+        try show(response.previous)
     }
 
     func grantLease(seconds: Int64) async throws {

@@ -9,8 +9,8 @@ extension Examples {
     @Test("A file of Go's says where the cluster is")
     func configurationFile() async throws {
         try await Self.onCluster { endpoint, _ in
-            let folder = try TemporaryFolder(prefix: "etcd-sandbox-documentation")
-            let path = folder.file("client.yaml")
+            let path = URL.temporaryDirectory.appending(path: "\(UUID())-client.yaml").path
+            defer { try? FileManager.default.removeItem(atPath: path) }
             try Data("endpoints: [\"\(endpoint)\"]\ninsecure-transport: true\n".utf8).write(to: URL(filePath: path))
             let file = try EtcdConfigurationFile(path: path)
             for warning in file.warnings { print(warning) }

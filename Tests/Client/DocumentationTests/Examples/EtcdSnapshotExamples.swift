@@ -8,8 +8,8 @@ extension Examples {
     @Test("A snapshot says what it contains, and gives its keys")
     func snapshotFile() async throws {
         try await Self.onCluster { endpoint, _ in
-            let folder = try TemporaryFolder(prefix: "etcd-sandbox-documentation")
-            let path = folder.file("backup.db")
+            let path = URL.temporaryDirectory.appending(path: "\(UUID())-backup.db").path
+            defer { try? FileManager.default.removeItem(atPath: path) }
             try await withEtcdClient(EtcdConfiguration(endpoints: [endpoint])) { client in
                 _ = try await client.put("config/a", "x")
                 let bytes = try await client.snapshot { stream in

@@ -44,12 +44,12 @@ extension OnClusters.Auth {
             try await Self.addUser("writer", [Permission(.write, .key("w"))], root)
             try await Self.withUser("writer", .lane) { writer in
                 var withOld = PutRequest(key: "w", value: "1")
-                withOld.prevKV = true
+                withOld.returnsPrevious = true
                 let request = withOld
                 let put = await OnClusters.failure { try await writer.put(request) }
                 #expect(put.code == .permissionDenied)
                 let delete = await OnClusters.failure {
-                    try await writer.delete(DeleteRequest(.key("w"), prevKV: true))
+                    try await writer.delete(DeleteRequest(.key("w"), returnsPrevious: true))
                 }
                 #expect(delete.code == .permissionDenied)
                 try await writer.put(PutRequest(key: "w", value: "2"))

@@ -25,9 +25,11 @@ struct GatewayExamplesOnClusters {
             #expect(try await client.putIfPresent(PutRequest(key: "/a", value: "3")).succeeded)
             var request = PutRequest(key: "/a", value: "")
             request.ignoreValue = true
-            request.prevKV = true
-            #expect(try await client.put(request).prevKV?.valueText == "3")
-            #expect(try await client.delete(DeleteRequest(.key("/a"), prevKV: true)).prevKVs.first?.valueText == "3")
+            request.returnsPrevious = true
+            #expect(try await client.put(request).previous?.valueText == "3")
+            #expect(
+                try await client.delete(DeleteRequest(.key("/a"), returnsPrevious: true)).previous.first?.valueText
+                    == "3")
             #expect(try await whole.get(GetRequest(.prefix("/keys"))).count == 0)
         }
     }
@@ -51,7 +53,7 @@ struct GatewayExamplesOnClusters {
     func watches() async throws {
         try await withEtcdClient(try configuration(.lane)) { client in
             let start = try await client.put(PutRequest(key: "/watched/a", value: "1")).header.revision
-            let request = WatchRequest(.prefix("/watched/"), startRevision: start, previousKeyValue: true)
+            let request = WatchRequest(.prefix("/watched/"), startRevision: start, returnsPrevious: true)
             // Leaving the closure cancels the watch.
             let seen = try await client.watch(request) { watch in
                 _ = try await client.put(PutRequest(key: "/watched/a", value: "2"))

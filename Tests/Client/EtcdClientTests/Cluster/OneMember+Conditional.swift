@@ -11,13 +11,13 @@ extension OnClusters.OneMember {
             try await client.put(PutRequest(key: prefix.dropLast() + "0", value: "outside"))
             let lease = try await client.leaseGrant(ttl: 60).id
             try await client.put(PutRequest(key: prefix.dropLast() + "1", value: "outside", lease: lease))
-            try await inside.watch(WatchRequest(.all, previousKeyValue: true, createdNotify: true)) { watch in
+            try await inside.watch(WatchRequest(.all, returnsPrevious: true, createdNotify: true)) { watch in
                 _ = try await watch.next()
                 try await client.put(PutRequest(key: prefix.dropLast() + "0", value: "outside again"))
                 try await inside.put(PutRequest(key: "a", value: "1", lease: lease))
                 var put = PutRequest(key: "a", value: "2", lease: lease)
-                put.prevKV = true
-                #expect(try await inside.put(put).prevKV?.keyText == "a")
+                put.returnsPrevious = true
+                #expect(try await inside.put(put).previous?.keyText == "a")
                 let txn = Txn(
                     if: [Compare(.key("a"), .equal, .value("2"))],
                     then: [.put(PutRequest(key: "b", value: "3")), .txn(Txn(then: [.get(GetRequest(.all))]))])
@@ -35,7 +35,9 @@ extension OnClusters.OneMember {
                     ])
                 #expect(try await inside.leaseTimeToLive(lease, keys: true).keys == [[UInt8]("a".utf8)])
                 #expect(
-                    try await inside.delete(DeleteRequest(.all, prevKV: true)).prevKVs.map(\.keyText) == ["a", "b"])
+                    try await inside.delete(DeleteRequest(.all, returnsPrevious: true)).previous.map(\.keyText) == [
+                        "a", "b",
+                    ])
                 var events: [WatchEvent] = []
                 while events.count < 5 { events += try await watch.next().events }
                 #expect(events.map(\.keyValue.keyText) == ["a", "a", "b", "a", "b"])
@@ -66,9 +68,9 @@ extension OnClusters.OneMember {
             let other = try await client.put(PutRequest(key: key, value: "7"), ifValue: Array("5".utf8))
             #expect(same.succeeded && !other.succeeded && other.current?.valueText == "6")
             let kept = try await client.delete(Array(key.utf8), ifModRevision: revision)
-            #expect(!kept.succeeded && kept.deleted == nil && kept.current?.valueText == "6")
+            #expect(!kept.succeeded && kept.previous == nil && kept.current?.valueText == "6")
             let deleted = try await client.delete(Array(key.utf8), ifModRevision: same.header.revision)
-            #expect(deleted.succeeded && deleted.deleted?.valueText == "6" && deleted.current == nil)
+            #expect(deleted.succeeded && deleted.previous?.valueText == "6" && deleted.current == nil)
 
             let lease = try await client.leaseGrant(ttl: 60).id
             try await client.put(PutRequest(key: key, value: "0", lease: lease))

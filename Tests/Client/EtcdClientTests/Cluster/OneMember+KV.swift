@@ -67,11 +67,11 @@ extension OnClusters.OneMember {
                 try await fill()
                 let silent = try await client.delete(DeleteRequest(range))
                 #expect(silent.deleted == count)
-                #expect(silent.prevKVs.isEmpty)
+                #expect(silent.previous.isEmpty)
                 try await fill()
-                let told = try await client.delete(DeleteRequest(range, prevKV: true))
+                let told = try await client.delete(DeleteRequest(range, returnsPrevious: true))
                 #expect(told.deleted == count)
-                #expect(Int64(told.prevKVs.count) == count)
+                #expect(Int64(told.previous.count) == count)
             }
         }
     }
@@ -85,7 +85,7 @@ extension OnClusters.OneMember {
             ) async throws {
                 var request = PutRequest(key: key, value: value, lease: lease)
                 request[keyPath: ignore] = true
-                request.prevKV = true
+                request.returnsPrevious = true
                 try await client.put(request)
             }
             for ignore in [\PutRequest.ignoreValue, \.ignoreLease] {

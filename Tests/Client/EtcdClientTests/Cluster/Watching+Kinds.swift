@@ -48,7 +48,7 @@ extension OnClusters.Watching {
             async let plain = seen(4) { _ in }
             async let noPut = seen(1) { $0.leavesOut = [.put] }
             async let noDelete = seen(3) { $0.leavesOut = [.delete] }
-            async let withPrevious = seen(4) { $0.previousKeyValue = true }
+            async let withPrevious = seen(4) { $0.returnsPrevious = true }
             #expect(try await plain == ["put 0 -", "put 1 -", "delete 2 -", "put 3 -"])
             #expect(try await noPut == ["delete 2 -"])
             #expect(try await noDelete == ["put 0 -", "put 1 -", "put 3 -"])

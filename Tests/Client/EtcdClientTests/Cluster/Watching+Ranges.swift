@@ -76,7 +76,7 @@ extension OnClusters.Watching {
             let deleted = try await client.delete(DeleteRequest(.prefix(prefix)))
             #expect(deleted.deleted == 6)
             let request = WatchRequest(
-                .prefix(prefix), startRevision: deleted.header.revision, previousKeyValue: true)
+                .prefix(prefix), startRevision: deleted.header.revision, returnsPrevious: true)
             try await client.watch(request) { watch in
                 let update = try await watch.next()
                 #expect(update.revision == deleted.header.revision)

@@ -24,7 +24,7 @@ extension OnClusters {
         func inOrder() async throws {
             try await withWatched(.lane) { client, _, prefix in
                 let first = try await client.put(PutRequest(key: prefix + "a", value: "1")).header.revision
-                let request = WatchRequest(.prefix(prefix), startRevision: first, previousKeyValue: true)
+                let request = WatchRequest(.prefix(prefix), startRevision: first, returnsPrevious: true)
                 try await client.watch(request) { watch in
                     try await client.put(PutRequest(key: prefix + "a", value: "2"))
                     try await client.delete(DeleteRequest(key: prefix + "a"))

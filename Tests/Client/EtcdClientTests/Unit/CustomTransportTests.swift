@@ -75,7 +75,7 @@ private final class MemoryStore: EtcdTransport {
             state.keys[request.key] = pair
             state.tell(WatchEvent(kind: .put, keyValue: pair))
             return PutResponse(
-                header: ResponseHeader(revision: state.revision), prevKV: request.prevKV ? previous : nil)
+                header: ResponseHeader(revision: state.revision), previous: request.returnsPrevious ? previous : nil)
         }
     }
 
@@ -173,8 +173,8 @@ struct CustomTransportTests {
         let client = try Self.client(store, "a").namespaced("app/")
         try await client.put(PutRequest(key: "b", value: "2"))
         var put = PutRequest(key: "b", value: "3")
-        put.prevKV = true
-        #expect(try await client.put(put).prevKV?.valueText == "2")
+        put.returnsPrevious = true
+        #expect(try await client.put(put).previous?.valueText == "2")
         #expect(try await client.putIfAbsent(PutRequest(key: "a", value: "1")).succeeded)
         let refused = try await client.putIfAbsent(PutRequest(key: "a", value: "9"))
         #expect(!refused.succeeded && refused.current?.valueText == "1")
@@ -269,7 +269,7 @@ struct CustomTransportTests {
     @Test("Messages of watches and leases are the same after a way over the wire and back")
     func streamMessages() throws {
         let watch = WatchRequest(
-            .prefix("a/"), startRevision: 7, leavesOut: [.put, .delete], previousKeyValue: true, progressNotify: true)
+            .prefix("a/"), startRevision: 7, leavesOut: [.put, .delete], returnsPrevious: true, progressNotify: true)
         for request in [WatchStreamRequest.create(watch), .create(WatchRequest(.all)), .cancel(watchID: 3), .progress] {
             #expect(try WatchStreamRequest(serialized: request.serialized) == request)
         }
@@ -311,9 +311,9 @@ struct CustomTransportTests {
         (get.serializable, get.keysOnly) = (true, true)
         #expect(try GetRequest(serialized: get.serialized) == get)
         var put = PutRequest(key: "a", value: "1", lease: 7)
-        put.prevKV = true
+        put.returnsPrevious = true
         #expect(try PutRequest(serialized: put.serialized) == put)
-        let delete = DeleteRequest(.fromKey("b"), prevKV: true)
+        let delete = DeleteRequest(.fromKey("b"), returnsPrevious: true)
         #expect(try DeleteRequest(serialized: delete.serialized) == delete)
         let compares = Compare.Relation.allCases.map { Compare(.key("a"), $0, .value("x")) }
         let operands: [Compare.Operand] = [.version(0), .createRevision(1), .modRevision(2), .lease(3)]
@@ -330,8 +330,8 @@ struct CustomTransportTests {
         let answer = TxnResponse(
             header: header, succeeded: true,
             responses: [
-                .get(found), .put(PutResponse(header: header, prevKV: pair)),
-                .delete(DeleteResponse(header: header, deleted: 1, prevKVs: [pair])),
+                .get(found), .put(PutResponse(header: header, previous: pair)),
+                .delete(DeleteResponse(header: header, deleted: 1, previous: [pair])),
                 .txn(TxnResponse(header: header, succeeded: false, responses: [.unrecognized])),
             ])
         #expect(try TxnResponse(serialized: answer.serialized) == answer)
