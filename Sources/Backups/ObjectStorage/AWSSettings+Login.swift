@@ -19,7 +19,7 @@ extension AWSSettings {
 
     /// The login with the role of this machine.
     package var instanceRole: Login {
-        func choice(_ name: String) -> String? { environment.value("AWS_\(name.uppercased())") ?? setting(name) }
+        func choice(_ name: String) -> String? { environment.value("AWS_\(name.uppercased())") ?? profile[name] }
         let usesIPv6 = choice("ec2_metadata_service_endpoint_mode")?.lowercased() == "ipv6"
         let usual = usesIPv6 ? "http://[fd00:ec2::254]" : "http://169.254.169.254"
         return .instance(

@@ -42,14 +42,12 @@ package struct AWSSettings: Sendable {
         }
     }
 
-    /// The keys that are written in the environment or in the profile; nil if there are none.
-    package var keys: AccessKeys? { isProfileChosen ? profile.keys : keysInEnvironment ?? profile.keys }
     /// The region of the bucket.
-    package var region: String? { environment.value("AWS_REGION", "AWS_DEFAULT_REGION") ?? setting("region") }
+    package var region: String? { environment.value("AWS_REGION", "AWS_DEFAULT_REGION") ?? profile["region"] }
     /// The address of another store than Amazon's.
     package var endpoint: String? { endpoint(of: "s3") }
     /// A file with CA certificates.
-    package var authorities: String? { environment.value("AWS_CA_BUNDLE") ?? setting("ca_bundle") }
+    package var authorities: String? { environment.value("AWS_CA_BUNDLE") ?? profile["ca_bundle"] }
 
     /// How the bucket is addressed, and how it stores new objects.
     package var options: BucketOptions {
@@ -76,13 +74,6 @@ package struct AWSSettings: Sendable {
         if let styleInProfile, Self.known(styleInProfile) == nil {
             warnings.append("addressing_style = \(styleInProfile) is ignored; write path, virtual or auto")
         }
-        for name in ["region", "endpoint_url", "ca_bundle"] where setting(name) != profile[name] {
-            warnings.append(
-                """
-                the profile \"\(profile.name)\" has different values for \(name) in the config file and the \
-                credentials file; the value in the config file is used
-                """)
-        }
         return warnings
     }
 
@@ -90,7 +81,7 @@ package struct AWSSettings: Sendable {
     package func warningsAboutHosts(in region: String) -> [String] {
         [("use_fips_endpoint", "s3-fips"), ("use_dualstack_endpoint", "s3.dualstack")].compactMap { name, host in
             let variable = "AWS_\(name.uppercased())"
-            let value = environment.value(variable) ?? setting("s3.\(name)") ?? setting(name)
+            let value = environment.value(variable) ?? profile["s3.\(name)"] ?? profile[name]
             guard value?.lowercased() == "true" else { return nil }
             return
                 "\(environment.value(variable) == nil ? name : variable) is ignored; set AWS_ENDPOINT_URL_S3 to that "
@@ -115,15 +106,12 @@ package struct AWSSettings: Sendable {
     /// The address of a service such as `sts`; nil for Amazon's.
     func endpoint(of service: String) -> String? {
         guard environment.value("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS")?.lowercased() != "true" else { return nil }
-        let services = setting("services").flatMap { config["services \($0)"] }
+        let services = profile["services"].flatMap { config["services \($0)"] }
         return environment.value("AWS_ENDPOINT_URL_\(service.uppercased())", "AWS_ENDPOINT_URL")
-            ?? services?["\(service).endpoint_url"] ?? setting("endpoint_url")
+            ?? services?["\(service).endpoint_url"] ?? profile["endpoint_url"]
     }
 
-    /// The AWS tools prefer the credentials file. Earlier releases read only the config file, and jobs rely on that.
-    func setting(_ name: String) -> String? { profile.inConfig[name] ?? profile.inCredentials[name] }
-
-    private var styleInProfile: String? { setting("s3.addressing_style") }
+    private var styleInProfile: String? { profile["s3.addressing_style"] }
 
     private static func known(_ style: String) -> String? {
         BucketOptions.addressingStyles.contains(style) ? style : nil

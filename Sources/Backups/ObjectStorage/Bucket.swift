@@ -163,18 +163,17 @@ package final class Bucket: Sendable {
         let digest = body.isEmpty ? SHA256Hasher.hash([]).hexadecimal : "UNSIGNED-PAYLOAD"
         let check = body.isEmpty ? [] : [("content-md5", Data(MD5.hash(body)).base64EncodedString())]
         return try await Self.trying(what) { () async throws(StoreError) in
-            try await settings.withKeys { keys async throws(StoreError) in
-                var request = self.request(
-                    method, name, query: query, fields: fields + check, bodyDigest: digest, keys: keys)
-                // A slow line may have 50 kB a second.
-                request.deadline = .now + .seconds(60 + body.count / 50_000)
-                (request.maxBodyBytes, request.longestSilence) = (16 << 20, 2 * patience)
-                var response = try await exchange(request, body, what)
-                // A store can send the status before it does the work, and an error after it.
-                if method == .post, response.isGood, !response.elements("Error").isEmpty { response.status = 500 }
-                guard response.isGood else { throw StoreError(response, what, settings, now: time(nil)) }
-                return response
-            }
+            let keys = try await settings.currentKeys()
+            var request = self.request(
+                method, name, query: query, fields: fields + check, bodyDigest: digest, keys: keys)
+            // A slow line may have 50 kB a second.
+            request.deadline = .now + .seconds(60 + body.count / 50_000)
+            (request.maxBodyBytes, request.longestSilence) = (16 << 20, 2 * patience)
+            var response = try await exchange(request, body, what)
+            // A store can send the status before it does the work, and an error after it.
+            if method == .post, response.isGood, !response.elements("Error").isEmpty { response.status = 500 }
+            guard response.isGood else { throw StoreError(response, what, settings, now: time(nil)) }
+            return response
         }
     }
 

@@ -10,8 +10,6 @@ package struct BucketSettings: Sendable {
     package var usesPathStyle: Bool
     /// Has the keys, and renews them. Copies of these settings share it.
     package var keyCache: KeyCache
-    /// Nil if only the keys of the login are used.
-    package var spareKeys: SpareKeys?
     /// A file with the CA certificates to trust; nil for those of the system.
     package var authorities: String?
     /// Further headers for new objects, such as `x-amz-server-side-encryption`; names in lower case.

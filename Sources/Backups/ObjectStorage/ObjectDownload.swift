@@ -65,9 +65,7 @@ package final class ObjectDownload {
         _ bucket: Bucket, _ name: String, from place: Int64, tag: String?
     ) async throws(StoreError) -> (HTTPStream, HTTPResponseHead, [UInt8]?) {
         try await Bucket.trying("reading \(name)") { () async throws(StoreError) in
-            try await bucket.settings.withKeys { keys async throws(StoreError) in
-                try await openOnce(bucket, name, from: place, tag: tag, keys: keys)
-            }
+            try await openOnce(bucket, name, from: place, tag: tag, keys: try await bucket.settings.currentKeys())
         }
     }
 

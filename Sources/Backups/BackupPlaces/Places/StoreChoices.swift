@@ -50,17 +50,6 @@ package struct StoreChoices: Sendable {
             authorities: authorities ?? found.authorities, usesPathStyle: options.usesPathStyle)
         settings.newObjectFields = options.newObjectFields
         if endpoint == nil { found.warningsAboutHosts(in: region).forEach(warnOnce) }
-        // Earlier releases used only the keys of the profile, and the role may have no rights for the bucket.
-        if keys == nil, !usesInstanceRole, let own = found.keys, keyCache.login != .keys(own) {
-            settings.spareKeys = SpareKeys(own) { [self] in
-                warnOnce(
-                    """
-                    \(name) denies access with the credentials from the profile's role or credential_process; the \
-                    profile's access key \(own.id) is used instead
-                    """
-                )
-            }
-        }
         return settings
     }
 
@@ -82,15 +71,8 @@ package struct StoreChoices: Sendable {
     private func keyCache(_ found: AWSSettings, region: String?) async throws(StoreError) -> KeyCache? {
         if let keys { return KeyCache(keys) }
         if usesInstanceRole { return try await keyCache(of: found.instanceRole) }
-        do throws(StoreError) {
-            guard let login = try found.login(region: region) else { return nil }
-            return try await keyCache(of: login)
-        } catch {
-            // Earlier releases used only these keys, and jobs rely on that.
-            guard error.kind != .cancelled, let keys = found.keys else { throw error }
-            warnOnce("\(error.message); the profile's access key \(keys.id) is used instead")
-            return KeyCache(keys)
-        }
+        guard let login = try found.login(region: region) else { return nil }
+        return try await keyCache(of: login)
     }
 
     private func keyCache(of login: Login) async throws(StoreError) -> KeyCache {
