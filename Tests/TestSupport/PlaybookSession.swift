@@ -17,7 +17,7 @@ package struct PlaybookSession: Sendable {
     /// The texts of the files that the steps can include, by their paths.
     package var included: [String: String] = [:]
     /// The version of the playbook language.
-    package var version = 1
+    package var version = 2
     /// Restarts members; nil if no command can run.
     package var control: (any MemberControl)?
     /// What plans read instead of the cluster.

@@ -3,8 +3,8 @@ name: etcd-playbook
 description: Scheduled backups and maintenance of etcd, with an alert when they stop
 type: application
 # Both are the version of the command.
-version: 0.9.0
-appVersion: 0.9.0
+version: 0.10.0
+appVersion: 0.10.0
 # The time zone of a CronJob is stable from this version on.
 kubeVersion: ">=1.27.0-0"
 keywords: [etcd, backup, defragmentation]

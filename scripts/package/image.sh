@@ -41,7 +41,6 @@ for package in libc6 ca-certificates; do
 done
 cat "$work"/debian/usr/share/ca-certificates/mozilla/*.crt >"$root/etc/ssl/certs/ca-certificates.crt"
 install -m 644 playbooks/*.yaml "$root/playbooks"
-install -D -m 644 -t "$root/playbooks/.earlier" playbooks/.earlier/*.yaml
 printf 'root:x:0:0:root:/:/sbin/nologin\netcd-playbook:x:10001:10001::/var/lib/etcd-playbook:/sbin/nologin\n' >"$root/etc/passwd"
 printf 'root:x:0:\netcd-playbook:x:10001:\n' >"$root/etc/group"
 printf 'passwd: files\ngroup: files\nhosts: files dns\n' >"$root/etc/nsswitch.conf"

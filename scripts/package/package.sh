@@ -31,8 +31,6 @@ put_shared_files() {
     install -m 644 playbooks/*.yaml "$share/etcd-playbook/playbooks"
     # The command has these built in. They are models for the operator's own script.
     install -D -m 644 -t "$share/etcd-playbook/hosts" hosts/*.sh
-    # For runs and plans of earlier releases.
-    install -D -m 644 -t "$share/etcd-playbook/playbooks/.earlier" playbooks/.earlier/*.yaml
     # Messages and playbooks name these pages. Small systems omit /usr/share/doc.
     scripts/package/copy-manual.py "$share/etcd-playbook"
     install -m 644 schemas/*.json "$share/etcd-playbook/schemas"
@@ -59,7 +57,7 @@ build_debian() {
         printf 'Files: *\nCopyright: the authors of etcd-playbook\nLicense: Apache-2.0\n'
         printf ' On Debian systems, the licence is in /usr/share/common-licenses/Apache-2.0.\n'
     } >"$root/usr/share/doc/etcd-playbook/copyright"
-    # Most of these libraries are loaded when they are needed, so no tool finds them in the command.
+    # libcurl and OpenSSL are loaded when they are needed, so no tool finds them in the command.
     cat >"$root/DEBIAN/control" <<END
 Package: etcd-playbook
 Version: $version
@@ -97,7 +95,6 @@ build_archive() {
     install -m 644 LICENSE "$work/$name/LICENSE"
     scripts/package/copy-manual.py "$work/$name"
     install -D -m 644 -t "$work/$name/playbooks" playbooks/*.yaml
-    install -D -m 644 -t "$work/$name/playbooks/.earlier" playbooks/.earlier/*.yaml
     install -D -m 644 -t "$work/$name/packaging/systemd" packaging/systemd/*
     install -m 644 packaging/sysusers.conf "$work/$name/packaging"
     sed -i 's|=/usr/bin/etcd-playbook|=/usr/local/bin/etcd-playbook|' "$work/$name"/packaging/systemd/*.service

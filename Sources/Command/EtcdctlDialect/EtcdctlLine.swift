@@ -155,10 +155,12 @@ package struct EtcdctlLine: Sendable {
         return has("prefix") ? .prefix(key) : has("from-key") ? .fromKey(key) : .range(key, end ?? "")
     }
 
-    /// Whether the form for scripts has the output of this command in its format.
+    /// Whether the form for scripts prints this line as the real etcdctl would.
     var printsFormat: Bool {
         guard spelling.name != "snapshot status" else { return ["simple", "table", "json"].contains(format) }
-        return spelling.name == "snapshot restore" || (try? printerFormat()) != nil
+        guard spelling.name != "snapshot restore" else { return true }
+        // Which IDs --hex changes in JSON depends on the version of etcdctl.
+        return (try? printerFormat()).map { $0 == .simple || !has("hex") } ?? false
     }
 
     /// The same line in the format that every command has.
@@ -175,7 +177,7 @@ package struct EtcdctlLine: Sendable {
         guard let form = wanted ?? (isText && !isScript ? .simple : nil) else {
             throw UsageError("\(spelling.name) has no format \(format); use -w simple or -w json")
         }
-        // In etcdctl, --hex changes only the JSON of the member list.
+        // In etcdctl 3.5, --hex changes only the JSON of the member list.
         let onlyForText = isScript ? ["print-value-only"] : ["print-value-only", "hex"]
         if !isText, let flag = onlyForText.first(where: has) {
             throw UsageError("--\(flag) works only with -w simple")

@@ -27,13 +27,8 @@ package struct PlanFile: Sendable {
     }
 
     /// Refuses to save a plan with a secret input, which would be redacted and therefore useless.
-    func check(_ inputs: GivenInputs, in version: LanguageVersion, _ output: CommandOutput) throws(SessionFailure) {
+    func check(_ inputs: GivenInputs, _ output: CommandOutput) throws(SessionFailure) {
         guard inputs.haveSecret(of: output.redactor) else { return }
-        if !version.has(.keyInSavedPlan), !inputs.haveSecret(of: output.redactor.keepingAgeKeys) {
-            return output.warn(
-                "an input holds an age secret key, so \(path) will contain that key. Keep that file secret; with "
-                    + "version: 2, such a plan is not saved")
-        }
         throw SessionFailure(
             .configuration, "an input holds a secret, which cannot be stored in a saved plan",
             help: "run the playbook without saving its plan")
@@ -63,9 +58,7 @@ package struct PlanFile: Sendable {
         saved.review = planned.review
         saved.files = copy?.files(of: plan.playbook) ?? []
         do {
-            let text = try JSONReport.render(
-                saved,
-                inputs.haveSecret(of: output.redactor) ? output.redactor.keepingAgeKeys : output.redactor)
+            let text = try JSONReport.render(saved, output.redactor)
             let file = try await AtomicFile.create(path, replacing: true)
             try await file.write(Array(text.utf8))
             try await file.commit()

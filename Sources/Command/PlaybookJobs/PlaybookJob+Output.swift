@@ -225,10 +225,8 @@ extension PlaybookJob {
                 || ([output.format] + options.reports.map(\.format)).contains(.json)
             session.setting.host.stateDirectory = (try? state.folder(output))?.parent
             session.setting.reporting.isFromCommandLine = output.origin != nil
-            // A value on the command line can come from a secret variable.
-            if output.origin != nil, case .written = session.setting.reporting.shownValues {
-                session.setting.reporting.shownValues = .none
-            }
+            session.setting.consent.isOfCommand =
+                output.origin != nil || request.history != nil && KeptPlaybook.isKept(request.source.path)
             notice = session.notice
             completeInvocation(session)
             output.announce(session.connection?.announcement)

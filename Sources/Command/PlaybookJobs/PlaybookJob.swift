@@ -75,7 +75,7 @@ package struct PlaybookJob: Sendable {
             var plan = await progress.during { [setting] in await Planner.plan(setting) }
             await plan.refuseDeletions(through: prepared.emptiedLists, setting)
             if let clash = clash(plan, prepared, saving: file?.path) { return clash }
-            if let file { try file.check(prepared.inputs, in: prepared.setting.scope.version, output) }
+            if let file { try file.check(prepared.inputs, output) }
             let isPending = detailed && plan.verdict == .done && plan.hasChanges
             var record = Runner.record(of: plan, prepared.setting, verdict: isPending ? .changesPending : nil)
             if let stale = staleness(of: plan) {

@@ -21,7 +21,7 @@ struct EtcdPlaybookCommand: ParsableCommand {
                 name: "Playbooks",
                 subcommands: [
                     RunCommand.self, PlanCommand.self, ValidateCommand.self, InitCommand.self, DoCommand.self,
-                    ResumeCommand.self, HistoryCommand.self, ShowCommand.self,
+                    ResumeCommand.self, HistoryCommand.self,
                 ]),
             CommandGroup(
                 name: "Cluster",
@@ -36,9 +36,7 @@ struct EtcdPlaybookCommand: ParsableCommand {
                     SnapshotCommand.self, UndeleteCommand.self, DiffCommand.self, RehearseCommand.self,
                     FollowCommand.self,
                 ]),
-            CommandGroup(
-                name: "Reference",
-                subcommands: [ExplainCommand.self, ActionsCommand.self, SchemaCommand.self]),
+            CommandGroup(name: "Reference", subcommands: [ExplainCommand.self]),
             CommandGroup(name: "etcdctl", subcommands: EtcdctlTopics.commands),
         ]
     )

@@ -19,7 +19,6 @@ package final class Redactor: Sendable {
         /// Texts that are no secret.
         var fixed: [String] = []
         var hasShortSecret = false
-        var keepsAgeKeys = false
 
         func isOrdinary(_ bytes: [UInt8]) -> Bool {
             OrdinaryText.includes(String(decoding: bytes, as: UTF8.self), fixed: fixed)
@@ -28,16 +27,6 @@ package final class Redactor: Sendable {
     private let state = Mutex(State())
 
     package init() {}
-
-    /// A redactor that removes only the secrets that are registered now.
-    package var keepingAgeKeys: Redactor {
-        let (other, known) = (Redactor(), state.withLock { $0 })
-        other.state.withLock {
-            $0 = known
-            $0.keepsAgeKeys = true
-        }
-        return other
-    }
 
     /// Whether a secret is too weak to be removed from text.
     package var keepsWeakSecret: Bool {
@@ -68,11 +57,11 @@ package final class Redactor: Sendable {
 
     /// `text` with each secret replaced by `***`; overlapping ones are replaced together.
     package func redact(_ text: String) -> String {
-        let (known, keepsAgeKeys) = state.withLock { ($0.forms, $0.keepsAgeKeys) }
+        let known = state.withLock { $0.forms }
         var text = text
         return text.withUTF8 { bytes in
             let bytes = UnsafeRawBufferPointer(bytes)
-            let places = (known.places(in: bytes) + (keepsAgeKeys ? [] : AgeSecrets.places(in: bytes))).merged
+            let places = (known.places(in: bytes) + AgeSecrets.places(in: bytes)).merged
             return places.isEmpty ? nil : Self.without(places, bytes)
         } ?? text
     }

@@ -19,9 +19,9 @@ package struct StepFailure: Error, Sendable, Hashable {
     /// The words of that error, without the call, the endpoint and the client's advice.
     package var serverMessage: String?
 
-    /// Whether it concerns another service than the cluster, such as a webhook.
-    package var isOutsideCluster = false
-    /// Whether that service is the store of a backup.
+    /// Whether it concerns a webhook. One that is unreachable is an ordinary failure, and no reason to repeat the run.
+    package var isOfWebhook = false
+    /// Whether it concerns the store of a backup.
     package var isOfStore = false
     /// Whether a write has failed because that store or disk has no space left.
     package var isFull = false
@@ -127,14 +127,6 @@ extension StepFailure {
     package static let stopped = StepFailure(.cancelled, "the run was interrupted")
 
     package init(_ problem: FileProblem) { self.init(.file, "\(problem)") }
-
-    /// The failure as a run reports it. From version 2, a store that is away counts like a cluster that is away, so
-    /// that a service tries again later.
-    package func reported(in version: LanguageVersion) -> StepFailure {
-        var failure = self
-        if version.has(.storeAway), isOfStore { failure.isOutsideCluster = false }
-        return failure
-    }
 }
 
 extension StepFailure {

@@ -17,5 +17,5 @@ package struct Starter: Sendable {
         return inputs.filter { $0.value["default"] == nil && $0.value["required"]?.scalar?.text != "false" }.map(\.key)
     }
 
-    package static func named(_ name: String) -> Starter? { (shipped + earlier).first { $0.name == name } }
+    package static func named(_ name: String) -> Starter? { shipped.first { $0.name == name } }
 }

@@ -92,6 +92,6 @@ extension StepFailure {
             default: .unreachable
             }
         self.init(kind, "cannot send the message to \(host): \(error.message)")
-        isOutsideCluster = true
+        isOfWebhook = true
     }
 }

@@ -42,21 +42,6 @@ extension Command {
             #expect(try await folder.shell("grep -rl \(end) .").output == "./source.yaml\n")
         }
 
-        @Test("A plan with a secret key in an input is saved with a warning in version 1, and not in version 2")
-        func savedPlan() async throws {
-            let rest =
-                "name: x\ninputs: {key: {type: string}}\nsteps: [{action: put, with: {key: saved-age, value: '${{ inputs.key }}'}}]"
-            try folder.write("version: 2\n" + rest, to: "two.yaml")
-            (try await run("plan two.yaml --set key=KEY --out two.plan")).expect(78, "an input holds a secret")
-            try folder.write("version: 1\n" + rest, to: "one.yaml")
-            let planned = try await run("plan one.yaml --set key=KEY --out one.plan")
-            planned.expect(0, "Keep that file secret")
-            let applied = try await run("run one.plan")
-            applied.expect(0)
-            (try await run("do put key=saved-age value=other")).expect(0, "74B")
-            #expect(!"\(planned)\(applied)".contains(Self.secret.suffix(12)))
-        }
-
         @Test("A misleading name and a readable key file cause warnings, and a command for a secret keeps its own key")
         func warnings() async throws {
             for line in [

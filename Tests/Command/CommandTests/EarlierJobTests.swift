@@ -221,9 +221,9 @@ extension Command {
         @Test("The saved plan of a shipped playbook runs after a package has replaced the file")
         func shippedPlaybook() async throws {
             let shipped = "\(DocumentedPage.root)/playbooks"
-            let earlier = try FileManager.default.contentsOfDirectory(atPath: "\(shipped)/.earlier").sorted()
-                .map { try String(contentsOfFile: "\(shipped)/.earlier/\($0)", encoding: .utf8) }
-            try folder.write(try #require(earlier.first { $0.contains("name: backup\n") }), to: "share/backup.yaml")
+            let text = try String(contentsOfFile: "\(shipped)/backup.yaml", encoding: .utf8)
+            try folder.write(
+                text.replacing("\nsteps:\n", with: "\nsteps:\n  - action: status\n"), to: "share/backup.yaml")
             (try await run("plan", "share/backup.yaml", "--set", "folder=saved", "--out", "old.plan")).expect(0)
             (try await folder.shell("cp -r '\(shipped)/.' share")).expect(0)
             (try await run("run", "old.plan")).expect(0, "has changed since the plan was made")

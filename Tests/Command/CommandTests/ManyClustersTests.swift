@@ -132,12 +132,12 @@ struct ManyClustersTests {
         }
     }
 
-    @Test("A store that is away gives 69 in version 2, so that a service tries again", arguments: [(1, 1), (2, 69)])
-    func storeAway(version: Int, code: Int32) async throws {
+    @Test("A store that is away gives 69, so that a service tries again")
+    func storeAway() async throws {
         try await withEtcdCluster(.one) { cluster in
             let closed = try ClosedPort()
             try write(
-                "b.yaml", "version: \(version)\nname: b\nsteps: [{action: snapshot, with: {to: 's3://backups/x.db'}}]\n"
+                "b.yaml", "version: 2\nname: b\nsteps: [{action: snapshot, with: {to: 's3://backups/x.db'}}]\n"
             )
             let run = try await BuiltCommand.run(
                 [
@@ -147,7 +147,7 @@ struct ManyClustersTests {
                 environment: [
                     "AWS_ENDPOINT_URL": closed.url, "AWS_ACCESS_KEY_ID": "a", "AWS_SECRET_ACCESS_KEY": "a-long-secret",
                 ])
-            #expect(run.status == .exited(code), "\(run.outputText)\(run.errorText)")
+            #expect(run.status == .exited(69), "\(run.outputText)\(run.errorText)")
             #expect(!run.outputText.contains("the cluster cannot be reached"), "\(run.outputText)")
         }
     }

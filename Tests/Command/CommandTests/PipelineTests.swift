@@ -115,10 +115,5 @@ extension Command {
             planned.expect(0, "11 keys")
             #expect(!planned.output.contains("may differ"), "\(planned)")
         }
-
-        @Test("The manual has the table of the differences between the versions of the language")
-        func versions() throws {
-            #expect(try DocumentedPage("compatibility.md").text.contains(StricterRule.markdown))
-        }
     }
 }

@@ -18,7 +18,7 @@ struct PlaybookFolder {
     }
 
     /// Writes a playbook with these steps.
-    func playbook(_ name: String, version: Int = 1, cluster: String = "", inputs: String = "", _ steps: String) throws {
+    func playbook(_ name: String, version: Int = 2, cluster: String = "", inputs: String = "", _ steps: String) throws {
         let text = "version: \(version)\nname: \(name)\n\(inputs)\(cluster)steps:\n\(steps)\n"
         try text.write(toFile: file("\(name).yaml"), atomically: true, encoding: .utf8)
     }

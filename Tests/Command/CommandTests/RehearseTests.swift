@@ -80,14 +80,10 @@ extension Command {
                 return name
             }
             try folder.playbook("simple", version: 2, "  - action: check-health")
-            try folder.playbook("first", "  - action: check-health")
             let command = ["rehearse", "simple.yaml", "--snapshot", "backups", "--report", "json=r.json"]
-            let lenient = ["rehearse", "first.yaml", "--snapshot", "backups", "--members", "1"]
             let old = try await save(hoursAgo: 75, keys: 40)
             (try await folder.run(command)).expect(1, "the newest backup, \(old), is 3 days old")
             #expect(try folder.read("r.json").contains("\"age\": 2700"))
-            (try await folder.run(lenient)).expect(
-                0, "is 3 days old; a new backup was due after 26 hours; with version: 2, the rehearsal fails")
 
             let playbook = "\(DocumentedPage.root)/playbooks/rehearse-backup.yaml"
             let shipped = ["rehearse", playbook, "--snapshot", "backups", "--members", "1"]
@@ -99,12 +95,11 @@ extension Command {
 
             let new = try await save(hoursAgo: 1, keys: 4)
             (try await folder.run(command)).expect(1, "\(new) has", "and the previous backup, \(old), has")
-            (try await folder.run(lenient)).expect(1, "\(new) has", "and the previous backup, \(old), has")
         }
 
         @Test(
-            "A quiet rehearsal of version 1 fails if the backups have stopped, and passes if they are weekly",
-            arguments: [([30, 31, 32], 1), ([3, 4, 5], 1), ([30], 1), ([3, 10], 0), ([3], 0)] as [([Int64], Int32)])
+            "A quiet rehearsal fails if the backups have stopped, and passes if they are weekly",
+            arguments: [([30, 31, 32], 1), ([3, 4, 5], 1), ([30], 1), ([3, 10], 0), ([3], 1)] as [([Int64], Int32)])
         func stopped(daysAgo: [Int64], code: Int32) async throws {
             let bytes = try await withEtcdClient(TestCluster.current.clientConfiguration) { client in
                 try await client.snapshot { try await $0.reduce(into: [UInt8]()) { $0 += $1.bytes } }

@@ -127,22 +127,15 @@ extension Command {
             (try await folder.run("plan", "named.yaml", environment: login)).expect(78, "ETCDCTL_PASSWORD is not sent")
         }
 
-        @Test(
-            "4. The command of a secret gets the keys of a store only in version 1, with a warning", arguments: [1, 2])
-        func storeKeys(version: Int) async throws {
+        @Test("4. The command of a secret does not get the keys of a store")
+        func storeKeys() async throws {
             try folder.playbook(
-                "key", version: version, cluster: "lock: {prefix: /key\(version)/}\n",
-                "  - action: user-add\n    with: {user: key\(version), password: {command: [printenv, AWS_SESSION_TOKEN]}}"
-            )
+                "key", cluster: "lock: {prefix: /key/}\n",
+                "  - action: user-add\n    with: {user: key, password: {command: [printenv, AWS_SESSION_TOKEN]}}")
             let ended = try await folder.run(
                 ["run", "key.yaml", "--yes", "--allow-command"] + flags,
                 environment: ["AWS_SESSION_TOKEN": "Long-Token-0123"])
-            if version == 1 {
-                ended.expect(
-                    0, "receives S3 credentials: AWS_SESSION_TOKEN; with version: 2, these credentials are withheld")
-            } else {
-                ended.expect(78, "the command does not receive AWS_SESSION_TOKEN")
-            }
+            ended.expect(78, "the command does not receive AWS_SESSION_TOKEN")
         }
 
         @Test(

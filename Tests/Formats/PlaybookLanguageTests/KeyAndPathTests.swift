@@ -13,7 +13,7 @@ struct KeyArgumentTests {
 
     private func problems(_ range: String, tenant: String = "") throws -> [String] {
         switch KeyRangeArgument.bind(try node(range), in: scope(tenant)) {
-        case .bound(let range): range.shortened(accepting: .notSet).map { [$0.message] } ?? []
+        case .bound(let range): range.shortened.map { [$0.message] } ?? []
         case .invalid(let findings): findings.map(\.message)
         case .unknown(let names): names
         }

@@ -18,7 +18,7 @@ struct ShippedPlaybookTests {
     @Test("are these")
     func list() throws {
         let files = try FileManager.default.contentsOfDirectory(atPath: Self.folder.path)
-        #expect(files.sorted() == [".earlier"] + Self.names.map { "\($0).yaml" })
+        #expect(files.sorted() == Self.names.map { "\($0).yaml" })
     }
 
     @Test("are those that init writes")

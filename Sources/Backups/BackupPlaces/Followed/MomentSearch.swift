@@ -8,6 +8,9 @@ package enum Moment: Sendable, Hashable {
     case time(Timestamp)
     /// After this revision.
     case revision(Int64)
+
+    /// Whether it is given by a time.
+    package var isTime: Bool { if case .time = self { true } else { false } }
 }
 
 /// A reason why a chosen backup may not be the one that the operator wants.

@@ -244,8 +244,7 @@ extension EtcdDatabase {
         }
         return RestoredData(
             summary: found.summary, cluster: cluster, folders: folders, options: options,
-            notes: RestoreNotes.of(found.summary, cluster, folders, options, request, self)
-                + RestoreNotes.earlierBump(found.summary.revision, options, request),
+            notes: RestoreNotes.of(found.summary, cluster, folders, options, request, self),
             losses: lost ?? [])
     }
 }
@@ -261,20 +260,6 @@ enum RestoreNotes {
         return (isStale ? [staleWarning(summary)] : []) + (database.lost ?? []) + log(database.log)
             + addresses(summary, cluster, folders, request, namesToken: !isStale)
             + content(summary, options, request) + owner(folders)
-    }
-
-    /// A backup does not show whether its cluster was bumped to microseconds afterwards. Nor do members that are
-    /// behind the backup, because they have started again without their data.
-    static func earlierBump(_ revision: Int64, _ options: RestoreOptions, _ request: RestoreRequest) -> [String] {
-        let clock = RestoreRequest.shortClock
-        guard request.rise == .automatic, request.seenRevision ?? -1 < revision, !clock.contains(revision),
-            clock.contains(revision + options.bumpRevision), !request.isForAllHosts
-        else { return [] }
-        let way = "--initial-cluster-token \(RestoreRequest.token(RestoreRequest.now))"
-        return [
-            "If etcd-playbook 0.3.0 or earlier has bumped this cluster since this backup was taken, its clients have seen higher "
-                + "revisions, with 16 digits. Then restart the clients, or restore with \(way)"
-        ]
     }
 
     /// Whether the revision of Kubernetes goes back only because the members are restored one after the other.

@@ -34,7 +34,7 @@ struct MemberCommands: MemberControl {
     private func launch(
         _ words: [String], _ variables: [String: String], hasPipes: Bool
     ) async throws(StepFailure) -> Running {
-        var environment = secrets.commandEnvironment.variables.filter { !SecretStore.isOfStore($0.key) }
+        var environment = secrets.playbookEnvironment.variables
         environment[LockWait.parentVariable] = run
         do throws(FileProblem) {
             // Not a pipe: a program would die at its next line of output once this process has ended.

@@ -96,25 +96,11 @@ package struct PlaybookCopy: Sendable, Codable {
         }.map(\.0)
     }
 
-    /// A shipped playbook as an earlier release had it; nil for other playbooks.
-    ///
-    /// Saved plans up to release 0.2.0 have no copy, nor have the runs of 0.1.0. So packages have the files of these
-    /// releases next to the new ones.
-    static func shipped(_ playbook: PlaybookIdentity) -> PlaybookCopy? {
-        guard let path = IncludedFiles.canonical(playbook.path), playbook.digest.allSatisfy(\.isHexDigit),
-            let bytes = try? YAMLFile.read("\(parentFolder(of: path))/.earlier/\(playbook.digest.prefix(12)).yaml"),
-            PlaybookCopy(bytes).isOf(playbook)
-        else { return nil }
-        return PlaybookCopy(bytes)
-    }
-
     /// Whether a package has installed the file, so that it says nothing about what the operator wants.
     ///
     /// - Parameter shipped: the playbooks of this release.
     static func isOfPackage(_ path: String, _ shipped: [String]) -> Bool {
-        guard let file = IncludedFiles.canonical(path), isFolder("\(parentFolder(of: file))/.earlier"),
-            let bytes = try? YAMLFile.read(file)
-        else { return false }
+        guard let bytes = try? YAMLFile.read(path) else { return false }
         // The first line names the schema, by a path that depends on the folder.
         func body(_ text: some Collection<UInt8>) -> [UInt8] { Array(text.drop { $0 != UInt8(ascii: "\n") }) }
         return shipped.contains { body($0.utf8) == body(bytes) }

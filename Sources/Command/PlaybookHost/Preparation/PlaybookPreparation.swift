@@ -32,7 +32,7 @@ final class PlaybookPreparation {
         let permissions = request.permissions
         checked = request.source.check(bytes, catalog, allowsLiteralSecrets: permissions.allowsLiteralSecrets)
         secrets = SecretStore(
-            environment, redactor, allowsCommands: permissions.allowsCommands, version: checked.scope.version)
+            environment, redactor, allowsCommands: permissions.allowsCommands)
     }
 
     func prepare(_ log: RunLog) async throws(SessionFailure) -> PreparedPlaybook {

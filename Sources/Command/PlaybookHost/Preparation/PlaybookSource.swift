@@ -22,7 +22,7 @@ package struct PlaybookSource: Sendable {
     mutating func chooseOriginal(of earlier: PlaybookIdentity?, inPlan saved: PlaybookCopy?) {
         var kept = original
         if let saved, prefers(saved) { kept = saved }
-        original = earlier.flatMap { kept?.isOf($0) == true ? kept : PlaybookCopy.shipped($0) }
+        original = earlier.flatMap { kept?.isOf($0) == true ? kept : nil }
     }
 
     /// A saved plan is refused if the operator has edited its playbook since, but not if that is gone.
@@ -62,8 +62,7 @@ package struct PlaybookSource: Sendable {
     ///
     /// A file that is gone, or that a package has replaced, says nothing about what the operator wants.
     func edits(of playbook: Playbook, _ bytes: [UInt8], _ catalog: Catalog, after history: ParsedJournal) -> [String] {
-        guard PlaybookCopy.shipped(history.header.playbook) == nil,
-            !PlaybookCopy.isOfPackage(path, shipped),
+        guard !PlaybookCopy.isOfPackage(path, shipped),
             let changed = original?.changedFiles(path), changed.contains(where: isRegularFile),
             let now = try? YAMLFile.read(path)
         else { return [] }

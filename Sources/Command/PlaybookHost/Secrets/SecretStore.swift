@@ -25,17 +25,14 @@ package final class SecretStore: SecretResolving {
     private let redactor: Redactor
     private let allowsCommands: Bool
     private let commandTimeout: Duration
-    private let version: LanguageVersion
 
     /// - Parameters:
     ///   - allowsCommands: whether `{command: …}` may run.
     ///   - commandTimeout: how long such a command may take.
-    ///   - version: that of the playbook, which decides whether such a command gets the keys of a store.
     package init(
         _ environment: HostEnvironment, _ redactor: Redactor, allowsCommands: Bool = false,
-        commandTimeout: Duration = .seconds(30), version: LanguageVersion = .latest
+        commandTimeout: Duration = .seconds(30)
     ) {
-        self.version = version
         self.environment = environment
         self.redactor = redactor
         self.allowsCommands = allowsCommands
@@ -88,8 +85,15 @@ package final class SecretStore: SecretResolving {
         return environment
     }
 
+    /// The environment for a command of the playbook, which gets no credentials of a store either.
+    var playbookEnvironment: HostEnvironment {
+        var environment = commandEnvironment
+        environment.variables = environment.variables.filter { !Self.isOfStore($0.key) }
+        return environment
+    }
+
     /// Whether a variable can hold a key of a store.
-    static func isOfStore(_ variable: String) -> Bool {
+    private static func isOfStore(_ variable: String) -> Bool {
         let keys = [
             "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "AWS_SECURITY_TOKEN",
             "AWS_CONTAINER_AUTHORIZATION_TOKEN",
@@ -163,21 +167,6 @@ package final class SecretStore: SecretResolving {
         } catch { return .failure(error) }
     }
 
-    /// The environment for a command of the playbook that prints a secret.
-    private func environmentOfCommand(_ program: String) -> HostEnvironment {
-        var environment = commandEnvironment
-        let keys = environment.variables.keys.filter(Self.isOfStore).sorted()
-        let withholds = version.has(.storeKeysForCommands)
-        if withholds {
-            for name in keys { environment.variables[name] = nil }
-        } else if !keys.isEmpty {
-            // Released jobs read secrets with such commands as aws secretsmanager.
-            let warning = Note(text: passedKeys(keys, to: program))
-            notes.withLock { if !$0.contains(warning) { $0.append(warning) } }
-        }
-        return environment
-    }
-
     /// The output of a command. A part of a secret is secret too, and so is the output of a command that fails.
     private func output(of words: [String], in environment: HostEnvironment) async throws(StepFailure) -> [UInt8] {
         let program = words.first ?? ""
@@ -214,7 +203,7 @@ package final class SecretStore: SecretResolving {
             return Secret(content.bytes)
         case .command(let words):
             guard allowsCommands else { throw .commandNotAllowed(words) }
-            return Secret(try await output(of: words, in: environmentOfCommand(words.first ?? "")))
+            return Secret(try await output(of: words, in: playbookEnvironment))
         case .literal(let literal): return Secret(Array(literal.revealed.utf8))
         }
     }
@@ -222,11 +211,6 @@ package final class SecretStore: SecretResolving {
 
 private let weakSecret =
     "a password or token is so short or so common that it is not redacted from output; choose a long random value"
-
-private func passedKeys(_ names: [String], to program: String) -> String {
-    "the command \(program), which prints a secret, receives S3 credentials: \(names.joined(separator: ", ")); "
-        + "with version: 2, these credentials are withheld"
-}
 
 extension StepFailure {
     fileprivate static func noText(_ name: String) -> StepFailure {

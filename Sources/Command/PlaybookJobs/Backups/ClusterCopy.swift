@@ -111,18 +111,13 @@ private struct CopyMaking {
                 longestAge = BackupSchedule.longestAge(after: [taken.milliseconds] + choice.earlierTimes)
                 if choice.earlierTimes.count == 1 { doubtSchedule() }
             }
-            if place.moment == nil, !live.setting.playbook.mentionsBackupAge {
-                try expectRecent(hasSchedule: choice.moment != nil || !choice.earlierTimes.isEmpty)
-            }
+            if place.moment == nil, !live.setting.playbook.mentionsBackupAge { try expectRecent() }
             warnings += choice.gaps.asNotes
-            for doubt in choice.doubts {
-                if doubt.isLoss {
-                    let help = "\(Remedy.line(["snapshot", "list", place.name])) shows what is stored"
-                    try object(Attention(.restoreIncomplete, doubt.text, help: help), under: .unrestorableChanges)
-                } else {
-                    warnings.append(RunWarning(doubt.text))
-                }
+            if let loss = choice.doubts.first(where: \.isLoss) {
+                throw SessionFailure(
+                    .failed, loss.text, help: "\(Remedy.line(["snapshot", "list", place.name])) shows what is stored")
             }
+            warnings += choice.doubts.map { RunWarning($0.text) }
         }
         return try await copy(backup)
     }
@@ -147,8 +142,7 @@ private struct CopyMaking {
         }
         guard found.digest != .bad else { throw SessionFailure(.badDigest(record.snapshot)) }
         if let damage = database.log?.damage {
-            let help = "use the data directory of another member, or a snapshot"
-            try object(Attention(.restoreIncomplete, damage, help: help), under: .unrestorableChanges)
+            throw SessionFailure(.failed, damage, help: "use the data directory of another member, or a snapshot")
         }
         record.revision = found.summary.revision
         record.keys = found.summary.keys
@@ -292,18 +286,7 @@ private struct CopyMaking {
 // MARK: What would make a rehearsal worthless
 
 extension CopyMaking {
-    /// Fails the rehearsal; only warns if the playbook's version does not have the rule.
-    private mutating func object(_ entry: Attention, under rule: StricterRule) throws(SessionFailure) {
-        guard !live.setting.scope.version.has(rule) else {
-            throw SessionFailure(.failed, entry.message, help: entry.help)
-        }
-        warnings.append(
-            RunWarning("\(entry.message); with version: 2, the rehearsal fails").raising(entry.code, help: entry.help))
-    }
-
-    /// - Parameter hasSchedule: whether the stored backups show how often they are taken. A single backup may be a
-    ///   weekly one, which a playbook of version 1 accepts with a warning.
-    private mutating func expectRecent(hasSchedule: Bool) throws(SessionFailure) {
+    private func expectRecent() throws(SessionFailure) {
         guard let age = record.age, age > longestAge else { return }
         let problem =
             """
@@ -313,10 +296,7 @@ extension CopyMaking {
         let help =
             "check the job that takes the backups. To allow an older backup, compare run.backup_age in the "
             + "playbook, as rehearse-backup does; to rehearse an old backup, specify the file"
-        guard !hasSchedule, age <= BackupSchedule.longestWeeklyAge else {
-            throw SessionFailure(.failed, problem, help: help)
-        }
-        try object(Attention(.backupOutdated, problem, help: help), under: .singleOverdueBackup)
+        throw SessionFailure(.failed, problem, help: help)
     }
 
     /// The time between two backups may be an outage of the job, and not its schedule, until it repeats.

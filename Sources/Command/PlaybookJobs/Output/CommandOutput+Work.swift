@@ -23,6 +23,17 @@ extension CommandOutput: WorkDisplay {
         return backup
     }
 
+    /// Opens a backup for a command whose result would be wrong with any other: it takes no older one in place of a
+    /// damaged one, and refuses an ambiguous choice.
+    package func openExactly(_ source: BackupSource) async throws(SessionFailure) -> OpenedBackup {
+        let backup = try await SessionFailure.wrapping { () async throws(BackupProblem) in
+            try await OpenedBackup.open(source, skipsDamaged: false, self)
+        }
+        if let objection = backup.choice?.objection() { throw SessionFailure(objection) }
+        if let choice = backup.choice { tell(choice) }
+        return backup
+    }
+
     /// Reads and checks a whole snapshot.
     package func status(of source: BackupSource) async throws(SessionFailure) -> SnapshotStatus {
         let backup = try await open(source)

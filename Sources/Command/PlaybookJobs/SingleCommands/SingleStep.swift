@@ -129,6 +129,7 @@ package struct SingleStep {
     private var playbook: Node {
         var step: [Field] = [("action", .plain(action))] + settings
         if !arguments.isEmpty { step.append(("with", .mapping(arguments))) }
+        // Version 1 hides the values, which can come from secret variables.
         var fields: [Field] = [("version", .plain("1")), ("name", .plain(action))]
         if !needsLock { fields.append(("lock", .mapping([("if-denied", .plain("warn"))]))) }
         fields.append(("steps", .list(earlierSteps + [.mapping(step)])))

@@ -94,7 +94,7 @@ package enum GuardManual {
         Entry(
             .canLead(member),
             "The new leader is a healthy voter, and reaches every healthy voter. Its disk is not much slower than "
-                + "the leader's; in `version: 1`, that only warns.",
+                + "the leader's.",
             override: "`move-leader` with `even-if-worse: true`, for peer connections and disks"),
         Entry(
             .removable(member),

@@ -25,8 +25,8 @@ struct DiffCommand: ReportingCommand, ClusterCommand {
             downloads the live cluster's database and compares with that. --at and --revision apply to the first \
             backup. Values are shown only with --show-values.
 
-            Exit codes: 0 shown, 1 a snapshot is corrupt, 66 a file cannot be read, 69 no member responds, 73 no space \
-            for temporary files, 77 access denied, 78 invalid configuration.
+            Exit codes: 0 shown, 1 a snapshot is corrupt or a change file is missing, 3 the choice of the backup is \
+            ambiguous, 66 a file cannot be read, 69 no member responds, 73 no space for temporary files, 77 access denied, 78 invalid configuration.
             """
     )
 
@@ -68,9 +68,9 @@ struct DiffCommand: ReportingCommand, ClusterCommand {
 
     func record(_ typed: TypedLine, _ output: CommandOutput) async throws(SessionFailure) -> DiffRecord {
         let source = try backups.source(from, output)
-        let first = try await output.open(source)
+        let first = try await output.openExactly(source)
         let other =
-            if let to { try await output.open(BackupSource(to, source.reader)) } else {
+            if let to { try await output.openExactly(BackupSource(to, source.reader)) } else {
                 try await typed.connection.database(output)
             }
         let sides = await concurrently([first, other]) { backup -> Result<KeySource, SessionFailure> in
@@ -90,7 +90,7 @@ struct DiffCommand: ReportingCommand, ClusterCommand {
         let selection = KeySelection(prefix: prefix)
         guard !backup.isDatabase else {
             return try await SessionFailure.wrapping { () async throws(BackupProblem) in
-                KeySource(try await ExtractedKeys(selection, of: backup, keepsValues: values, damage: .warn))
+                KeySource(try await ExtractedKeys(selection, of: backup, keepsValues: values))
             }
         }
         do throws(StepFailure) {

@@ -26,8 +26,7 @@ struct RehearseCommand: ClusterCommand {
             If --snapshot is a directory, the rehearsal fails when the newest backup is overdue. A backup is overdue \
             if it is more than 26 hours old, and the next backup is more than two hours late by the usual interval. To \
             set your own limit, check run.backup_age in the playbook. The rehearsal also fails if the backup has fewer \
-            than half as many keys as the previous backup. A playbook of version 1 only warns of a single overdue \
-            backup that is at most a week old.
+            than half as many keys as the previous backup.
 
             The keys of a continuous backup are compared with a snapshot that is at least a day older, or else with \
             the first snapshot. The age of a single snapshot file is not checked.

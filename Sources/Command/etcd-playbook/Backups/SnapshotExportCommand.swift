@@ -22,8 +22,8 @@ struct SnapshotExportCommand: ReportingCommand {
 
             No server is needed. Leases and revisions are not in the file.
 
-            Exit codes: 0 written, 1 the snapshot is corrupt, 3 no key matches, or a running member uses the snapshot, \
-            66 it cannot be read, 73 the file exists or cannot be written.
+            Exit codes: 0 written, 1 the snapshot is corrupt or a change file is missing, 3 no key matches, the choice \
+            of the backup is ambiguous, or a running member uses the snapshot, 66 it cannot be read, 73 the file exists or cannot be written.
             """
     )
 
@@ -64,14 +64,14 @@ struct SnapshotExportCommand: ReportingCommand {
     func record(_ typed: TypedLine, _ output: CommandOutput) async throws(SessionFailure) -> KeyExportRecord {
         let source = try backups.source(file, output)
         let (address, places, help) = (BackupAddress(new: to), source.reader.places, "specify another file with --to")
-        let backup = try await output.open(source)
+        let backup = try await output.openExactly(source)
         do throws(BackupProblem) { try await places.check(address, replacing: false) } catch {
             throw SessionFailure(writing: StepFailure(error), help: help)
         }
         let selection = key.isEmpty ? KeySelection(prefix: prefix ?? "") : KeySelection(keys: key)
         let (keys, revision) = try await SessionFailure.wrapping { () async throws(BackupProblem) in
             (
-                try await ExtractedKeys(selection, of: backup, damage: .warn),
+                try await ExtractedKeys(selection, of: backup),
                 try await backup.read(damage: .checkedByWork) { database throws(SnapshotError) in
                     try database.newestRevision()
                 }

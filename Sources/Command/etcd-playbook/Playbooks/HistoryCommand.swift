@@ -140,34 +140,6 @@ struct HistoryCommand: Subcommand {
     }
 }
 
-/// `show`: the deprecated name of `history RUN`.
-struct ShowCommand: Subcommand {
-    static var configuration: CommandConfiguration {
-        CommandConfiguration(
-            commandName: "show",
-            abstract: "Deprecated: use history RUN.",
-            discussion: """
-                These are the same:
-                  etcd-playbook show
-                  etcd-playbook history last
-                """,
-            shouldDisplay: !ShortHelp.isShown
-        )
-    }
-
-    @OptionGroup var shown: ShownRun
-
-    @OptionGroup(title: "Journal")
-    var state: StateOptions
-
-    @OptionGroup(title: "Output")
-    var options: OutputOptions
-
-    var output: OutputChoice { options.choice }
-
-    func run(_ typed: TypedLine) async throws { try await shown.show(state, CommandOutput(typed)) }
-}
-
 /// The run to show from its journal, and the reports to write.
 struct ShownRun: ParsableArguments {
     @Argument(help: "The ID of a run, its first characters, or last.", completion: .runID)

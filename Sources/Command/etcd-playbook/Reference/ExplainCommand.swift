@@ -63,45 +63,6 @@ struct ExplainCommand: Subcommand {
     ]
 }
 
-/// `actions`: the deprecated name of `explain actions` and `explain ACTION`.
-struct ActionsCommand: Subcommand {
-    static var configuration: CommandConfiguration {
-        CommandConfiguration(
-            commandName: "actions",
-            abstract: "Deprecated: use explain actions, or explain ACTION.",
-            discussion: """
-                These are the same:
-                  etcd-playbook actions defragment
-                  etcd-playbook explain defragment
-                """,
-            shouldDisplay: !ShortHelp.isShown
-        )
-    }
-
-    @ArgumentParser.Argument(help: "The action. If you omit it, all actions are listed.", completion: .actionName)
-    var name: String?
-
-    @OptionGroup var options: ManualOptions
-
-    private var topic: ManualTopic { get throws { try name.map(ManualTopic.init(action:)) ?? .actions } }
-
-    var output: OutputChoice { options.choice }
-
-    func validate() throws { try options.check(topic) }
-
-    func run(_ typed: TypedLine) throws { try topic.show(options.format, typed) }
-}
-
-/// `schema`: the deprecated name of `explain schema`.
-struct SchemaCommand: Subcommand {
-    static var configuration: CommandConfiguration {
-        CommandConfiguration(
-            commandName: "schema", abstract: "Deprecated: use explain schema.", shouldDisplay: !ShortHelp.isShown)
-    }
-
-    func run(_ typed: TypedLine) throws { try ManualTopic.schema.show(.text, typed) }
-}
-
 /// A part of the manual.
 enum ManualTopic {
     case actions, guards, causes, codes, schema
@@ -151,7 +112,7 @@ enum ManualTopic {
         }
     }
 
-    init(action name: String) throws {
+    private init(action name: String) throws {
         guard Catalog.all.action(named: name) != nil else {
             let near = Self.suggestion(name, Self.names)
             guard !GuardManual.names.contains(NearMiss.of(name, among: Self.names) ?? "") else {

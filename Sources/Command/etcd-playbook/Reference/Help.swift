@@ -4,7 +4,7 @@ import PlaybookEngine
 import PlaybookLanguage
 import PlaybookRecord
 
-/// `--help` omits rare flags and deprecated commands; `--help-hidden` has them.
+/// `--help` omits rare flags and the commands of etcdctl; `--help-hidden` has them.
 ///
 /// They are hidden only while this help is shown. Otherwise the parser would also omit them from completions, man
 /// pages and suggestions.
@@ -104,8 +104,9 @@ enum UnknownCommand {
         "apply": "run", "exec": "run", "execute": "run", "start": "run", "play": "run", "check": "validate",
         "lint": "validate", "verify": "validate", "syntax-check": "validate", "dry-run": "plan", "refresh": "plan",
         "restore": "snapshot restore", "continue": "resume", "log": "history", "list": "history", "runs": "history",
-        "output": "history last", "state": "health", "ping": "health",
+        "output": "history last", "show": "history last", "state": "health", "ping": "health",
         "new": "init", "create": "init", "version": "--version", "doc": "explain actions",
+        "actions": "explain actions", "schema": "explain schema",
         "workspace": "context", "inventory": "context list", "force-unlock": "lock break", "unlock": "lock break",
     ]
 }

@@ -24,17 +24,13 @@ package struct Scope: Sendable {
     package var findMember: (@Sendable (String) -> Value?)?
     /// Whether a password in the playbook is only a warning.
     package var allowsLiteralSecrets = false
-    /// The version of the playbook, whose rules apply.
+    /// The version of the playbook that is run.
     package var version = LanguageVersion.latest
-    /// Why inputs have no text, by their names.
-    package var emptyInputs: [String: EmptyCause] = [:]
     /// The references that the playbook has named under `secrets:`, as they are written.
     var secrets: [String: Node] = [:]
     /// The inputs and the fields of the item that a `when` has tested with `exists`.
     var existing: Set<[String]> = []
     var origins = NameOrigins()
-    /// Whether an empty default may leave only `/` of a prefix, or shorten one in a loop's item or a call's input.
-    private(set) var acceptsEmptyDefaults = true
 
     private enum Known: Sendable {
         case value(Value)
@@ -100,22 +96,13 @@ package struct Scope: Sendable {
         path.first == Self.outer ? origins.items?.scope.loop(of: Array(path.dropFirst())) : self
     }
 
-    /// The same scope, in which an empty default does not excuse a prefix that selects too many keys.
-    package var rejectingEmptyDefaults: Scope {
-        var scope = self
-        scope.acceptsEmptyDefaults = false
-        return scope
-    }
-
     /// The scope of a called playbook: its own names, and the values of `cluster` and `run`.
     func calling(_ names: Scope, with arguments: Node) -> Scope {
         var scope = self
-        scope.origins = NameOrigins(
-            declarations: names.origins.declarations, arguments: WrittenValue(arguments, in: self))
+        scope.origins = NameOrigins(arguments: WrittenValue(arguments, in: self))
         scope.roots = names.roots
         scope.variables = [:]
         scope.values = values.filter { $0.key == "cluster" || $0.key.hasPrefix("run.") }
-        scope.emptyInputs = [:]
         scope.secrets = names.secrets
         scope.existing = []
         return scope

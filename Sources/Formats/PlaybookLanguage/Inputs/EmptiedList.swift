@@ -15,10 +15,7 @@ extension Scope {
     /// The scope that the playbook would have with the lists of its file of inputs.
     package func restoring(_ lists: [EmptiedList]) -> Scope {
         var scope = self
-        for list in lists {
-            scope.set("inputs.\(list.input)", list.replaced)
-            scope.emptyInputs[list.input] = nil
-        }
+        for list in lists { scope.set("inputs.\(list.input)", list.replaced) }
         return scope
     }
 }

@@ -29,15 +29,7 @@ package struct InputResolver: Sendable {
                 } else if !declaration.isRequired {
                     scope.setMissing(path, because: "the input \"\(declaration.name)\" is not set")
                 }
-                scope.emptyInputs[declaration.name] = emptyCause(of: declaration)
             }
-        }
-
-        /// Why an input has no text; nil if it has.
-        private func emptyCause(of declaration: InputDeclaration) -> EmptyCause? {
-            guard values[declaration.name]?.hasNoText ?? true else { return nil }
-            guard given.contains(declaration.name) else { return .notSet }
-            return declaration.byDefault?.hasNoText == true ? .setToDefault : .accident
         }
     }
 

@@ -11,8 +11,6 @@ struct IncludeResolver {
     private(set) var findings: [Diagnostic] = []
     private(set) var sources: [SourceText] = []
     private let read: IncludedFile.Reader?
-    /// The version of the playbook; nil if it has no valid one.
-    private var version: LanguageVersion?
     private var size = 0
     /// How many of the open files are called playbooks.
     private var calls = 0
@@ -27,7 +25,6 @@ struct IncludeResolver {
     /// A playbook with the included steps.
     mutating func resolve(_ root: Node, of name: String) -> Node {
         size = root.size
-        version = Self.version(of: root)
         return replacing(["steps"], in: root) { resolver, list in resolver.expand(list, in: name) }
     }
 
@@ -105,11 +102,7 @@ struct IncludeResolver {
             refuse(include, "with \"\(file.name)\" the playbook has more than \(YAMLLimits().nodes) values", .limit)
             return nil
         }
-        guard let version, let own = Self.version(of: root), own > version else { return root }
-        refuse(
-            include, "\"\(file.name)\" has version \(own.rawValue), and the playbook has \(version.rawValue)",
-            .version, help: "write \"version: \(own.rawValue)\" in the playbook: its rules apply to all steps")
-        return nil
+        return root
     }
 
     /// The steps of a file without a name.
@@ -139,10 +132,6 @@ struct IncludeResolver {
         calls -= 1
         open.removeLast()
         return [replacing(["include"], in: item) { _, _ in playbook }]
-    }
-
-    private static func version(of root: Node) -> LanguageVersion? {
-        root["version"].flatMap { LanguageVersion.read($0, by: ArgumentReader(scope: Scope(), pass: .check)) }
     }
 
     /// Reads something, and keeps the findings.

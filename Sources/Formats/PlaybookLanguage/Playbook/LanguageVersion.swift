@@ -1,17 +1,16 @@
 package import YAMLSyntax
 
-/// `version:`, which chooses the rules for a playbook.
-///
-/// Both versions are released, so neither may refuse a harmless job that it has accepted. ``StricterRule`` lists their
-/// differences.
-package enum LanguageVersion: Int64, Sendable, Comparable {
+/// `version:` of a playbook. Both versions have the same rules, and differ only in what a plan shows.
+package enum LanguageVersion: Int64, Sendable {
     case one = 1
     case two
 
     /// The version for new playbooks.
     package static let latest = LanguageVersion.two
 
-    package static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }
+    /// Whether plans hide the values that are written in the playbook. One of version 1 may be rendered from a template
+    /// with secrets, and a command line may have a secret variable.
+    package var hidesWrittenValues: Bool { self == .one }
 }
 
 extension LanguageVersion: ArgumentValue {

@@ -24,7 +24,6 @@ struct PlaybookHead {
         // An input with an invalid declaration has an unknown type, and using it causes no further findings.
         for entry in root["inputs"]?.entries ?? [] { scope.declare("inputs", entry.key, FieldType(.anything)) }
         for input in inputs { scope.declare("inputs", input.name, input.fieldType) }
-        scope.origins.declarations = inputs
         if let cluster { take(ClusterSettings.inspect(cluster, in: PlaybookChecker.clusterScope(scope, for: cluster))) }
         if let notify { take(NotifySettings.inspect(notify, in: PlaybookChecker.clusterScope(scope))) }
         if let accept { take(AcceptedCodes.inspect(accept, in: PlaybookChecker.clusterScope(scope))) }

@@ -44,7 +44,7 @@ struct OriginVisibility {
             // A plan shows a value that stands in the playbook as it is.
             let isWritten = if case .written = use.origin.root { use.form == .whole } else { false }
             let isHidden =
-                use.isInWebhook || use.isInSecretCommand || use.isInValue && !(isWritten && version.has(.writtenValues))
+                use.isInWebhook || use.isInSecretCommand || use.isInValue && (!isWritten || version.hidesWrittenValues)
             if isHidden, use.form != .computed || use.isFromItem {
                 hidden[use.origin.root, default: []].insert(use.origin)
             } else if !isHidden, use.form != .computed {

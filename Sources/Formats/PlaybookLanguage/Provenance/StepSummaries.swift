@@ -7,12 +7,10 @@ import YAMLSyntax
 struct ArgumentSummary: Sendable {
     let nameAFile: Bool
     let mentionCluster: Bool
-    let mayBeOnlySlashes: Bool
 
     init(_ arguments: Node) {
         nameAFile = arguments.namesAFile
         mentionCluster = arguments.mentionsCluster
-        mayBeOnlySlashes = arguments.mayBeOnlySlashes
     }
 }
 
@@ -25,7 +23,6 @@ struct UseSummary: Sendable {
     var argumentsNameRun = false
     var valuesNameRun = false
     var argumentsUseSizes = false
-    var argumentsArriveInText = false
 
     init(_ uses: [ValueUse]) {
         for use in uses {
@@ -36,7 +33,6 @@ struct UseSummary: Sendable {
 
     private mutating func add(argument use: ValueUse) {
         if use.readsTheRun { argumentsReadTheRun = true }
-        if use.arrivesInText { argumentsArriveInText = true }
         if use.origin.isValueOfKey, use.isInValue { copiesValueOfKey = true }
         if use.origin.fields.contains(where: Mention.sizeNames.contains) { argumentsUseSizes = true }
         if use.origin.root == .cluster, !use.isFromItem, use.keys.last == RepeatedEntry.conditionKey {
@@ -80,7 +76,4 @@ extension PlaybookStep {
 
     /// Whether its arguments use the size of a database, which every write changes.
     package var argumentsUseSizes: Bool { useSummary.argumentsUseSizes }
-
-    /// Whether an empty default can make one of its prefixes select more keys, without making the step fail.
-    package var mayHaveWidenedPrefix: Bool { useSummary.argumentsArriveInText || argumentSummary.mayBeOnlySlashes }
 }

@@ -7,7 +7,6 @@ struct ValueFlow: Sendable {
         var origin: ValueOrigin
         var form = ValueUse.Form.whole
         var isFromItem = false
-        var arrivesInText = false
     }
 
     private(set) var parts: Set<Part> = []
@@ -50,17 +49,9 @@ struct ValueFlow: Sendable {
         }
     }
 
-    /// The flow of a name that a call or a loop gives to this value.
-    var passedOn: ValueFlow {
-        changing { part in
-            if part.form == .inText { part.arrivesInText = true }
-            return true
-        }
-    }
-
     /// The flow of `item`, if this is the list of a `for-each`.
     var item: ValueFlow {
-        passedOn.changing { part in
+        changing { part in
             part.isFromItem = true
             return true
         }

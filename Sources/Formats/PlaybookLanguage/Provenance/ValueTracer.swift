@@ -112,7 +112,7 @@ struct ValueTracer {
     private func names(in call: PlaybookCall, of group: StepGroup, from caller: Names) -> Names {
         var names = Names(steps: Self.numbers(of: group.steps))
         for input in call.inputs {
-            let given = call.arguments[input.name].map { flow(of: $0, caller).passedOn } ?? input.flowOfDeclaration
+            let given = call.arguments[input.name].map { flow(of: $0, caller) } ?? input.flowOfDeclaration
             names.inputs[input.name] = ValueFlow([given, input.flowOfFields])
         }
         return names
@@ -142,9 +142,7 @@ struct ValueTracer {
 
     private func uses(of flow: ValueFlow, _ keys: [String], at range: SourceRange) -> [ValueUse] {
         flow.parts.map {
-            ValueUse(
-                keys: keys, range: range, origin: $0.origin, form: $0.form, isFromItem: $0.isFromItem,
-                arrivesInText: $0.arrivesInText)
+            ValueUse(keys: keys, range: range, origin: $0.origin, form: $0.form, isFromItem: $0.isFromItem)
         }
     }
 

@@ -56,8 +56,6 @@ package struct ValueUse: Sendable, Hashable {
     package var form: Form
     /// Whether the value arrives as the item of a loop or of a repeated entry.
     package var isFromItem: Bool
-    /// Whether it is a part of a text that was put together in the items of a `for-each`, or in the `with` of a call.
-    var arrivesInText = false
 
     /// How much of a value arrives; a later case is less.
     package enum Form: Sendable, Comparable {

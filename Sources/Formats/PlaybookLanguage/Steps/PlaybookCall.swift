@@ -40,7 +40,6 @@ package struct PlaybookCall: Sendable {
             } else if written == nil {
                 scope.setMissing(path, because: "the input \"\(input.name)\" is not set")
             }
-            if value?.hasNoText ?? true { scope.emptyInputs[input.name] = written == nil ? .notSet : .accident }
         }
         return (scope, reader.findings.filter(\.isError))
     }

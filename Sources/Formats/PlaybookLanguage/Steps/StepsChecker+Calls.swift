@@ -112,35 +112,13 @@ private struct CallSite {
 
     /// Whether both have the same text, and the inputs in it have the same values.
     private func isSame(_ section: Node, _ other: Node?) -> Bool {
-        guard let other else { return false }
-        guard let entries = section.entries, let others = other.entries else { return isSameValue(section, other) }
-        // A caller that has copied the `notify` of an earlier release lacks the heartbeat and `attention`.
-        let own = entries.filter { $0.key != "heartbeat" || !isEmpty($0.value) }
-        return others.allSatisfy { $0.key == "heartbeat" || section[$0.key] != nil }
-            && own.allSatisfy { entry in
-                guard let other = other[entry.key] else { return false }
-                guard entry.key == "on", let outcomes = entry.value.outcomes else {
-                    return isSameValue(entry.value, other)
-                }
-                return outcomes == other.outcomes
-            }
-    }
-
-    private func isSameValue(_ value: Node, _ other: Node) -> Bool {
-        value.hasContent(of: other)
-            && inputs.allSatisfy { !value.mentions(input: $0.name) || arguments[$0.name]?.wholeInput == $0.name }
+        other.map(section.hasContent) == true
+            && inputs.allSatisfy { !section.mentions(input: $0.name) || arguments[$0.name]?.wholeInput == $0.name }
     }
 }
 
 extension Node {
     fileprivate var isBlank: Bool { scalar?.text.isEmpty ?? items?.isEmpty ?? false }
-
-    /// The written words of `notify.on`, without `attention`; nil if it is not a list of such words.
-    fileprivate var outcomes: [String]? {
-        let words = items?.compactMap(\.scalar).filter { !Template.isTemplate($0) }.map(\.text)
-        guard let words, words.count == items?.count else { return nil }
-        return words.filter { $0 != NotifySettings.Ending.attention.rawValue }
-    }
 
     /// Whether both differ only in their layout.
     fileprivate func hasContent(of other: Node) -> Bool {

@@ -6,10 +6,10 @@ package import YAMLSyntax
 /// whether that happened.
 package struct KeyArgument<Wrapped: KeySpelling>: ArgumentValue, Hashable {
     package var value: Wrapped
-    /// Why an expression at its end has no text; nil if there is no such expression.
-    package var emptyEnd: EmptyCause?
-    /// Why empty values have left nothing but slashes of it; nil if it has other text, or is written like that.
-    package var onlySlashes: EmptyCause?
+    /// Whether an expression at its end has no text.
+    fileprivate var hasEmptyEnd = false
+    /// Whether empty values have left nothing but slashes of it. False if it is written like that.
+    private var isReducedToSlashes = false
 
     package init(_ value: Wrapped) { self.value = value }
 
@@ -25,26 +25,17 @@ package struct KeyArgument<Wrapped: KeySpelling>: ArgumentValue, Hashable {
         guard let value = Wrapped.read(node, by: reader) else { return nil }
         var argument = KeyArgument(value)
         if let scalar = node.scalar {
-            argument.emptyEnd = reader.emptyEnd(of: scalar)
+            let evaluator = ExpressionEvaluator(scope: reader.scope, scalar: scalar)
+            argument.hasEmptyEnd = TextSource.hasEmptyEnd(evaluator)
             if !argument.isEmpty, argument.bytes.areSlashes, Template.isTemplate(scalar) {
-                let cause = TextSource.emptyCause(in: ExpressionEvaluator(scope: reader.scope, scalar: scalar))
-                argument.onlySlashes = reader.scope.acceptsEmptyDefaults ? cause : cause.map { _ in .accident }
+                argument.isReducedToSlashes = TextSource.hasEmptyPart(evaluator)
             }
         } else if argument.isEmpty, let source = node.entries?.first, let scalar = source.value.scalar {
-            argument.emptyEnd = source.key == "file" ? .accident : reader.emptyEnd(of: scalar)
+            argument.hasEmptyEnd =
+                source.key == "file" || TextSource.hasEmptyEnd(ExpressionEvaluator(scope: reader.scope, scalar: scalar))
         }
         return argument
     }
-}
-
-/// Why an expression has no text. A later case is less likely to be what the author meant.
-package enum EmptyCause: Sendable, Comparable {
-    /// The caller has not set the input, and the author has left it empty.
-    case notSet
-    /// The caller has set the input to an empty text, which is also its default.
-    case setToDefault
-    /// Any other cause, such as an empty variable for a required input. From version 2, every cause counts as this.
-    case accident
 }
 
 extension Value {
@@ -53,14 +44,6 @@ extension Value {
 
 extension Sequence<UInt8> {
     fileprivate var areSlashes: Bool { allSatisfy { $0 == UInt8(ascii: "/") } }
-}
-
-extension Node {
-    /// Whether it contains a text with expressions that has nothing but slashes around them.
-    var mayBeOnlySlashes: Bool {
-        guard let scalar else { return (items ?? entries?.map(\.value) ?? []).contains(where: \.mayBeOnlySlashes) }
-        return Template.isTemplate(scalar) && Template.texts(of: scalar).allSatisfy(\.utf8.areSlashes)
-    }
 }
 
 /// A type in which a key can be written.
@@ -79,11 +62,9 @@ extension KeyArgument {
 
     /// The problem with the start of a range that is empty because its expression has no text; nil if there is none.
     ///
-    /// - Parameters:
-    ///   - everything: how to select every key.
-    ///   - accepted: the last cause that counts as meant; nil for none.
-    package func emptied(_ field: String, everything: String, accepting accepted: EmptyCause? = nil) -> FieldProblem? {
-        guard isEmpty, endsInNothing(accepting: accepted) else { return nil }
+    /// - Parameter everything: how to select every key.
+    package func emptied(_ field: String, everything: String) -> FieldProblem? {
+        guard isEmpty, hasEmptyEnd else { return nil }
         return FieldProblem(
             field, "\"\(field)\" is empty, because its expression has no text: that would select every key",
             help: "set the value; if every key is meant, write \(everything)")
@@ -91,40 +72,26 @@ extension KeyArgument {
 
     /// The problem with the start of a range to change that is shorter because an expression at its end has no text;
     /// nil if there is none.
-    package func shortened(_ field: String, accepting accepted: EmptyCause? = nil) -> FieldProblem? {
-        guard !isEmpty, endsInNothing(accepting: accepted) else { return nil }
+    package func shortened(_ field: String) -> FieldProblem? {
+        guard !isEmpty, hasEmptyEnd else { return nil }
         return FieldProblem(
             field, "\"\(field)\" ends with an expression that has no text, so it would select more keys than intended",
             help: "set the value; if all these keys are meant, write their start without that expression")
     }
 
     /// The problem with the start of a range to delete, overwrite or grant, if an empty value has left nothing but `/` of
-    /// it; nil if there is none. An empty default counts as meant in both versions of the language, also if the caller
-    /// repeats it, and a plan warns.
+    /// it; nil if there is none.
     ///
     /// - Parameter isPath: whether several slashes mean the same as one.
     package func reducedToSlash(_ field: String, isPath: Bool = false) -> FieldProblem? {
-        guard onlySlashes == .accident, isPath || bytes.count == 1 else { return nil }
+        guard isReducedToSlashes, isPath || bytes.count == 1 else { return nil }
         return FieldProblem(
             field, "an empty value leaves only \"/\" of \"\(field)\", which selects every key under /",
             help: "set the value; if all these keys are meant, write / without an empty value")
     }
-
-    fileprivate func endsInNothing(accepting accepted: EmptyCause?) -> Bool {
-        guard let emptyEnd else { return false }
-        return accepted.map { emptyEnd > $0 } ?? true
-    }
 }
 
 extension ArgumentReader {
-    /// Why a text with expressions, which all have values, ends with one without any text; nil if it does not.
-    fileprivate func emptyEnd(of scalar: Scalar) -> EmptyCause? {
-        let evaluator = ExpressionEvaluator(scope: scope, scalar: scalar)
-        guard let (last, value) = evaluator.lastInsertion else { return nil }
-        if value.hasNoText { return scope.causeOfEmpty(last, in: scope.version) }
-        return TextSource(of: last, evaluator).shortening(in: scope)
-    }
-
     /// Warns of the syntax of another tool in a key, but not in the values of its expressions.
     fileprivate func checkKey(_ node: Node) {
         guard let scalar = node.scalar, LookalikeExpression.findings(in: node).isEmpty else { return }
@@ -171,7 +138,7 @@ package struct KeyRangeArgument: ArgumentSet {
         guard let rangeEnd else {
             return key.isEmpty ? [FieldProblem("key", with: ["range-end"], "the key must not be empty")] : []
         }
-        if rangeEnd.isEmpty, rangeEnd.endsInNothing(accepting: .setToDefault) {
+        if rangeEnd.isEmpty, rangeEnd.hasEmptyEnd {
             return [FieldProblem("range-end", "\"range-end\" is empty, because its expression has no text")]
         }
         guard !rangeEnd.isEmpty, rangeEnd.bytes != [0], !key.bytes.lexicographicallyPrecedes(rangeEnd.bytes) else {
@@ -186,19 +153,12 @@ package struct KeyRangeArgument: ArgumentSet {
 
     /// The problem with a range to change that an expression without text makes larger; nil if there is none. Reading more
     /// keys does no damage, and playbooks read every key with an input that is empty by default.
-    ///
-    /// - Parameter accepted: the last cause that counts as meant.
-    package func shortened(accepting accepted: EmptyCause) -> FieldProblem? {
-        start.flatMap { field, value in
-            value.emptied(field, everything: "all-keys: true", accepting: accepted)
-                ?? value.shortened(field, accepting: accepted)
-        }
+    package var shortened: FieldProblem? {
+        start.flatMap { field, value in value.emptied(field, everything: "all-keys: true") ?? value.shortened(field) }
     }
 
     /// The same for a range to delete or grant, of which an empty value must also leave more than `/`.
-    package func widened(accepting accepted: EmptyCause) -> FieldProblem? {
-        shortened(accepting: accepted) ?? start.flatMap { $0.value.reducedToSlash($0.field) }
-    }
+    package var widened: FieldProblem? { shortened ?? start.flatMap { $0.value.reducedToSlash($0.field) } }
 
     /// Where a range of several keys starts; nil for one key and for every key.
     private var start: (field: String, value: KeyArgument<ByteText>)? {

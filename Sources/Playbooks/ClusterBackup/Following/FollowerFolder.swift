@@ -32,9 +32,7 @@ package final class FollowerFolder: Sendable {
     package static func open(below parent: String, for place: BackupAddress, _ places: Places) async throws(StepFailure)
         -> FollowerFolder
     {
-        // The folder of release 0.1.0 depends on the slash.
-        let paths = [place, place.withoutSlash, place.withoutSlash.appending("")].map { "\(parent)/\(name(for: $0))" }
-        let path = paths.first(where: isFolder) ?? paths[1]
+        let path = "\(parent)/\(name(for: place.withoutSlash))"
         do throws(FileProblem) {
             // An atomic file creates the folders above it, too.
             try await AtomicFile.createWithFolder(path + "/.probe", replacing: true).discard()

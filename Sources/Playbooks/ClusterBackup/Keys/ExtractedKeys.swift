@@ -37,11 +37,10 @@ package struct ExtractedKeys: Sendable {
 
     /// Reads the chosen keys of a backup, without the run lock.
     package init(
-        _ selection: KeySelection, of backup: OpenedBackup, keepsValues: Bool = true,
-        damage: OpenedBackup.Damage = .refuse
+        _ selection: KeySelection, of backup: OpenedBackup, keepsValues: Bool = true
     ) async throws(BackupProblem) {
         let isChosen = selection.data
-        self = try await backup.read(damage: damage) { database throws(SnapshotError) in
+        self = try await backup.read { database throws(SnapshotError) in
             var keys = try SnapshotError.needingRoom { () throws(FileProblem) in
                 try ExtractedKeys(keepsValues: keepsValues)
             }

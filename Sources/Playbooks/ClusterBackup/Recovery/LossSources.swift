@@ -98,7 +98,11 @@ extension LostKeysSearch {
         let others = ours.map { ours in
             NewestBackups(identities).backups.contains(where: ours.contains) ? identities : ours
         }
-        let backups = NewestBackups(others ?? identities).backups.map { backup in
+        let newest = NewestBackups(others ?? identities)
+        if ours == nil, let rival = newest.rivals.last, let chosen = newest.backups.first {
+            throw .severalClusters(in: from.name, chosen.path, rival.path)
+        }
+        let backups = newest.backups.map { backup in
             LossSource.State(
                 origin: .init(backup: backup.path, isState: true), time: Timestamp(milliseconds: backup.taken),
                 revision: backup.members.isEmpty ? nil : backup.revision)
@@ -228,6 +232,12 @@ extension LostKeysSearch {
         let live = try await header()
         let lineages = scan.lineages
         let own = lineages.lastIndex { $0.cluster == live.clusterID && $0.lastRevision <= live.revision }
+        if own == nil, let last = lineages.indices.max(by: { lineages[$0].ended < lineages[$1].ended }),
+            let rival = lineages.indices.last(where: { $0 != last && lineages[$0].overlaps(lineages[last]) })
+        {
+            let addresses = [last, rival].map { "\(lineages[$0].histories[0].address)" }
+            throw .severalClusters(in: "\(place.address)", addresses[0], addresses[1])
+        }
         var (found, states): ([LossSource.Stretch], [(LossSource.State, Bool)]) = ([], [])
         for (index, lineage) in lineages.enumerated() {
             if let own, own != index, lineage.overlaps(lineages[own]) {
@@ -260,6 +270,16 @@ extension LostKeysSearch {
         var request = GetRequest(.key(selection.readableKey))
         request.countOnly = true
         return try await cluster.get(request).header
+    }
+}
+
+extension StepFailure {
+    /// The refusal to guess among the backups of clusters of which none is the connected one.
+    fileprivate static func severalClusters(in folder: String, _ one: String, _ other: String) -> StepFailure {
+        StepFailure(
+            .refused, "\(folder) has backups from several clusters, and none from the connected cluster",
+            help: "name the backup that you mean: --from \(CommandWords.quoted(one)), or --from "
+                + CommandWords.quoted(other))
     }
 }
 

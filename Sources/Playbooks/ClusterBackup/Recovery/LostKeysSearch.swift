@@ -322,6 +322,7 @@ package struct LostKeysSearch: Sendable {
         let backup = try await OpenedBackup.open(source, display)
         var state = state
         if let choice = backup.choice, let moment = choice.moment, state.moment != nil {
+            if let objection = choice.objection(naming: "--from") { throw objection }
             (state.origin.backup, state.origin.revision, state.time) = (
                 "\(moment.source)", moment.revision, moment.time
             )

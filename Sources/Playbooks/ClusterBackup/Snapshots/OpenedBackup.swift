@@ -48,8 +48,6 @@ package final class OpenedBackup: Sendable {
     /// What to do if the digest of a snapshot does not match.
     package enum Damage: Sendable {
         case refuse
-        /// Read it nevertheless, with a warning.
-        case warn
         /// The work compares the digest itself, as `verify()` and a restore do.
         case checkedByWork
     }
@@ -98,10 +96,7 @@ package final class OpenedBackup: Sendable {
                 { await BlockingThread.run { Result { () throws(SnapshotError) in try work(database) } } })
             // Those who check the database report its log themselves.
             if damage != .checkedByWork { for note in database.log?.notes ?? [] { display.warn(note) } }
-            if try !isWhole.get() {
-                guard damage == .warn else { throw .badDigest(name) }
-                display.warn("\(SnapshotError.badDigest(name).message), so some values can be wrong")
-            }
+            guard try isWhole.get() else { throw .badDigest(name) }
             return try value.get()
         }
     }
@@ -175,6 +170,19 @@ extension OpenedBackup.Choice {
         ChoiceRecord(
             path: path, cluster: moment?.cluster.map { String($0, radix: 16) }, time: time, revision: revision,
             doubts: doubts.map(\.text))
+    }
+
+    /// Why a command must not take keys from this backup; nil if the choice has no doubt.
+    ///
+    /// - Parameter flag: the flag that names the backup; nil if an operand does.
+    package func objection(naming flag: String? = nil) -> BackupProblem? {
+        let loss = doubts.first(where: \.isLoss)
+        guard let doubt = loss ?? doubts.first else { return nil }
+        let words = [flag, path].compactMap(\.self) + (moment.map { ["--revision", "\($0.revision)"] } ?? [])
+        let state = moment.map { loss == nil ? "revision \($0.revision)" : "the last usable revision, \($0.revision)" }
+        return BackupProblem(
+            loss == nil ? .database(.refused) : .damaged, doubt.text,
+            advice: "to use \(state ?? record.words), specify only \(CommandWords.line(words)) as the backup")
     }
 }
 

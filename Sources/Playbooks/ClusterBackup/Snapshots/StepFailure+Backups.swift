@@ -15,7 +15,7 @@ extension StepFailure: BackupFailure, BackupJobFailure {
             case .cancelled, .database(.cancelled): .cancelled
             }
         self.init(kind, problem.message, help: problem.advice.isEmpty ? nil : problem.advice)
-        (isOutsideCluster, isOfStore) = (true, true)
+        isOfStore = true
         isFull = problem.isFull
     }
 

@@ -13,14 +13,13 @@ package enum ShownValues: Sendable {
     case all
 
     /// Those that are written in a playbook, without an expression: its reader sees them anyway.
-    /// A playbook of version 1 may be rendered from a template with secrets, since its values were never shown.
     package init(writtenIn playbook: Playbook, _ version: LanguageVersion) {
         func texts(_ node: Node) -> [[UInt8]] {
             if let scalar = node.scalar { return scalar.text.contains("${{") ? [] : [Array(scalar.text.utf8)] }
             return (node.items ?? node.entries?.map(\.value) ?? []).flatMap(texts)
         }
         let written = playbook.allSteps.flatMap { texts($0.arguments) + ($0.loop.map { texts($0.node) } ?? []) }
-        self = version.has(.writtenValues) ? .written(Set(written)) : .none
+        self = version.hidesWrittenValues ? .none : .written(Set(written))
     }
 
     /// Whether the operator has asked to see the values that are written.

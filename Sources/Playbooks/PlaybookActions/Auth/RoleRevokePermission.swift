@@ -29,7 +29,7 @@ struct RoleRevokePermission: AuthEdit {
     @ArgumentGroup var override: LockoutOverride
 
     func validate() -> [FieldProblem] {
-        FieldProblem.ofRole(role) + [range.shortened(accepting: .setToDefault)].compactMap(\.self)
+        FieldProblem.ofRole(role) + [range.shortened].compactMap(\.self)
     }
 
     var rolesInQuestion: [String] { [role] }

@@ -13,8 +13,7 @@ struct MemberUpdate: Action {
     static let discussion = """
         If the member already has these URLs, nothing changes. Run this step first, then restart the member with \
         the new URLs in --listen-peer-urls. Until then, a member that loses its connection to it cannot connect \
-        again. Therefore the step is refused while nothing responds at the peer URLs of another voter; in \
-        version 1, it warns.
+        again. Therefore the step is refused while nothing responds at the peer URLs of another voter.
 
         To change several members in one run, wait for each restart, for example with pause and until: \
         member("name:m2").running_since > run.started and member("name:m2").healthy.
@@ -45,7 +44,7 @@ struct MemberUpdate: Action {
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> ClusterView {
         var view = try await cluster.namedView()
         await cluster.tryPeerURLs(in: &view)
-        if cluster.version.has(.updateBesideSilentVoter), let danger = danger(in: view) { throw danger }
+        if let danger = danger(in: view) { throw danger }
         return view
     }
 
@@ -74,13 +73,8 @@ struct MemberUpdate: Action {
             before: Member.words(isLearner: target.isLearner, peerURLs: target.peerURLs),
             after: Member.words(isLearner: target.isLearner, peerURLs: peerUrls),
             contents: .init(terms: target.peerURLs.map { "peer-url=\($0)" }, facts: target.peerURLs.sorted()))
-        let warning =
-            danger(in: seen).map {
-                [StepNote.warning("\($0.message); a playbook with version: 2 refuses this change")]
-            } ?? []
         return Prediction(
-            effects: [effect], outputs: outputs, notes: warning + [StepNote(Self.restart(target, peerUrls))],
-            restsOn: [])
+            effects: [effect], outputs: outputs, notes: [StepNote(Self.restart(target, peerUrls))], restsOn: [])
     }
 
     private static func restart(_ member: MemberView, _ urls: [String]) -> String {
@@ -119,8 +113,8 @@ extension StepFailure {
         StepFailure(
             .refused,
             "nothing responds at \(member.peerURLs.joined(separator: ", ")), the peer URL of \(member.reference)",
-            help: "restart that member with this URL in --listen-peer-urls, or correct the URL with member-update; "
-                + "then run this step again. If only this host cannot reach the URL, run the step on another host",
+            help: "restart that member with this URL in --listen-peer-urls, or correct its peer URL first; then "
+                + "repeat this change. If only this host cannot reach the URL, make the change from another host",
             restsOn: [.members])
     }
 

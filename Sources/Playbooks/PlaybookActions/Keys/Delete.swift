@@ -23,8 +23,8 @@ struct Delete: Action, ReadsFiles, ReadsKeys, HasMomentaryOutputs {
         get --keys-only prints them. A listed key that does not exist is skipped, and a key outside the range is an \
         error. A key that is not text is written as hex: and hexadecimal digits.
 
-        The step uses several transactions for keys from listed-in, and for more than 100,000 keys (500,000 in version \
-        1), because a single large request would time out. The plan says so. Each transaction makes the same check. If \
+        The step uses several transactions for keys from listed-in, and for more than 100,000 keys, \
+        because a single large request would time out. The plan says so. Each transaction makes the same check. If \
         a run is interrupted, the report says how many keys are deleted, and resume deletes the rest.
         """
     static let examples = [
@@ -83,7 +83,7 @@ struct Delete: Action, ReadsFiles, ReadsKeys, HasMomentaryOutputs {
 
     func validate() -> [FieldProblem] {
         if listedIn == "" { return [FieldProblem("listed-in", "the file name is empty", code: .invalidText)] }
-        return [range.widened(accepting: .notSet)].compactMap(\.self)
+        return [range.widened].compactMap(\.self)
     }
 
     var outputsOfTheMoment: [String] { ["revision"] }
@@ -106,8 +106,7 @@ struct Delete: Action, ReadsFiles, ReadsKeys, HasMomentaryOutputs {
             count: response.count, revision: response.header.revision, pair: response.keyValues.first)
         if case .integer(let deleted)? = cluster.totals["deleted"] { found.deletedBefore = deleted }
         found.wasBegun = cluster.wasBegun(Self.effectID)
-        // Playbooks of version 1 rely on all or nothing, as far as a server can do that in time.
-        found.isDivided = listedIn == nil && found.count > (cluster.version.has(.dividedDeletion) ? 100_000 : 500_000)
+        found.isDivided = listedIn == nil && found.count > 100_000
         if let listedIn {
             let listed = try await ListedKeys(in: listedIn, keys, cluster)
             (found.listed, found.count, found.pair) = (listed, listed.count, nil)

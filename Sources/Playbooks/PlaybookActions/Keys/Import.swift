@@ -130,10 +130,9 @@ struct Import: Action, ReadsFiles, ReadsKeys {
     ) async throws(StepFailure) -> PairWriter.Whole {
         var file = try await place.keys(in: layers, adding: addPrefix, cluster)
         while let pairs = try await file.next() {
-            guard !file.isCut || !cluster.version.has(.cutImport) else { throw .cut("\(from)") }
+            guard !file.isCut else { throw .cut("\(from)") }
             try await take(pairs)
         }
-        let notes = file.isCut ? ["\(StepFailure.cut("\(from)").message); with version: 2, the step is refused"] : []
-        return PairWriter.Whole(digest: file.digest, notes: notes.asNotes, decrypted: file.decryptedKeys)
+        return PairWriter.Whole(digest: file.digest, decrypted: file.decryptedKeys)
     }
 }

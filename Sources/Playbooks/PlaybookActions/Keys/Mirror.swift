@@ -82,13 +82,12 @@ struct Mirror: Action, HasMomentaryOutputs {
     static let constraints: [FieldConstraint] = [.exactlyOne(["prefix", "all-keys"])]
 
     func validate() -> [FieldProblem] {
-        let meant: EmptyCause = prune ? .notSet : .setToDefault
         let emptied = [
-            prefix?.emptied("prefix", everything: "all-keys: true", accepting: meant),
-            prefix?.shortened("prefix", accepting: meant),
+            prefix?.emptied("prefix", everything: "all-keys: true"),
+            prefix?.shortened("prefix"),
             prefix?.reducedToSlash("prefix"),
-            toPrefix?.emptied("to-prefix", everything: "to-prefix: \"\"", accepting: meant),
-            toPrefix?.shortened("to-prefix", accepting: meant),
+            toPrefix?.emptied("to-prefix", everything: "to-prefix: \"\""),
+            toPrefix?.shortened("to-prefix"),
             toPrefix?.reducedToSlash("to-prefix"),
         ]
         if let problem = emptied.lazy.compactMap(\.self).first { return [problem] }

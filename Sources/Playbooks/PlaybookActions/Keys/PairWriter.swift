@@ -42,7 +42,6 @@ struct PairWriter: Sendable {
     struct Whole: Sendable, Equatable {
         /// The digest of all pairs.
         var digest = ValueDigest(of: [])
-        var notes: [StepNote] = []
         var decrypted = DecryptedKeys.listed([])
     }
 
@@ -136,7 +135,7 @@ struct PairWriter: Sendable {
         }
         let effects = effect(of: seen).map { [$0] } ?? seen.writes?.map(effect) ?? []
         var prediction = Prediction(
-            effects: effects, outputs: outputs, notes: seen.whole.notes + notes.asNotes, edits: seen.edits)
+            effects: effects, outputs: outputs, notes: notes.asNotes, edits: seen.edits)
         (prediction.source, prediction.keepsOtherValues) = (seen.whole.digest, kept > 0)
         prediction.mark(seen.whole.decrypted)
         // Another client may change the other keys before the writes.

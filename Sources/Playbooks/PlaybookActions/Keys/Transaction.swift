@@ -338,7 +338,7 @@ struct OperationFields: ArgumentSet {
     static let constraints: [FieldConstraint] = [.exactlyOne(["put", "get", "delete", "txn"])]
 
     func validate() -> [FieldProblem] {
-        guard let problem = delete?.widened(accepting: .notSet) else { return [] }
+        guard let problem = delete?.widened else { return [] }
         return [FieldProblem("delete", problem.message, help: problem.help)]
     }
 

@@ -85,7 +85,7 @@ struct OldBackupArguments: ArgumentSet {
 
     var secretReferences: [SecretReference] { [decryptWith].compactMap(\.self) + (s3?.secretReferences ?? []) }
 
-    /// Opens a backup. From version 2 of the language, a doubtful choice is refused.
+    /// Opens a backup. An ambiguous choice is refused.
     ///
     /// - Parameter moment: the state of a followed cluster to read.
     func open(_ name: String, at moment: Moment?, _ cluster: ClusterReader) async throws(StepFailure) -> OpenedBackup {
@@ -93,11 +93,8 @@ struct OldBackupArguments: ArgumentSet {
         let backup = try await StepFailure.wrapping { () async throws(BackupProblem) in
             try await OpenedBackup.open(source)
         }
-        guard cluster.version.has(.doubtfulBackup), let choice = backup.choice, let doubt = choice.doubts.first else {
-            return backup
-        }
-        let name = choice.moment.map { "from: \(choice.path) and revision: \($0.revision)" } ?? "from: \(choice.path)"
-        throw StepFailure(.refused, doubt.text, help: "to use \(choice.record.words), set \(name)")
+        guard let choice = backup.choice, let doubt = choice.doubts.first else { return backup }
+        throw .ambiguous(doubt, choice, wasTime: moment?.isTime == true)
     }
 
     /// What a backup on this host has, in words.
@@ -138,8 +135,19 @@ extension OpenedBackup {
     var notes: [StepNote] {
         guard let choice else { return [] }
         let source = "uses \(choice.path)" + (choice.revision.map { ", revision \($0)" } ?? "") + ", of \(choice.time)"
-        let doubts = choice.doubts.map { "\($0.text). A playbook with version: 2 refuses this step" }
-        return ([source] + doubts + (choice.moment?.notes ?? [])).asNotes
+        return ([source] + (choice.moment?.notes ?? [])).asNotes
+    }
+}
+
+extension StepFailure {
+    /// The refusal of an ambiguous choice, with the arguments that name the chosen backup.
+    fileprivate static func ambiguous(_ doubt: Doubt, _ choice: OpenedBackup.Choice, wasTime: Bool) -> StepFailure {
+        let arguments = ["from": choice.path, "revision": choice.moment.map { "\($0.revision)" }]
+        let purpose = "use \(choice.record.words)" + (wasTime ? " without the argument at" : "")
+        let offer = Remedy.Override(arguments.compactMapValues(\.self), to: purpose)
+        var failure = StepFailure(.refused, doubt.text, help: "to \(purpose), set \(offer.yaml)")
+        failure.remedy = Remedy(help: "name the backup that you mean", override: offer)
+        return failure
     }
 }
 

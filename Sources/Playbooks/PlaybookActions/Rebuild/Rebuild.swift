@@ -239,7 +239,7 @@ struct Rebuild: Action {
             StepNote.warning(
                 """
                 the last revision of the old cluster is unknown, so the revision may go backwards. If \
-                clients have seen a higher one, such as the 16 digits after a restore with 0.3.0, set revision-above to it
+                clients have seen a higher one, set revision-above to it
                 """
             ).raising(
                 .rebuildUnfinished,
@@ -267,12 +267,6 @@ struct Rebuild: Action {
         _ from: String, into seen: inout Observation, _ view: ClusterView?, _ cluster: ClusterReader
     ) async throws(StepFailure) -> [DatabaseMember] {
         let opened = try await backup.open(from, at: Moment(at: at, revision: revision), cluster)
-        if let choice = opened.choice, let doubt = choice.doubts.first(where: \.isEmptied) {
-            let arguments = ["from": choice.path, "revision": choice.moment.map { "\($0.revision)" }]
-            throw .noRebuild(
-                doubt.text, help: "choose a backup that has the keys", command: nil,
-                offer: .init(arguments.compactMapValues(\.self), to: "use \(choice.record.words) anyway, without them"))
-        }
         // The restore reports a damaged backup.
         seen.backupContents = try? await opened.read(damage: .checkedByWork) { database throws(SnapshotError) in
             try database.summarize()

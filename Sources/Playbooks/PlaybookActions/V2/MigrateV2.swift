@@ -153,7 +153,7 @@ struct MigrateV2: Action {
         return Effect.Contents(oldRevision: newest, keys: keys, counts: [Int64(keys.count)])
     }
 
-    func validate() -> [FieldProblem] { prune ? [scope.widenedDeletion].compactMap(\.self) : [] }
+    func validate() -> [FieldProblem] { [prune ? scope.widenedDeletion : scope.widened].compactMap(\.self) }
 
     func act(
         _ seen: Observation, _ prediction: Prediction<Outputs>, through performer: Performer

@@ -102,7 +102,6 @@ struct V2Scope: ArgumentSet {
 
     func validate() -> [FieldProblem] {
         var problems: [FieldProblem] = []
-        if let problem = widened(accepting: .setToDefault) { return [problem] }
         if (try? V2Path(path.value)) == nil { problems.append(Self.noPath("path", path.value)) }
         for text in hidden {
             if let path = try? V2Path(text), path.names.contains(where: { $0.hasPrefix("_") }) { continue }
@@ -114,15 +113,11 @@ struct V2Scope: ArgumentSet {
         return problems
     }
 
-    /// The problem if an expression without text makes the path select more keys; nil if there is none.
-    private func widened(accepting meant: EmptyCause) -> FieldProblem? {
-        path.emptied("path", everything: "path: /", accepting: meant) ?? path.shortened("path", accepting: meant)
-    }
+    /// The problem for a step that writes, if an expression without text makes the path select more keys.
+    var widened: FieldProblem? { path.emptied("path", everything: "path: /") ?? path.shortened("path") }
 
     /// The same for a step that deletes keys.
-    var widenedDeletion: FieldProblem? {
-        widened(accepting: .notSet) ?? path.reducedToSlash("path", isPath: true)
-    }
+    var widenedDeletion: FieldProblem? { widened ?? path.reducedToSlash("path", isPath: true) }
 
     private static func noPath(_ field: String, _ text: String) -> FieldProblem {
         FieldProblem(

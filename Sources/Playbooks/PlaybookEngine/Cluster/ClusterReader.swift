@@ -108,9 +108,6 @@ package final class ClusterReader: KeyReader {
         return name
     }
 
-    /// The version of the playbook, whose rules apply.
-    package var version: LanguageVersion { context.scope.version }
-
     /// Whether the saved plan of the run has this effect; nil if there is none, or if it could not predict the step.
     package func isInSavedPlan(_ effect: Effect) -> Bool? {
         context.review.approval?.includes(effect, step: context.step)

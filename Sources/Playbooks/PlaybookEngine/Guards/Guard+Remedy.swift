@@ -4,11 +4,11 @@ import PlaybookRecord
 
 extension Guard {
     /// The refusal for a cause. It offers an override only if this guard would accept it.
-    func refusal(_ cause: String, _ effect: Effect, _ view: ClusterView, _ version: LanguageVersion) -> GuardVerdict {
+    func refusal(_ cause: String, _ effect: Effect, _ view: ClusterView) -> GuardVerdict {
         let lift = [RiskOverride.downtime, .removalOfUnproven, .removalOfHealthy, .riskyRelease, .worseLeader].first {
             var effect = effect
             effect.overrides.insert($0)
-            return ruling(effect, view, version).0 != .refuses
+            return ruling(effect, view).0 != .refuses
         }
         var remedy = advice(lift, effect, view)
         remedy.cause = remedy.cause ?? cause

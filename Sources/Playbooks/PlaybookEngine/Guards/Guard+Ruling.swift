@@ -1,19 +1,15 @@
 package import ClusterObservation
-package import PlaybookLanguage
+import PlaybookLanguage
 package import PlaybookRecord
 
 extension Guard {
     /// Checks `effect` against the current state of the cluster.
-    package func rule(on effect: Effect, seeing view: ClusterView, in version: LanguageVersion = .latest)
-        -> GuardVerdict
-    {
-        let (ruling, detail) = ruling(effect, view, version)
-        return ruling == .refuses ? refusal(detail, effect, view, version) : GuardVerdict(name, ruling, detail)
+    package func rule(on effect: Effect, seeing view: ClusterView) -> GuardVerdict {
+        let (ruling, detail) = ruling(effect, view)
+        return ruling == .refuses ? refusal(detail, effect, view) : GuardVerdict(name, ruling, detail)
     }
 
-    func ruling(_ effect: Effect, _ view: ClusterView, _ version: LanguageVersion) -> (
-        GuardVerdict.Ruling, String
-    ) {
+    func ruling(_ effect: Effect, _ view: ClusterView) -> (GuardVerdict.Ruling, String) {
         let overrides = effect.overrides
         let view = view.corrected(by: effect)
         return switch self {
@@ -32,7 +28,7 @@ extension Guard {
         case .removable(let member): Self.removable(member, overrides, view.ignoringUnnamedCorruption)
         case .onlyLearner: Self.onlyLearner(view)
         case .notSecondVoter: Self.notSecondVoter(view)
-        case .canLead(let member): Self.canLead(member, overrides, view, version)
+        case .canLead(let member): Self.canLead(member, overrides, view)
         }
     }
 
@@ -293,7 +289,7 @@ extension Guard {
     }
 
     private static func canLead(
-        _ member: MemberReference, _ overrides: Set<RiskOverride>, _ view: ClusterView, _ version: LanguageVersion
+        _ member: MemberReference, _ overrides: Set<RiskOverride>, _ view: ClusterView
     ) -> (GuardVerdict.Ruling, String) {
         guard let target = view.find(member) else { return (.refuses, "\(member) is not in the cluster") }
         guard !target.isLearner else { return (.refuses, "\(member) is a learner and cannot lead") }
@@ -303,7 +299,6 @@ extension Guard {
             unlinked.isEmpty ? nil : "\(member) cannot reach \(unlinked), which would be cut off from the new leader"
         guard let harm = cutOff ?? view.slowerDisk(of: target) else { return (.holds, "\(member) is a healthy voter") }
         if overrides.contains(.worseLeader) { return (.warns, harm + "; allowed because even-if-worse is set") }
-        if cutOff == nil, !version.has(.slowerLeader) { return (.warns, harm + "; with version: 2, this is refused") }
         return (.refuses, harm)
     }
 }

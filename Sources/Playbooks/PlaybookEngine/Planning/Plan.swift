@@ -96,9 +96,6 @@ package struct PlannedStep: Sendable {
     package var unknown = Unknown()
     /// The effects, by their ids, that need no confirmation before the run.
     var confirmedLater: Set<String> = []
-    var version2 = InVersion2()
-    /// Why its arguments would be rejected if an empty default did not count as meant.
-    @Indirect var emptyDefault: StepFailure?
     /// The password of its `as:`; nil if it has none, if it is skipped, or if the reference is not known yet.
     var password: SecretReference?
     /// Whether it was predicted with stand-ins for some of its values.
@@ -136,14 +133,6 @@ package struct PlannedStep: Sendable {
         var reach: [Subject]?
 
         var mayChangeKeys: Bool { mayChange && reach?.contains { $0.keyRange != nil } != false }
-    }
-
-    /// How version 2 of the language would treat a step of version 1, for the warnings of its plan.
-    struct InVersion2 {
-        /// Whether it would ask for a confirmation that this playbook does not need.
-        var needsConfirmation = false
-        /// Why it would reject the step's arguments; nil if it would not.
-        @Indirect var refusal: StepFailure?
     }
 
     init(_ step: PlaybookStep, _ place: Placement) {

@@ -141,7 +141,6 @@ extension Planner {
         record.diff = diff(of: effect, in: planned.step, showing: configuration.reporting.shownValues)
         if mayShowOldSecrets { planned.diffsOfNewValues[effect.id] = diff(of: effect, in: planned.step, showing: .new) }
         planned.record.effects.append(record)
-        if severity.isLenient(about: effect) { planned.version2.needsConfirmation = true }
         guard let refusal, planned.record.error == nil else { return }
         planned.record.status = .refused
         planned.record.error = FailureRecord(refusal)
@@ -150,7 +149,7 @@ extension Planner {
     /// What the guards say about an effect in the simulated cluster.
     func verdicts(on effect: Effect) -> [GuardVerdict] {
         guard let view = simulation?.view else { return [] }
-        return effect.change.facts.guards.map { $0.rule(on: effect, seeing: view, in: configuration.scope.version) }
+        return effect.change.facts.guards.map { $0.rule(on: effect, seeing: view) }
     }
 
     /// Checks the guards of an effect in the simulated cluster. Returns the refusal, or nil.

@@ -52,7 +52,7 @@ extension Planner {
         context = context.seeing(reader)
         var found: Found
         do throws(StepFailure) { found = Found(.success(try await action.planned(in: context))) } catch {
-            found = Found(.failure(await withOtherSecrets(error, of: action).reported(in: configuration.scope.version)))
+            found = Found(.failure(await withOtherSecrets(error, of: action)))
         }
         found.assumed = try expectAnswered(action, in: context)
         let usesStandIn =

@@ -32,7 +32,7 @@ extension Planner {
         if planned.unknown.mayChange {
             planned.unknown.mayDestroy =
                 (action as? any ReadsKeys)?.mayDestroy ?? type.has(.canDestroy)
-                || configuration.scope.version.has(.droppedAccessRule) && type.has(.canDropAccessRules)
+                || configuration.confirmsAccessRules(of: type)
             if planned.unknown.mayDestroy { planned.record.notes.append("may make irreversible changes") }
         }
         for file in action.filesRead where !changes.unpredictedFiles.contains(.file(file)) {

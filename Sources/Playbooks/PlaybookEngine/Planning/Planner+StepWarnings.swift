@@ -4,31 +4,6 @@ import PlaybookRecord
 
 /// Warnings about single steps, which do not keep a run from starting.
 extension Planner {
-    /// Why a step would fail if an empty default did not count as meant; nil if it would not.
-    func emptyDefault(in step: PlaybookStep) -> StepFailure? {
-        guard step.mayHaveWidenedPrefix, changesCluster(step) else { return nil }
-        var names = scope.current
-        // Files are not read a second time for this.
-        names.readFile = nil
-        let strict = configuration.catalog.bind(step.action, step.arguments, in: names.rejectingEmptyDefaults)
-        guard case .invalid(let findings)? = strict else { return nil }
-        if case .invalid? = configuration.catalog.bind(step.action, step.arguments, in: names) { return nil }
-        return StepFailure(findings)
-    }
-
-    /// One warning for each step whose prefix an empty default has reduced to `/`, or shortened on its way to the step.
-    var emptyDefaultWarnings: [String] {
-        var warned: Set<Int> = []
-        return planned.compactMap { planned in
-            // The warning about version 2 says the same.
-            guard let failure = planned.emptyDefault, planned.version2.refusal == nil,
-                warned.insert(planned.step.number).inserted
-            else { return nil }
-            return "\(planned.name): \(failure.message). The step may run because the empty value is a default; "
-                + "set the value unless all these keys are meant"
-        }
-    }
-
     /// One warning for each step whose `as:` has passwords that cannot be read. No command is run to find out.
     ///
     /// A plan without the cluster is meant for a host that has no secrets, so it does not look for them.

@@ -155,20 +155,18 @@ extension Planner {
     }
 
     /// Finds the irreversible changes that need their confirmation only when the run comes to them: those that only
-    /// earlier steps make necessary. In version 2 of the language, that holds only for such a change in a step with a
-    /// doubt, and only if its action cannot announce it as possible.
+    /// earlier steps make necessary. That holds only for such a change in a step with a doubt, and only if
+    /// its action cannot announce it as possible.
     func postponeConfirmation(of action: any Action, _ possible: [Effect], in planned: inout PlannedStep) async {
-        let isStrict = configuration.scope.version.has(.possibleDestruction)
         let irreversible = planned.record.effects.filter { $0.kind == .destructive && !$0.isOfAuth }
         guard configuration.consent.approval == nil, earlierRun == nil, !irreversible.isEmpty,
-            !isStrict || planned.record.status == .may,
+            planned.record.status == .may,
             let alone = try? await predicted(
                 action, planned.step, EarlierAttempt(), on: ClusterModel(isComplete: false)
             )
             .outcome.get()
         else { return }
-        let known =
-            alone.effects + (isStrict ? alone.possibleEffects(after: EarlierSteps { _ in true }) + possible : [])
+        let known = alone.effects + alone.possibleEffects(after: EarlierSteps { _ in true }) + possible
         planned.confirmedLater = Set(irreversible.map(\.id)).subtracting(known.map(\.id))
     }
 

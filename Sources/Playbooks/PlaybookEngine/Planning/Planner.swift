@@ -89,7 +89,7 @@ package struct Planner: PlaybookWalk {
             for step in configuration.playbook.steps { addUnreached(step, .top) }
         }
         (plan.steps, plan.comparison) = (planned, comparison)
-        plan.stepWarnings = await emptyDefaultWarnings + missingPasswordWarnings()
+        plan.stepWarnings = await missingPasswordWarnings()
         let refused = planned.first { $0.record.status == .refused && $0.record.error != nil }
         plan.refusal = refused?.record.error.map { StepFailure(.refused, $0.message, advisedAs: StepFailure($0)) }
         plan.quorum = view?.showsMargin == true ? simulation?.lowestMargin : nil
@@ -184,11 +184,9 @@ package struct Planner: PlaybookWalk {
             planned.uncertainties = uncertainties
             try checkTime(of: step)
             try await checkLease(of: step)
-            planned.emptyDefault = emptyDefault(in: step)
             let (action, open) = if let bound = early?.action { (bound, OpenValues()) } else { try bindOpen(step) }
             bound = action
             planned.hasStandIns = open.exist
-            planned.version2.refusal = refusalInVersion2(of: step)
             if try await isOver(action, step, before) {
                 if waitsForOthers(step) { external.waitedFor = step.title }
                 return addUnknown(by: step.title)
@@ -264,8 +262,7 @@ package struct Planner: PlaybookWalk {
         planned.unknown.isUnlikely = outcome.isUnlikely
         // If it comes to an irreversible change after all, the run stops for its confirmation.
         guard planned.unknown.mayChange, !outcome.isUnlikely else { return }
-        planned.unknown.mayDestroy = canDestroy(planned.step, in: configuration.scope.version)
-        planned.version2.needsConfirmation = !planned.unknown.mayDestroy && canDestroy(planned.step, in: .latest)
+        planned.unknown.mayDestroy = canDestroy(planned.step)
     }
 
     /// Adds a step to the plan, and makes its outcome visible to later steps.
@@ -404,11 +401,11 @@ package struct Planner: PlaybookWalk {
         }
     }
 
-    private func canDestroy(_ step: PlaybookStep, in version: LanguageVersion) -> Bool {
+    private func canDestroy(_ step: PlaybookStep) -> Bool {
         step.withInner.contains { step in
             guard step.group == nil else { return false }
             guard let action = configuration.catalog.action(named: step.action) else { return true }
-            return action.has(.canDestroy) || version.has(.droppedAccessRule) && action.has(.canDropAccessRules)
+            return action.has(.canDestroy) || configuration.confirmsAccessRules(of: action)
         }
     }
 }

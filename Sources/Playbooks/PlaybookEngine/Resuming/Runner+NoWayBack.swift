@@ -76,27 +76,13 @@ extension Runner {
 
     // MARK: After always
 
-    /// What the `always` section of a group had changed when the run was interrupted.
-    func earlierCleanUp(of group: StepGroup, _ place: Placement) -> [EffectRecord] {
-        guard configuration.history != nil, !group.always.isEmpty else { return [] }
+    /// Whether the `always` section of a group had changed the cluster when the run was interrupted.
+    func hasCleanedUp(_ group: StepGroup, _ place: Placement) -> Bool {
+        guard configuration.history != nil, !group.always.isEmpty else { return false }
         let numbers = Set(group.always.flatMap(\.withInner).map(\.number))
         return cursor.lastChanges
             .filter { numbers.contains($0.path.step) && $0.path.iterations.starts(with: place.iterations) }
-            .flatMap(\.effects).filter { $0.kind != .file }
-    }
-
-    /// Whether a block must not continue after these changes of its `always` section.
-    ///
-    /// In version 1 of the language, that is only so if they concern what earlier steps have changed.
-    func endsBlock(_ cleanUp: [EffectRecord], of group: StepGroup) -> Bool {
-        guard !cleanUp.isEmpty, !configuration.scope.version.has(.blockAfterCleanUp) else { return !cleanUp.isEmpty }
-        let own = Set(group.always.flatMap(\.withInner).map(\.number))
-        var earlier = TouchedSubjects()
-        for record in records.all + (configuration.history?.steps ?? []) where !own.contains(record.number) {
-            for effect in record.changes { earlier.add(effect.change, by: record.title) }
-        }
-        let subjects = cleanUp.flatMap(\.change.facts.touches).filter { $0 != .revision && $0 != .storage }
-        return earlier.step(touching: subjects) != nil
+            .flatMap(\.effects).contains { $0.kind != .file }
     }
 
     /// Why a step does not start in a block whose `always` section has cleaned up; nil if it may, or if it had started.

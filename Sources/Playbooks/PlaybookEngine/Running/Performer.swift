@@ -174,7 +174,7 @@ package final class Performer: Sendable {
         lock?.updateEndpoints(from: view)
         var all: [GuardVerdict] = []
         for (effect, guards) in guarded {
-            let verdicts = guards.map { $0.rule(on: effect, seeing: view, in: context.scope.version) }
+            let verdicts = guards.map { $0.rule(on: effect, seeing: view) }
             all += verdicts
             context.log.judged(effect, verdicts, step: context.step)
             guard let refusal = verdicts.first(where: { $0.ruling == .refuses }) else { continue }

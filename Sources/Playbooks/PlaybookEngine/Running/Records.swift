@@ -7,8 +7,8 @@ package import PlaybookRecord
 
 extension FailureRecord {
     package init(_ failure: StepFailure) {
-        // In a record, "unreachable" means the cluster.
-        let isElsewhere = failure.isOutsideCluster && failure.kind == .unreachable
+        // In a record, "unreachable" means the cluster or the store of its backups, so that a service tries again later.
+        let isElsewhere = failure.isOfWebhook && failure.kind == .unreachable
         let kind = isElsewhere ? StepFailure.Kind.failed : failure.kind
         self.init(
             kind: kind.rawValue, message: failure.message, help: failure.help, next: failure.next, cause: failure.cause)

@@ -81,18 +81,7 @@ extension Runner {
         _ record: inout StepRecord
     ) async -> StepFailure? {
         var place = place
-        let cleanUp = earlierCleanUp(of: group, place)
-        if endsBlock(cleanUp, of: group) {
-            place.isCleanedUp = true
-        } else if !cleanUp.isEmpty {
-            record.notes.append(
-                StepNote.warning(
-                    """
-                    its always section has already run, and will run again; with version: 2, the block \
-                    is not continued
-                    """)
-            )
-        }
+        if hasCleanedUp(group, place) { place.isCleanedUp = true }
         var inBlock = place
         if let keeper { inBlock.leases.append(keeper) }
         var failure = await runBlock(of: step, group, inBlock, &record)
@@ -124,7 +113,7 @@ extension Runner {
         guard let last = await runAlways(group.always, place.inside(step, .always)) else {
             guard let failure else { return nil }
             if record.status == .rescued { return failure.needingNewRun(because: "the rescue has run") }
-            let isOver = endsBlock(records.all.dropFirst(start).flatMap(\.changes), of: group)
+            let isOver = records.all.dropFirst(start).contains { !$0.changes.isEmpty }
             return isOver ? failure.needingNewRun(because: "the always section has cleaned up") : failure
         }
         // A failure in `always` makes the group fail even if it was rescued.

@@ -236,13 +236,13 @@ extension Runner {
         record.guards = log.guards
         record.changed = log.changed
         record.notes = result.notes + log.notes
-        let severity = Severity(version: configuration.scope.version, isInLoop: record.iteration != nil)
+        let severity = Severity(isOfCommand: configuration.consent.isOfCommand, isInLoop: record.iteration != nil)
         record.effects = log.effects(with: result.effects).flatMap { log.records(of: $0, kind: severity.kind(of: $0)) }
         // What a prediction says about a change is no trouble if the step has failed before it.
         if result.failure != nil, !record.effects.contains(where: { [.done, .unknown].contains($0.outcome) }) {
             for index in result.notes.indices { record.notes[index].attention = nil }
         }
-        record.error = result.failure.map { FailureRecord($0.reported(in: configuration.scope.version)) }
+        record.error = result.failure.map { FailureRecord($0) }
         record.status = result.failure.map { StepRecord.Status($0) } ?? .succeeded
         outputs = result.outputs
         if result.failure == nil, step.expectedError == nil { outputs.merge(log.totals) { $1 } }

@@ -266,7 +266,7 @@ extension Plan {
     fileprivate func warnings(_ configuration: RunConfiguration, adding ofRun: [String] = []) -> [RunWarning] {
         let links = (view?.missingLinks ?? []).map { RunWarning($0).raising(ClusterView.entry(ofMissingLink: $0)) }
         let omissions: [String] = configuration.consent.approval?.result.omissions ?? []
-        let advice = [lockWarnings, versionWarnings(configuration), stepWarnings, omissions].joined()
+        let advice = [lockWarnings, stepWarnings, omissions].joined()
         return Array([configuration.reporting.warnings, ofRun.asNotes, links, faultWarnings, advice.asNotes].joined())
     }
 

@@ -25,7 +25,7 @@ package enum ActionTrait: Sendable {
     case notRehearsed
     /// It can make irreversible changes. If a plan cannot predict them, they must be confirmed in advance.
     case canDestroy
-    /// It can delete a user or a role, or disable authentication. From version 2, that is irreversible too.
+    /// It can delete a user or a role, or disable authentication. In a playbook, that is irreversible too.
     case canDropAccessRules
     /// It can delete single keys that the playbook does not name. Several of them count as irreversible.
     case findsKeysToDelete

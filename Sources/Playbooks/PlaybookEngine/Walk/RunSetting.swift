@@ -97,6 +97,9 @@ package struct RunSetting: Sendable {
     package struct Consent: Sendable {
         /// Whether the operator has confirmed all prompts in advance with `--confirm NAME`.
         package var isConfirmed = false
+        /// Whether the playbook stands for a command, such as `user delete`. Typing that command is consent enough to
+        /// delete a user or a role, or to disable authentication.
+        package var isOfCommand = false
         /// The changes that a saved plan allows; nil if there is no saved plan.
         package var approval: Approval?
         /// Whether `resume` got `--confirm NAME`, which also confirms a file of keys that has changed.

@@ -20,7 +20,7 @@ struct PredictionTests {
 
     @Test("Every playbook is tried")
     func all() throws {
-        let files = try FileManager.default.contentsOfDirectory(atPath: Self.folder).filter { $0 != ".earlier" }
+        let files = try FileManager.default.contentsOfDirectory(atPath: Self.folder)
         #expect(files.sorted() == (PredictedPlaybook.all.map { "\($0.name).yaml" } + Self.triedElsewhere).sorted())
     }
 

@@ -17,32 +17,28 @@ extension OnRealClusters.Keys {
         try await client.get(GetRequest(key: key)).keyValues.first
     }
 
-    @Test("A range needs a confirmation, and from version 2 a loop; keys that the playbook names need none")
+    @Test("A range and a loop need a confirmation; keys that the playbook names need none")
     func severalDeletions() async throws {
         try await OnRealClusters.onCluster(of: .v35) { session in
             for key in ["gone/1", "gone/2"] { try await session.client.put(PutRequest(key: key, value: "x")) }
-            let kinds: [(String, [EffectKind])] = [
-                ("- {action: delete, with: {prefix: gone/}}", [.destructive, .destructive]),
+            let kinds: [(String, EffectKind)] = [
+                ("- {action: delete, with: {prefix: gone/}}", .destructive),
                 (
                     "- {for-each: [gone/1, gone/2], action: delete, with: {key: \"${{ item }}\"}}",
-                    [.write, .destructive]
+                    .destructive
                 ),
                 (
                     "- {for-each: [gone/1, gone/3], action: delete, with: {key: \"${{ item }}\"}}",
-                    [.write, .destructive]
+                    .destructive
                 ),
                 (
                     "- {action: txn, with: {then: [{delete: {key: gone/1}}, {delete: {key: gone/2}}]}}",
-                    [.write, .write]
+                    .write
                 ),
-                ("- {action: delete, with: {key: gone/1}}\n- {action: delete, with: {key: gone/2}}", [.write, .write]),
+                ("- {action: delete, with: {key: gone/1}}\n- {action: delete, with: {key: gone/2}}", .write),
             ]
-            var session = session
-            for (steps, byVersion) in kinds {
-                for (version, kind) in zip(1..., byVersion) {
-                    session.version = version
-                    #expect(try await session.plan(steps).plan.strongestEffect == kind, "\(version): \(steps)")
-                }
+            for (steps, kind) in kinds {
+                #expect(try await session.plan(steps).plan.strongestEffect == kind, "\(steps)")
             }
         }
     }

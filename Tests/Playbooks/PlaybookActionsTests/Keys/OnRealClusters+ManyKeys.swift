@@ -84,25 +84,21 @@ extension OnRealClusters.ManyKeys {
         }
     }
 
-    @Test("More than 100,000 keys are deleted in several transactions, and counted together; in version 1, in one")
+    @Test("More than 100,000 keys are deleted in several transactions, and counted together")
     func deletion() async throws {
         try await OnRealClusters.onCluster(of: .v35) { session in
-            for version in [1, 2] {
-                var session = session
-                session.version = version
-                try await Self.fill(session.client, "n5/", 100_001)
-                let run = try await session.run("- action: delete\n  with: {prefix: n5/, expect-count: 100001}")
-                #expect(run.verdict == .done, "\(run.problems)")
-                #expect(run.output("deleted") == .integer(100_001))
-                #expect(run.steps[0].effects.map(\.outcome) == [.done])
-                #expect(run.steps[0].notes.contains { $0.contains("several transactions") } == (version == 2))
-                let after = try await session.client.get(GetRequest(.prefix("n5/")))
-                #expect(after.count == 0)
-                guard case .integer(let last)? = run.output("revision") else { throw CancellationError() }
-                var beforeLast = GetRequest(.prefix("n5/"))
-                (beforeLast.revision, beforeLast.countOnly) = (last - 1, true)
-                #expect((try await session.client.get(beforeLast).count == 100_001) == (version == 1))
-            }
+            try await Self.fill(session.client, "n5/", 100_001)
+            let run = try await session.run("- action: delete\n  with: {prefix: n5/, expect-count: 100001}")
+            #expect(run.verdict == .done, "\(run.problems)")
+            #expect(run.output("deleted") == .integer(100_001))
+            #expect(run.steps[0].effects.map(\.outcome) == [.done])
+            #expect(run.steps[0].notes.contains { $0.contains("several transactions") })
+            let after = try await session.client.get(GetRequest(.prefix("n5/")))
+            #expect(after.count == 0)
+            guard case .integer(let last)? = run.output("revision") else { throw CancellationError() }
+            var beforeLast = GetRequest(.prefix("n5/"))
+            (beforeLast.revision, beforeLast.countOnly) = (last - 1, true)
+            #expect(try await session.client.get(beforeLast).count < 100_001)
         }
     }
 
