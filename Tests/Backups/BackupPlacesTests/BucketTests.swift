@@ -121,15 +121,16 @@ struct AWSSettingsTests {
             let environment = environment.merging(["HOME": "/h"]) { own, _ in own }
             return try AWSSettings(profile: profile, environment: environment) { Self.files[$0] }
         }
-        #expect(try settings([:]).keys == AccessKeys(id: "A", secret: "a"))
+        #expect(try settings([:]).login(region: nil) == .keys(AccessKeys(id: "A", secret: "a")))
         #expect(try settings([:]).region == "eu-west-1")
         let keys = ["AWS_ACCESS_KEY_ID": "E", "AWS_SECRET_ACCESS_KEY": "e", "AWS_DEFAULT_REGION": "x"]
-        #expect(try settings(keys).keys == AccessKeys(id: "E", secret: "e"))
+        #expect(try settings(keys).login(region: nil) == .keys(AccessKeys(id: "E", secret: "e")))
         #expect(try settings(keys).region == "x")
         let backups = AccessKeys(id: "B", secret: "b=/+", sessionToken: "t")
-        #expect(try settings(keys, profile: "backups").keys == backups)
+        #expect(try settings(keys, profile: "backups").login(region: nil) == .keys(backups))
         let named = try settings(["AWS_PROFILE": "backups"])
-        #expect(named.keys == backups && named.region == "eu-central-1" && named.authorities == "/etc/minio.pem")
+        #expect(try named.login(region: nil) == .keys(backups))
+        #expect(named.region == "eu-central-1" && named.authorities == "/etc/minio.pem")
         #expect(named.endpoint == "https://minio.example:9000")
         #expect(throws: StoreError.self) { try settings(["AWS_PROFILE": "nosuch"]) }
         #expect(try settings(["AWS_ACCESS_KEY_ID": "E"]).warnings.count == 1)

@@ -47,7 +47,7 @@ struct LoginTests {
         }
     }
 
-    @Test("The keys of a profile are used if the store denies its role")
+    @Test("A role that the store denies is not replaced by the keys of its profile")
     func deniedRole() async throws {
         let server = try BucketServer()
         let setting = try LoginSetting(
@@ -60,10 +60,17 @@ struct LoginTests {
                 """)
         let variables = ["AWS_ENDPOINT_URL_S3": server.url, "AWS_REGION": BucketServer.region]
         let bucket = Bucket(try await setting.settings(variables))
-        for name in ["a", "b"] { try await bucket.put(name, [1]) }
-        #expect(server.requests.map { $0.fields["authorization"]?.contains("=key1/") } == [true, false, false])
-        #expect(try await ObjectDownload(Bucket(try await setting.settings(variables)), "a").next() == [1])
-        #expect(setting.warnings.map { $0.contains("testkey is used instead") } == [true, true])
+        let error = await #expect(throws: StoreError.self) { try await bucket.put("a", [1]) }
+        #expect(error?.kind == .denied)
+        #expect(server.requests.map { $0.fields["authorization"]?.contains("=key1/") } == [true])
+    }
+
+    @Test("A setting in the credentials file wins over the one in the config file")
+    func bothFiles() async throws {
+        let setting = try LoginSetting(
+            config: "[default]\nendpoint_url = http://127.0.0.1:1\n",
+            credentials: "[default]\nendpoint_url = http://127.0.0.1:2\n" + Self.ownKeys)
+        #expect(try await setting.settings().origin.port == 2)
     }
 
     @Test("Settings for other hosts of Amazon get a warning, unless an endpoint is set")

@@ -23,8 +23,8 @@ extension Command {
             try await folder.run(arguments, environment: server.environment)
         }
 
-        @Test("A plan says that the keys of a profile are used instead of its program")
-        func loginWarning() async throws {
+        @Test("The keys of a profile do not stand in for its program")
+        func failedLogin() async throws {
             var environment = server.environment
             let keys = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"].map {
                 "\($0.lowercased()) = \(environment.removeValue(forKey: $0) ?? "")"
@@ -35,7 +35,8 @@ extension Command {
             environment["ETCDCTL_ENDPOINTS"] = try TestCluster.current.endpoints.joined(separator: ",")
             let plan = try await folder.run(
                 ["snapshot", "save", "s3://backups/a.db", "--dry-run"], environment: environment)
-            plan.expect(0, " is used instead")
+            plan.expect(78, "credential_process")
+            #expect(server.requests.isEmpty)
         }
 
         @Test("An encrypted snapshot is stored, checked, restored and rotated")
