@@ -35,9 +35,9 @@ print_all() {
     scripts/generate/embed.py hosts >"$host_scripts"
     scripts/build.sh --product etcd-playbook
     command=$(scripts/build.sh --show-bin-path)/etcd-playbook
-    "$command" schema >schemas/playbook.schema.json
-    "$command" actions --format markdown >docs/actions.md
-    "$command" explain --format markdown >docs/diagnostics.md
+    "$command" explain schema >schemas/playbook.schema.json
+    "$command" explain actions --format markdown >docs/actions.md
+    "$command" explain codes --format markdown >docs/diagnostics.md
     scripts/generate/command-reference.py "$command" >docs/commands.md
     {
         printf '# Causes\n\n%s\n\n' 'What [`diagnose`](diagnose.md) can find. `etcd-playbook explain CAUSE` shows one of them.'

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Fails if code that uses the library products of the last release would no longer compile.
+# Fails if code that uses the library products of the last release would no longer compile, unless
+# scripts/test/api-breaks.txt lists the change with its upgrade step.
 #   scripts/test/check-api.sh [COMMIT]    compares with that commit instead
 # Today's API is read from the build of scripts/build.sh. That of the release is built once, and kept in .build/api.
 set -euo pipefail
@@ -74,7 +75,8 @@ build_baseline() {
 [ -d "$baseline" ] || build_baseline
 
 today=$(library_modules .)
-checked=0 broken=0
+checked=0
+: >"$work/breaks.txt"
 for described in "$baseline"/*.json; do
     module=$(basename "$described" .json)
     if grep -qx "$module" <<<"$today"; then
@@ -87,14 +89,11 @@ for described in "$baseline"/*.json; do
         changes="it is no longer a library product"
     fi
     checked=$((checked + 1))
-    if [ -n "$changes" ]; then
-        broken=$((broken + 1))
-        sed "s/^/$module: /" <<<"$changes"
-    fi
+    if [ -n "$changes" ]; then sed "s/^/$module: /" <<<"$changes" >>"$work/breaks.txt"; fi
 done
-if [ "$broken" != 0 ]; then
-    echo "check-api: $broken of $checked modules break code that was written for $release." >&2
-    echo "Keep the old declarations next to the new ones; they may be deprecated." >&2
+if ! diff <(sed -E '/^(#|$)/d' scripts/test/api-breaks.txt | sort -u) <(sort -u "$work/breaks.txt"); then
+    echo "check-api: the changes since $release (>) differ from those in scripts/test/api-breaks.txt (<)." >&2
+    echo "Undo a change, or list it there with its upgrade step in CHANGELOG.md." >&2
     exit 1
 fi
-echo "check-api: $checked modules keep the public API of $release"
+echo "check-api: $checked modules keep the public API of $release, apart from the listed changes"

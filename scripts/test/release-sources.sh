@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Prints the path of a directory with the sources of a commit, by default of the last release. The API check and the
-# jobs of earlier releases share it, and the build in it.
+# jobs of that release share it, and the build in it.
 #
 #   scripts/test/release-sources.sh [COMMIT]
 set -euo pipefail

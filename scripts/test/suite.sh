@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs a suite of Tests/Suites on loopback. ETCD_PLAYBOOK is the path of a command that is already built.
 #
-#   scripts/test/suite.sh releases [--help]          compares the jobs of earlier releases with today's command
+#   scripts/test/suite.sh releases [--help]          compares the jobs of the last release with today's command
 #   scripts/test/suite.sh manual [--write] [PAGE]…   checks, or replaces, the outputs in the README and the guides
 #   scripts/test/suite.sh output [--write]           checks, or replaces, the texts of an operator's scenes
 #   scripts/test/suite.sh applications [--help]      runs lease holders, a writer and a watcher beside the maintenance

@@ -70,7 +70,7 @@ struct LoginTests {
         let setting = try LoginSetting(
             config: "[default]\nendpoint_url = http://127.0.0.1:1\n",
             credentials: "[default]\nendpoint_url = http://127.0.0.1:2\n" + Self.ownKeys)
-        #expect(try await setting.settings().origin.port == 2)
+        #expect("\(try await setting.settings().origin)" == "http://127.0.0.1:2")
     }
 
     @Test("Settings for other hosts of Amazon get a warning, unless an endpoint is set")

@@ -79,7 +79,7 @@ extension Command {
                 #expect(try await waiting.keys(client) == ["jumps/first", waiting.go, "jumps/second"])
                 let hours = try folder.read("jumps.jsonl").matches(of: #/"time":"([^":]+):/#).map(\.output.1)
                 #expect(Set(hours).count > 1, "its clock jumped: \(hours)")
-                (try await folder.run("show", "--state-dir", "state-jumps")).expect(0, "done")
+                (try await folder.run("history", "last", "--state-dir", "state-jumps")).expect(0, "done")
             }
         }
     }

@@ -103,7 +103,6 @@ struct CommandScene {
             ],
             "resume": [Use("resume --allow-command", code: 1)],
             "history": [Use("history")],
-            "show": [Use("show")],
             "init": [Use("init backup new.yaml", writes: "new.yaml")],
             "do": [Use("do get prefix=app/ show-values=true")],
             "health": [Use("health")],
@@ -151,8 +150,6 @@ struct CommandScene {
             "role": [Use("role list")],
             "auth": [Use("auth status")],
             "explain": [Use("explain guards")],
-            "actions": [Use("actions")],
-            "schema": [Use("schema")],
             "help": [Use("help run")],
         ]
     }

@@ -52,10 +52,10 @@ extension Command {
             #expect(try await offers(for: "etcd-playbook do put key=a va") == ["-o nospace +o filenames value="])
             #expect(try await offers(for: "etcd-playbook member pro") == ["promote"])
             #expect(try await offers(for: "etcd-playbook get a --pri") == ["--print-value-only"])
-            #expect(try await offers(for: "etcd-playbook actions defr") == ["defragment"])
+            #expect(try await offers(for: "etcd-playbook explain defr") == ["defragment"])
             #expect(try await offers(for: "etcd-playbook explain EP030").contains("EP0306"))
             #expect(
-                try await offers(for: "etcd-playbook show --state-dir state 2026") == ["20261121T030405Z-8f3a"])
+                try await offers(for: "etcd-playbook history --state-dir state 2026") == ["20261121T030405Z-8f3a"])
             // The value follows without a space.
             #expect(
                 try await offers(for: "etcd-playbook run nightly.yaml --set k") == ["-o nospace +o filenames keep="])

@@ -107,6 +107,11 @@ struct EtcdctlTests {
     func endings(name: String) async throws { try await EtcdctlTrial.run(name) }
 
     @Test(
+        "A danger gets the same verdict, however the tool is called", .needs(.v35),
+        arguments: (0..<9).map { "dangers \($0)" } + ["damaged_snapshot"])
+    func dangers(name: String) async throws { try await EtcdctlTrial.run(name) }
+
+    @Test(
         "They work on real servers", .needs(.v35),
         arguments: ["keys", "empty", "watch", "members", "shortcuts", "single", "unlocked", "lease_errors"])
     func trials(name: String) async throws { try await EtcdctlTrial.run(name) }

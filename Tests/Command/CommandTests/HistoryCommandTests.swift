@@ -12,7 +12,7 @@ struct HistoryCommandTests {
 
     @Test(
         "A folder of journals that is there and cannot be read is no empty one",
-        arguments: ["history", "resume", "show"])
+        arguments: ["history", "resume"])
     func unreadableFolder(command: String) async throws {
         try FileManager.default.createDirectory(atPath: "\(folder.path)/state", withIntermediateDirectories: true)
         try folder.write("", to: "state/runs")

@@ -124,7 +124,7 @@ extension Command {
         }
 
         private func shown(_ name: String) async throws -> RunRecord {
-            let shown = try await folder.run("show", "--state-dir", "state-\(name)", "--format", "json")
+            let shown = try await folder.run("history", "last", "--state-dir", "state-\(name)", "--format", "json")
             shown.expect(0)
             return try JSONDecoder().decode(RunRecord.self, from: Data(shown.output.utf8))
         }

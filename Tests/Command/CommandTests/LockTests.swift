@@ -155,7 +155,7 @@ extension Command {
             first.signal(SIGINT)
             #expect(await first.wait()?.code == 130)
             let before = try await revision(endpoints)
-            (try await folder.run(["show", id, "--state-dir", "state"])).expect(
+            (try await folder.run(["history", id, "--state-dir", "state"])).expect(
                 0, "INTERRUPTED", "the cluster is unchanged", "resume \(id)")
             #expect(try await revision(endpoints) == before)
             (try await folder.run(["resume", id] + (try flags))).expect(0)

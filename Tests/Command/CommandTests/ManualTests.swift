@@ -12,50 +12,40 @@ extension Command {
         private static let shipped =
             ((try? FileManager.default.contentsOfDirectory(atPath: "\(DocumentedPage.root)/playbooks")) ?? [])
             .filter { $0.hasSuffix(".yaml") }.map { String($0.dropLast(5)) }.sorted()
-        /// Names that only earlier releases list.
-        private static let earlier = ["defragmentation", "auth", "put"]
 
         @Test("docs/actions.md is what the actions declare")
         func fresh() async throws {
             let file = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../../docs/actions.md")
             let written = try String(contentsOf: file, encoding: .utf8)
-            let ended = try await folder.run("actions", "--format", "markdown")
+            let ended = try await folder.run("explain", "actions", "--format", "markdown")
             #expect(written == ended.output, "run make generate")
         }
 
         @Test("Every action that is listed has a page")
         func pages() async throws {
-            let listed = try await folder.run("actions")
+            let listed = try await folder.run("explain", "actions")
             let names = listed.output.split(separator: "\n").filter { $0.first != " " }
                 .compactMap { $0.split(separator: " ").first.map(String.init) }
             #expect(names.count >= 22)
             for name in names {
-                (try await folder.run("actions", name)).expect(0, "\(name): ", "Examples", "action: \(name)")
+                (try await folder.run("explain", name)).expect(0, "\(name): ", "Examples", "action: \(name)")
             }
-        }
-
-        @Test("explain prints what its deprecated names print", arguments: ["actions", "actions put", "schema"])
-        func merged(old: String) async throws {
-            let words = old.split(separator: " ").map(String.init)
-            let new = try await folder.run(["explain"] + words.suffix(1))
-            new.expect(0, "put")
-            #expect(try await folder.run(words).output == new.output)
         }
 
         @Test("A page has arguments, rules, outputs, and mappings within mappings once")
         func page() async throws {
-            let ended = try await folder.run("actions", "txn")
+            let ended = try await folder.run("explain", "txn")
             ended.expect(0, "Arguments", "Outputs, as steps.ID.outputs.NAME", "succeeded", "as above")
-            (try await folder.run("actions", "get")).expect(
+            (try await folder.run("explain", "get")).expect(
                 0, "Rules", "Exactly one of \"key\", \"prefix\", \"from-key\" or \"all-keys\".")
         }
 
         @Test("An action that does not exist is refused with what is near")
         func unknown() async throws {
-            (try await folder.run("actions", "defrag")).expect(64, "did you mean defragment?")
+            (try await folder.run("explain", "defragmnt")).expect(64, "did you mean defragment?")
         }
 
-        @Test("A playbook of init has no finding", arguments: shipped + earlier)
+        @Test("A playbook of init has no finding", arguments: shipped)
         func starter(job: String) async throws {
             let written = try await folder.run("init", job)
             written.expect(0, "Wrote \(job).yaml")

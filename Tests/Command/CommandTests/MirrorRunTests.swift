@@ -225,7 +225,8 @@ extension Command {
                     try await killAndResume("follow", [("it follows", follows), ("it follows again", follows)])
                     writing.cancel()
                     _ = await writing.result
-                    let shown = try await folder.run("show", "--state-dir", "state-follow", "--format", "json")
+                    let shown = try await folder.run(
+                        "history", "last", "--state-dir", "state-follow", "--format", "json")
                     let run = try JSONDecoder().decode(RunRecord.self, from: Data(shown.output.utf8))
                     guard
                         case .integer(let revision)? = run.steps.first?.outputs.first(where: { $0.name == "revision" })?

@@ -63,7 +63,7 @@ struct NightlyTests {
             #expect(hook.calls.count == 1, "\(ended)")
             #expect(hook.calls.first?.body.contains("\"playbook\":\"nightly\"") == true)
             (try await folder.run("history", "--state-dir", "state")).expect(0, "nightly")
-            (try await folder.run("show", "--state-dir", "state")).expect(0, "nightly")
+            (try await folder.run("history", "last", "--state-dir", "state")).expect(0, "nightly")
             try await expectNoWorse(trouble, cluster, members)
         }
     }

@@ -53,7 +53,7 @@ extension Command {
             for intent in 2...4 { try await killed(["resume"], atIntent: intent) }
             (try await folder.run(["resume"] + (try flags))).expect(0)
             #expect(folder.names.count { $0.hasPrefix("saved-") } == 1)
-            let shown = try await folder.run("show", "--state-dir", "state", "--format", "json")
+            let shown = try await folder.run("history", "last", "--state-dir", "state", "--format", "json")
             shown.expect(0, "\"verdict\": \"done\"")
             let members = try TestCluster.current.members.count
             #expect(members == 3)

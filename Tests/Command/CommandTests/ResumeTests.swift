@@ -60,9 +60,9 @@ extension Command {
             (try await folder.run("resume", "--state-dir", "state")).expect(0, "there is nothing to resume")
             (try await folder.run("history", "--state-dir", "state")).expect(0, "many", "done, resumed")
             let shown = try await folder.run(
-                "show", "--state-dir", "state", "--format", "json", "--report", "html=run.html")
+                "history", "last", "--state-dir", "state", "--format", "json", "--report", "html=run.html")
             shown.expect(0, "\"verdict\": \"done\"")
-            (try await folder.run("show", "--state-dir", "state", "--report", "prometheus=a.prom")).expect(
+            (try await folder.run("history", "last", "--state-dir", "state", "--report", "prometheus=a.prom")).expect(
                 64, "latest run")
             #expect(try folder.read("run.html").contains("<html"))
         }
@@ -94,7 +94,7 @@ extension Command {
             #expect(command.status == nil, "\(command.errors)")
             (try await folder.run(["resume"] + (try flags))).expect(75, "another process is executing this run")
             (try await folder.run("history", "--state-dir", "state")).expect(0, "running")
-            (try await folder.run("show", "--state-dir", "state")).expect(0, "STILL RUNNING")
+            (try await folder.run("history", "last", "--state-dir", "state")).expect(0, "STILL RUNNING")
             await command.kill()
         }
 
@@ -102,7 +102,7 @@ extension Command {
         func others() async throws {
             try await cutOff("others", Steps.put)
             (try await folder.run("history", "--state-dir", "state")).expect(0, "cut off")
-            let shown = try await folder.run("show", "--state-dir", "state")
+            let shown = try await folder.run("history", "last", "--state-dir", "state")
             shown.expect(
                 0, "INTERRUPTED between changes", "no change was in progress", "--state-dir \(folder.path)/state")
             #expect(!shown.output.contains("UNKNOWN"), "\(shown)")
@@ -136,7 +136,7 @@ extension Command {
             (try await folder.run(["resume"] + (try flags))).expect(
                 66, "corrupt at line \(intent + 1)", "could apply completed changes")
             #expect(try folder.read(path) == text)
-            (try await folder.run("show", "--state-dir", "state")).expect(0, "corrupt at line \(intent + 1)")
+            (try await folder.run("history", "last", "--state-dir", "state")).expect(0, "corrupt at line \(intent + 1)")
             #expect(try await client { try await $0.get(GetRequest(key: "harmed")).keyValues.first?.version } == 1)
         }
 
@@ -151,7 +151,7 @@ extension Command {
             let lines = try folder.read(path).split(separator: "\n")
             let intent = try #require(lines.firstIndex { $0.contains("\"intent\"") })
             try folder.write(lines[...intent].joined(separator: "\n") + "\n", to: path)
-            (try await folder.run("show", "--state-dir", "state")).expect(
+            (try await folder.run("history", "last", "--state-dir", "state")).expect(
                 0, "INTERRUPTED during a change", "OUTCOME UNKNOWN", "it is unknown whether the change was applied")
             try await client { client in
                 let revision = try await client.put(PutRequest(key: key, value: "theirs")).header.revision
@@ -169,7 +169,7 @@ extension Command {
             command.signal(SIGTERM)
             #expect(await command.wait()?.code == 143)
             #expect(command.errors.contains("To resume: etcd-playbook resume 2"))
-            (try await folder.run("show", "--state-dir", "state", "--format", "json")).expect(
+            (try await folder.run("history", "last", "--state-dir", "state", "--format", "json")).expect(
                 0, "\"verdict\": \"terminated\"", "\"exitCode\": 143")
             let version = try await client { try await $0.get(GetRequest(key: key)).keyValues.first?.version }
             #expect(version == (answer == "done" ? 2 : 3))

@@ -60,7 +60,7 @@ extension Command {
             (try await folder.run(["run", "put.yaml", "--yes", "--state-dir", "state"] + flags)).expect(0)
             let journal =
                 "state/runs/" + (try FileManager.default.contentsOfDirectory(atPath: folder.file("state/runs"))[0])
-            for command in ["resume", "show", "history"] {
+            for command in ["resume", "history"] {
                 try mode(0o777, of: "state/runs")
                 (try await folder.run(command, "--state-dir", "state")).expect(
                     66, "must belong to you and have mode 0700")

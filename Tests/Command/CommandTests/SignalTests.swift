@@ -36,7 +36,8 @@ extension Command {
             #expect(run.errors.contains("To resume: etcd-playbook resume"), "\(run.errors)")
             #expect(try await client(waiting.keys) == ["\(waiting.name)/first"])
             let state = ["--state-dir", "state-\(waiting.name)"]
-            (try await folder.run(["show"] + state)).expect(0, "INTERRUPTED between changes", "etcd-playbook resume")
+            (try await folder.run(["history", "last"] + state)).expect(
+                0, "INTERRUPTED between changes", "etcd-playbook resume")
         }
 
         @Test("A signal in the midst of what always comes cuts nothing of it off")

@@ -290,6 +290,62 @@ extension Command {
         }
 
         @Test(
+            "A plan and a killed run of version 1 stop before the deletions in a loop, until they are confirmed",
+            arguments: StoredCopy.since(10), [true, false])
+        func stricterLoop(version: String, isPlan: Bool) async throws {
+            let stored = try StoredCopy(version)
+            try stored.extend(plan: "quotas.plan")
+            let words = isPlan ? ["run", "quotas.plan"] : ["resume", try stored.install(journal: "quotas.jsonl")]
+            try await StoredCopy.onItsCluster { client, endpoint in
+                for key in ["/old/a", "/old/b"] { try await client.put(key, "before") }
+                if !isPlan { try await client.put("/quotas/a", "7001") }
+                try await client.put("/continue", "now")
+                let line = words + ["--endpoints", endpoint]
+                let stopped = try await stored.folder.run(line, environment: stored.environment)
+                stopped.expect(isPlan ? 3 : 4, "--confirm quotas")
+                #expect(try await client.get(prefix: "/old/").count == 2)
+                let ended = try await stored.folder.run(
+                    line + ["--confirm", "quotas"], environment: stored.environment)
+                ended.expect(0)
+                let pairs = try await client.get(prefix: "/").keyValues
+                #expect(pairs.map(\.valueText) == ["now", "7001", "7002"] && pairs.allSatisfy { $0.version == 1 })
+                #expect(!"\(stopped)\(ended)".contains("=700"))
+            }
+        }
+
+        @Test(
+            "A plan and a killed run whose prefix ends with an empty default delete nothing",
+            arguments: StoredCopy.since(10), [true, false])
+        func stricterPrefix(version: String, isPlan: Bool) async throws {
+            let stored = try StoredCopy(version)
+            try stored.extend(plan: "offboard.plan")
+            let words = isPlan ? ["run", "offboard.plan"] : ["resume", try stored.install(journal: "offboard.jsonl")]
+            try await StoredCopy.onItsCluster { client, endpoint in
+                for key in ["/old/a", "/old/b"] { try await client.put(key, "before") }
+                try await client.put("/continue", "now")
+                let line = words + ["--confirm", "offboard", "--endpoints", endpoint]
+                let ended = try await stored.folder.run(line, environment: stored.environment)
+                ended.expect(1, "has no text", "set the value")
+                #expect(!"\(ended)".contains("To resume"), "\(ended)")
+                #expect(try await client.get(prefix: "/old/").count == 2)
+            }
+        }
+
+        @Test("A killed do is resumed", arguments: StoredCopy.since(10))
+        func command(version: String) async throws {
+            let stored = try StoredCopy(version)
+            for name in try stored.names(in: "command/runs") {
+                try stored.change("command/runs/\(name)") { $0.replacing("/opt/playbooks", with: stored.folder.path) }
+            }
+            (try await stored.folder.shell("chmod -R go= command")).expect(0)
+            try await StoredCopy.onItsCluster { client, endpoint in
+                try await client.put("/continue", "now")
+                (try await stored.run("resume", "--state-dir", "command", "--endpoints", endpoint)).expect(0)
+            }
+            (try await stored.run("history", "--state-dir", "command")).expect(0, "watch", "done")
+        }
+
+        @Test(
             "A note spares the same process a second defragmentation",
             arguments: StoredCopy.having("defragmented", first: 5))
         func defragmented(version: String) async throws {

@@ -9,7 +9,7 @@ extension Command {
 
         @Test(
             "What cannot be written to standard output is an error, whatever the command",
-            arguments: ["schema", "actions", "explain EP0101", "history --state-dir ."])
+            arguments: ["explain schema", "explain actions", "explain EP0101", "history --state-dir ."])
         func fullDisk(command: String) async throws {
             (try await folder.shell("chmod 700 .; \"$ETCD_PLAYBOOK\" \(command) > /dev/full")).expect(
                 73, "cannot be written to standard output")

@@ -112,7 +112,7 @@ extension Command {
                 (["health", "--cluster", "nowhere.conf"], 78, "nowhere.conf has no endpoints"),
                 (["explain", "EP9"], 64, "unknown code \"EP9\"; etcd-playbook explain codes lists them all."),
                 (
-                    ["actions", "putt"], 64,
+                    ["explain", "putt"], 64,
                     "unknown action \"putt\"; did you mean put? etcd-playbook explain actions lists them"
                 ),
                 (["run", "input.yaml"], 65, "EP0503"),
@@ -218,7 +218,7 @@ extension Command {
         @Test(
             "Help starts with an example, and its examples are one line each",
             arguments: [
-                "validate", "plan", "run", "resume", "history", "show", "health", "actions", "explain", "init",
+                "validate", "plan", "run", "resume", "history", "health", "explain", "init",
                 "sandbox",
             ])
         func help(command: String) async throws {

@@ -4,6 +4,7 @@ scripts/test/suite.sh etcdctl [TRIAL]
 scripts/test/suite.sh etcdctl twins|scripts|wrappers|access|certificates|careless|pasting|transfers FIRST-SEED SEEDS
 scripts/test/suite.sh etcdctl situations|matrix|calm_nights FIRST-SEED SEEDS
 scripts/test/suite.sh etcdctl revisions FIRST-SEED SEEDS RUNS
+scripts/test/suite.sh etcdctl dangers [SCENE]…
 scripts/test/suite.sh etcdctl positions SEED [LINES]
 scripts/test/suite.sh etcdctl year FIRST-SEED SEEDS [NIGHTS]
 """
@@ -41,6 +42,7 @@ from certificates import (
     short_lived_peers,
 )
 from command_line import contexts, inputs, one_cluster, positions, silence
+from dangers import damaged_snapshot, dangers
 from defragmentation import (
     endless_snapshot,
     one_pass,
@@ -306,6 +308,7 @@ TRIALS = {
         lost_writes, minority_ahead, revisions, situations, culprits, missing_user, damaged_founder, only_member,
         sides, chosen_minority, jobs_on_sides, other_hash, silent_authority, lost_log, long_history, no_new_client,
         mirror_within_a_side, moved_mirror,
+        dangers, damaged_snapshot,
     )
 }
 for chosen in sys.argv[1:2] or TRIALS:

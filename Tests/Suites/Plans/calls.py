@@ -129,7 +129,7 @@ def repeated_logins(folder):
 
 
 def main():
-    manual = subprocess.run([TOOL, "actions", "--format", "markdown"], capture_output=True, text=True, check=True)
+    manual = subprocess.run([TOOL, "explain", "actions", "--format", "markdown"], capture_output=True, text=True, check=True)
     known = set(STEPS) | set(" ".join(NOT_COUNTED.values()).split())
     assert not (odd := known ^ set(re.findall(r"^#+ `?([a-z0-9-]+)`?$", manual.stdout, re.M))), f"list these: {odd}"
     rows = zip(STEPS | PLANS, list(counts_at(SMALL)), list(counts_at(LARGE)), strict=True)

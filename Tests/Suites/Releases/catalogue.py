@@ -22,7 +22,7 @@ NO_JOBS = "docs/diagnostics.md"
 
 @dataclass
 class Catalogue:
-    """The jobs of the releases that were added."""
+    """The jobs of a release."""
 
     jobs: list[Job] = field(default_factory=list)
     left_out: dict[str, str] = field(default_factory=dict)
@@ -32,7 +32,8 @@ class Catalogue:
     def add(self, release: Release, command: Path) -> None:
         """Adds all jobs of a release."""
         pages = {name: text for name, text in release.files("README.md", "docs").items() if name != NO_JOBS}
-        shipped, starters = release.files("playbooks"), dict(_starters(command))
+        shipped = {name: text for name, text in release.files("playbooks").items() if "/." not in name}
+        starters = dict(_starters(command))
         # What a reader of the pages has in the folder.
         files = {Path(name).name: text for name, text in shipped.items()} | shipped
         files["/etc/etcd-playbook/backup.yaml"] = shipped["playbooks/backup.yaml"]
@@ -45,62 +46,51 @@ class Catalogue:
         if not (scripts and written and examples and starters):
             raise Problem(f"the commands, playbooks, examples or starters of {release.commit} were not found")
 
-        jobs = [self._command(release, page, script) for script, page in scripts.items()]
-        jobs += [self._playbook(release, f"{page}: playbook {manuals.name_of(text)}", text) for page, text in written]
-        jobs += [self._playbook(release, f"init {name}", text) for name, text in starters.items()]
-        jobs += [self._example(release, steps) for steps in examples]
-        # The playbooks in .earlier are jobs of the releases that shipped them.
-        for name, text in (item for item in shipped.items() if "/.earlier/" not in item[0]):
-            jobs += self._shipped(release, name, text)
-        for job in filter(None, [*jobs, *typical_jobs(release), *protecting_jobs(release), *message_jobs(release)]):
+        jobs = [self._command(page, script) for script, page in scripts.items()]
+        jobs += [self._playbook(f"{page}: playbook {manuals.name_of(text)}", text) for page, text in written]
+        jobs += [self._playbook(f"init {name}", text) for name, text in starters.items()]
+        jobs += [self._example(steps) for steps in examples]
+        for name, text in shipped.items():
+            jobs += self._shipped(name, text)
+        for job in filter(None, [*jobs, *typical_jobs(), *protecting_jobs(), *message_jobs()]):
             # `init` replaces no file.
             absent = {f"{name}.yaml" for name in re.findall(r"etcd-playbook init (\S+)", job.script)}
             present = {name: text for name, text in files.items() if name not in absent} | job.scene.files
             self.jobs.append(replace(job, scene=replace(job.scene, files=present)))
 
-    def distinct_jobs(self) -> list[Job]:
-        """Of a job that several releases have unchanged, that of the oldest and that of the newest of them."""
-        versions: dict[tuple[str, ...], list[Job]] = {}
-        for job in self.jobs:
-            texts = [text for name, text in job.scene.files.items() if name in job.script + job.scene.before]
-            # What an earlier release has left behind is never the same.
-            author = job.release.commit if "etcd-playbook" in job.scene.before else ""
-            versions.setdefault((author, job.script, job.scene.before, *texts), []).append(job)
-        return [job for same in versions.values() for job in same[:1] + same[1:][-1:]]
-
-    def _scene(self, release: Release, title: str) -> Scene | None:
+    def _scene(self, title: str) -> Scene | None:
         pattern = next((pattern for pattern in SCENES if re.search(pattern, title)), "")
         self.unused_patterns.discard(pattern)
         scene = SCENES.get(pattern, Scene())
         if isinstance(scene, LeftOut):
-            self.left_out[f"{release.commit} {title}"] = scene.reason
+            self.left_out[title] = scene.reason
             return None
         return scene
 
-    def _command(self, release: Release, page: str, script: str) -> Job | None:
+    def _command(self, page: str, script: str) -> Job | None:
         title = f"{page}: `{'; '.join(script.splitlines())}`"
-        scene = self._scene(release, title)
-        return scene and Job(release, title, _filled(script.replace("%i", "backup"), scene), scene)
+        scene = self._scene(title)
+        return scene and Job(title, _filled(script.replace("%i", "backup"), scene), scene)
 
-    def _playbook(self, release: Release, title: str, text: str, plans: bool = True) -> Job | None:
-        if not (scene := self._scene(release, title)):
+    def _playbook(self, title: str, text: str, plans: bool = True) -> Job | None:
+        if not (scene := self._scene(title)):
             return None
         script = f"etcd-playbook plan job.yaml {scene.inputs}\n" if plans else ""
         script += f"etcd-playbook run job.yaml {scene.inputs} {scene.consent}"
         scene = replace(scene, files=scene.files | {"job.yaml": _filled(text, scene)})
-        return Job(release, title, script, scene, f"--confirm {manuals.name_of(text)}")
+        return Job(title, script, scene, f"--confirm {manuals.name_of(text)}")
 
-    def _example(self, release: Release, steps: str) -> Job | None:
+    def _example(self, steps: str) -> Job | None:
         title = "docs/actions.md: " + " ".join(steps.split()).removeprefix("- ")
-        return self._playbook(release, title, f"version: 1\nname: example\nsteps:\n{steps}", plans=False)
+        return self._playbook(title, f"version: 2\nname: example\nsteps:\n{steps}", plans=False)
 
-    def _shipped(self, release: Release, name: str, text: str) -> Iterator[Job]:
+    def _shipped(self, name: str, text: str) -> Iterator[Job]:
         """An operator has a copy of the playbook, or a saved plan of it, or runs the file that the package replaces."""
-        if not (job := self._playbook(release, name, text)):
+        if not (job := self._playbook(name, text)):
             return
         yield job
         scene = job.scene
-        if not scene.down and self._scene(release, f"{name} as a plan"):
+        if not scene.down and self._scene(f"{name} as a plan"):
             saving = f"etcd-playbook plan job.yaml {scene.inputs} --out job.plan"
             planned = replace(scene, before=f"{scene.before}\n{saving}")
             script = f"etcd-playbook run job.plan {scene.consent}"

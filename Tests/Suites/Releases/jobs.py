@@ -3,7 +3,7 @@
 import re
 from dataclasses import dataclass, field
 
-from releases import REPOSITORY, Release
+from releases import REPOSITORY
 
 # Every job has the file age.key, and $PUBLIC_KEY.
 AGE_KEY = (REPOSITORY / "Tests/StoredFiles/age.key").read_text()
@@ -55,17 +55,12 @@ class LeftOut:
 class Job:
     """A script that worked with a release."""
 
-    release: Release
     title: str
+    """What the output calls the job, and what --only and the accepted differences match."""
     script: str
     scene: Scene
     confirmation: str = ""
     """The flags that $CONFIRM gets if the earlier release refuses the job without them."""
-
-    @property
-    def name(self) -> str:
-        """What the output calls the job, and what --only and the accepted differences match."""
-        return f"{self.release.commit} {self.title}"
 
     @property
     def uses_package(self) -> bool:

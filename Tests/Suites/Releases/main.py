@@ -1,4 +1,4 @@
-"""Runs the jobs of earlier releases with those releases and with today's command, and compares the results."""
+"""Runs the jobs of the last release with that release and with today's command, and compares the results."""
 
 import argparse
 import os
@@ -19,7 +19,7 @@ from accepted import ACCEPTED
 from catalogue import Catalogue, subcommands_with_json
 from comparison import Difference, differences
 from jobs import Job
-from releases import REPOSITORY, Problem, Release, all_releases
+from releases import REPOSITORY, Problem, last_release
 from stage import Installation, Stage
 
 SHOWN_DIFFERENCES = 8
@@ -27,7 +27,6 @@ SHOWN_DIFFERENCES = 8
 
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="scripts/test/suite.sh releases", description=__doc__)
-    parser.add_argument("--last", action="store_true", help="run only the jobs of the last release")
     parser.add_argument("--only", default="", metavar="PATTERN", help="run only the jobs whose names match")
     parser.add_argument("--list", action="store_true", help="list the jobs, and those that are left out; run none")
     # Jobs mostly wait, for elections and for each other's members.
@@ -42,7 +41,7 @@ def todays_installation(command: Path) -> Installation:
 
 
 def results(
-    jobs: list[Job], earlier: dict[Release, Installation], today: Installation, scratch: Path, parallel: int
+    jobs: list[Job], earlier: Installation, today: Installation, scratch: Path, parallel: int
 ) -> Iterator[tuple[Job, list[Difference] | Exception]]:
     """For each job its differences, or why it could not be compared."""
     etcd = Path(os.environ["ETCD_SANDBOX_ETCD"]).resolve(strict=True)
@@ -54,7 +53,7 @@ def results(
     def compare(job: Job) -> list[Difference] | Exception:
         stage = stages.get()
         try:
-            old, new = trial.outcomes(job, stage, earlier[job.release], today)
+            old, new = trial.outcomes(job, stage, earlier, today)
             return list(differences(old, new, is_same_playbook=not job.gets_new_playbook))
         except (Problem, OSError) as problem:
             return problem
@@ -80,7 +79,7 @@ def judge(found: Iterable[tuple[Job, list[Difference] | Exception]], is_complete
         if lines:
             more = [f"and {len(lines) - SHOWN_DIFFERENCES} more"] if len(lines) > SHOWN_DIFFERENCES else []
             details = textwrap.indent("\n".join(lines[:SHOWN_DIFFERENCES] + more), "    ")
-            print(f"{verdict.upper()}: {job.name}\n{details}", flush=True)
+            print(f"{verdict.upper()}: {job.title}\n{details}", flush=True)
     for entry in unused if is_complete else ():
         print(f"UNUSED: no job has this accepted difference; remove it from accepted.py: {entry.reason}")
     print(f"Jobs: {counts['equal']} equal, {counts['different']} different, {counts['not compared']} not compared.")
@@ -88,26 +87,22 @@ def judge(found: Iterable[tuple[Job, list[Difference] | Exception]], is_complete
 
 
 def run(arguments: argparse.Namespace, scratch: Path) -> bool:
-    catalogue, earlier = Catalogue(), {}
-    for release in all_releases()[-1:] if arguments.last else all_releases():
-        release.require_commit()
-        command = release.command(scratch)
-        earlier[release] = Installation(command, release.files("playbooks"), subcommands_with_json(command))
-        catalogue.add(release, command)
-    if catalogue.unused_patterns and not arguments.last:
+    release = last_release()
+    release.require_commit()
+    command = release.command(scratch)
+    earlier = Installation(command, release.files("playbooks"), subcommands_with_json(command))
+    catalogue = Catalogue()
+    catalogue.add(release, command)
+    if catalogue.unused_patterns:
         raise Problem(f"these patterns of scenes.py apply to no job: {sorted(catalogue.unused_patterns)}")
-    jobs = [job for job in catalogue.distinct_jobs() if re.search(arguments.only, job.name)]
-    if arguments.last and not arguments.only:
-        # Its saved plan runs the same steps, and the run of all releases has both.
-        titles = {job.title for job in jobs}
-        jobs = [job for job in jobs if f"{job.title} as a plan" not in titles]
+    jobs = [job for job in catalogue.jobs if re.search(arguments.only, job.title)]
     if arguments.list:
-        print(*(job.name for job in jobs), sep="\n")
+        print(*(job.title for job in jobs), sep="\n")
         print(*(f"LEFT OUT: {name}\n    {reason}" for name, reason in catalogue.left_out.items()), sep="\n")
         return True
     today = todays_installation(Path(os.environ["ETCD_PLAYBOOK"]))
     print(f"Comparing {len(jobs)} jobs. {len(catalogue.left_out)} are left out; --list says why.", flush=True)
-    started, is_complete = time.monotonic(), not (arguments.only or arguments.last)
+    started, is_complete = time.monotonic(), not arguments.only
     is_good = judge(results(jobs, earlier, today, scratch, arguments.parallel), is_complete)
     print(f"{'Passed' if is_good else 'FAILED'} after {time.monotonic() - started:.0f} seconds.")
     return is_good

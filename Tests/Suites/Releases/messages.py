@@ -4,8 +4,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from jobs import Job, Scene
-from releases import Release
-from typical import BEFORE_0_3, RUN_PLAN, one, reviewed
+from typical import RUN_PLAN, one, reviewed
 
 MESSAGE = '{action: notify, with: {url: "https://chat.example.com/h", message: begins}}'
 UNSENT = '{action: notify, with: {url: "${{ inputs.url }}", message: begins}}'
@@ -47,8 +46,7 @@ JOBS: list[tuple[str, str, Scene]] = [
 ]
 
 
-def message_jobs(release: Release) -> Iterator[Job]:
-    """The jobs, from 0.4.0 on."""
-    if release.commit not in (*BEFORE_0_3, "4cebb05"):
-        for title, script, scene in JOBS:
-            yield Job(release, f"after a message: {title}", script, scene)
+def message_jobs() -> Iterator[Job]:
+    """The jobs, with the kind in their titles."""
+    for title, script, scene in JOBS:
+        yield Job(f"after a message: {title}", script, scene)

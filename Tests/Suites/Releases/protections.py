@@ -4,11 +4,9 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from jobs import Job, Scene
-from releases import Release
 from scenes import BACKUP, SAVE
-from typical import BEFORE_0_3, RUN, RUN_PLAN, one, playbook, reviewed
+from typical import RUN, RUN_PLAN, one, playbook, reviewed
 
-FIRST, SECOND, THIRD, FOURTH = "a4e2f9e", "4b2da17", "238fd6b", "921aa1c"
 ALL_REPORTS = "--format text --report json=r.json --report html=r.html --report markdown=r.md --report junit=r.xml"
 PUT = "{action: put, with: {key: /config/mode, value: amber}}"
 SAVED_PLAN = "etcd-playbook plan job.yaml --out job.plan\netcd-playbook run job.plan"
@@ -26,77 +24,65 @@ def dated(days: int) -> str:
     return f"{SAVE}\ntouch -d '{days} days ago' backup.db\nmkdir -p nightly\nmv backup.db nightly/etcd-{stamp}.db\n"
 
 
-# The title, the releases that did not have the protection, the script, and the scene.
-JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
+# The title, the script, and the scene.
+JOBS: list[tuple[str, str, Scene]] = [
     (
         "the daily backups stopped a month ago",
-        (FIRST, SECOND, FOURTH),
         "etcd-playbook rehearse job.yaml --snapshot nightly --quiet",
         fails(1, one("{action: check-health}", before=dated(32) + dated(31) + dated(30))),
     ),
     (
         "the shipped rehearsal gets an old backup",
-        (FIRST, SECOND),
         "etcd-playbook rehearse /usr/share/etcd-playbook/playbooks/rehearse-backup.yaml --snapshot nightly",
         Scene(members=1, codes=(1,), before=dated(5) + dated(4) + dated(3)),
     ),
     (
         "the newest backup has lost most keys",
-        (FIRST, SECOND, FOURTH),
         "etcd-playbook rehearse job.yaml --snapshot nightly",
         fails(1, one("{action: check-health}", before=dated(1) + "etcdctl del --prefix /\n" + dated(0))),
     ),
     (
         "a backup is cut off",
-        (FIRST,),
         "etcd-playbook snapshot verify cut.part",
         Scene(members=1, codes=(1,), before=f"{SAVE}\nhead -c 17000 backup.db >cut.part"),
     ),
     (
         "a restore would replace a data directory",
-        (FIRST,),
         "etcd-playbook snapshot restore backup.db --data-dir used",
         Scene(members=1, codes=(3, 73), before=f"{SAVE}\nmkdir -p used/member\necho kept >used/member/kept.txt"),
     ),
     (
         "one member of Kubernetes is restored without a token",
-        (FIRST, SECOND, FOURTH),
         "etcd-playbook snapshot restore backup.db --name m1 --data-dir restored",
         Scene(codes=(3,), fragmented=False, before=KUBERNETES + BACKUP),
     ),
     (
         "a backup would replace a file",
-        (),
         RUN,
         replace(one("{action: snapshot, with: {to: kept.txt}}", before="echo kept >kept.txt"), codes=(1, 3, 73)),
     ),
     (
         "a defragmentation would cost the quorum",
-        (),
         RUN,
         Scene(down=(3,), codes=(3,), files=playbook("{action: defragment, with: {min-reclaim: 0B}}")),
     ),
     (
         "a working member is removed while another one is down",
-        (),
         f"{RUN} --confirm job",
         Scene(down=(3,), fragmented=False, codes=(3,), files=playbook("{action: member-remove, with: {member: m2}}")),
     ),
     (
         "a nightly check finds a member down",
-        (),
         RUN,
         Scene(down=(3,), fragmented=False, codes=(1,), files=playbook("{action: check-health}")),
     ),
     (
         "the playbook is edited after its plan was saved",
-        (),
         "etcd-playbook run job.plan",
         fails(3, one(PUT, before="etcd-playbook plan job.yaml --out job.plan\nsed -i s/amber/red/ job.yaml")),
     ),
     (
         "a wrong prefix is corrected before resume",
-        (FOURTH,),
         "etcd-playbook resume",
         fails(
             3,
@@ -110,19 +96,16 @@ JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
     ),
     (
         "a playbook is rendered with a password as a value",
-        (FOURTH,),
         f"etcd-playbook plan job.yaml {ALL_REPORTS}\n{RUN} {ALL_REPORTS}",
         replace(one("{action: put, with: {key: /db/password, value: rendered-4711}}"), secrets=("rendered-4711",)),
     ),
     (
         "a saved plan hides a password that is a value",
-        (FOURTH,),
         SAVED_PLAN,
         replace(one("{action: put, with: {key: /db/password, value: rendered-4711}}"), secrets=("rendered-4711",)),
     ),
     (
         "a saved plan hides the URL of a webhook",
-        (FIRST,),
         SAVED_PLAN,
         replace(
             one('{action: notify, with: {url: "https://chat.example.com/hook-4711", message: done}}'),
@@ -131,7 +114,6 @@ JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
     ),
     (
         "values of the cluster are read, replaced and deleted",
-        (),
         f"etcd-playbook plan job.yaml {ALL_REPORTS}\n{RUN} {ALL_REPORTS} --events run.events",
         replace(
             one(
@@ -145,13 +127,11 @@ JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
     ),
     (
         "a login is refused",
-        (),
         f"ETCDCTL_PASSWORD=mistyped-4711 {RUN} {ALL_REPORTS}",
         replace(one(PUT), login=True, codes=(77,), secrets=("mistyped-4711",)),
     ),
     (
         "repaired: the source of a saved mirror is emptied",
-        BEFORE_0_3,
         f"{RUN_PLAN} --format text",
         fails(
             3,
@@ -162,7 +142,6 @@ JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
     ),
     (
         "repaired: somebody else creates the planned user",
-        BEFORE_0_3,
         f"{RUN_PLAN} --format text",
         fails(
             3,
@@ -175,7 +154,6 @@ JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
     ),
     (
         "repaired: a cleanup breaks the check after its defragmentation",
-        BEFORE_0_3,
         f"{RUN} --confirm job --format text",
         fails(
             1,
@@ -189,7 +167,6 @@ JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
     ),
     (
         "repaired: the only certificate user of Kubernetes is deleted",
-        BEFORE_0_3,
         f"{RUN} --format text",
         Scene(
             members=1,
@@ -202,8 +179,7 @@ JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
 ]
 
 
-def protecting_jobs(release: Release) -> Iterator[Job]:
-    """The situations in which this release has protected its users."""
-    for title, unprotected, script, scene in JOBS:
-        if release.commit not in unprotected:
-            yield Job(release, f"protection: {title}", script, scene)
+def protecting_jobs() -> Iterator[Job]:
+    """The jobs, with the kind in their titles."""
+    for title, script, scene in JOBS:
+        yield Job(f"protection: {title}", script, scene)

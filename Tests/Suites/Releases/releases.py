@@ -1,4 +1,4 @@
-"""The earlier releases: their files in Git, and their commands."""
+"""The last release: its files in Git, and its command."""
 
 import lzma
 import os
@@ -18,7 +18,7 @@ class Problem(Exception):
 
 @dataclass(frozen=True)
 class Release:
-    """A line of releases.txt."""
+    """The line of releases.txt."""
 
     version: str
     commit: str
@@ -65,10 +65,10 @@ class Release:
         return _printed_path(sources, build, "--show-bin-path") / "etcd-playbook"
 
 
-def all_releases() -> list[Release]:
-    """The releases, the oldest first."""
-    lines = (HERE / "releases.txt").read_text().splitlines()
-    return [Release(*line.split()) for line in lines if line and not line.startswith("#")]
+def last_release() -> Release:
+    """The release with which today's command is compared."""
+    (line,) = (line for line in (HERE / "releases.txt").read_text().splitlines() if not line.startswith("#"))
+    return Release(*line.split())
 
 
 def git(*arguments: str) -> bytes:

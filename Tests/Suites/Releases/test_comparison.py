@@ -4,16 +4,18 @@ import base64
 import contextlib
 import io
 import json
+import re
 import unittest
 from typing import Any
 
 import manuals
 import trial
+from accepted import ACCEPTED
 from comparison import differences
 from jobs import Job, Scene
 from main import judge
 from outcome import Call, Outcome, readings
-from releases import Problem, Release
+from releases import REPOSITORY, Problem, Release
 
 JOB = Job(Release("0.0.0", "none"), "job", "etcd-playbook run job.yaml", Scene())
 
@@ -80,6 +82,14 @@ class Comparison(unittest.TestCase):
             self.assertFalse(judge([], is_complete=False))
             self.assertFalse(judge([(JOB, []), (JOB, Problem())], is_complete=False))
             self.assertFalse(judge([(JOB, [])], is_complete=True))
+
+    def test_each_listed_break_has_its_upgrade_step(self) -> None:
+        api_breaks = (REPOSITORY / "scripts/test/api-breaks.txt").read_text()
+        groups = [group for group in api_breaks.split("\n\n") if re.search(r"^[^#]", group, re.MULTILINE)]
+        steps = [group.splitlines()[0].removeprefix("# ") for group in groups]
+        changelog = (REPOSITORY / "CHANGELOG.md").read_text()
+        for step in filter(None, steps + [entry.step for entry in ACCEPTED]):
+            self.assertTrue(f"- **{step}" in changelog, f"CHANGELOG.md lacks the upgrade step: {step}")
 
     def test_only_calls_and_variables_are_taken_from_a_page(self) -> None:
         page = "```sh\nsudo make install\nexport A=b\nsudo etcd-playbook run \\\n  a.yaml\n```\n`etcd-playbook health`."

@@ -8,18 +8,11 @@ from releases import Problem
 from stage import Installation, Stage
 
 REFUSED = 3
-# The releases that broke jobs, with the words in the titles of those jobs.
-BROKEN_JOBS = {("8c60ee0", "repaired:"), ("8c00ffa", "after a message:")}
 
 
 def outcomes(job: Job, stage: Stage, old: Installation, today: Installation) -> tuple[Outcome, Outcome]:
     """The outcomes with the earlier release and with today's, which gets no flag that the earlier one did not need."""
     confirmation = ""
-    if any(job.release.commit == commit and words in job.title for commit, words in BROKEN_JOBS):
-        # That release only prepares the job, and the exit codes of the scene are the judge.
-        now = stage.perform(job, old, today, confirmation)
-        require_done(job, now, "today's command")
-        return now, now
     before = stage.perform(job, old, old, confirmation)
     if job.confirmation and any(call.code == REFUSED for call in before.calls):
         confirmation = job.confirmation
@@ -28,7 +21,7 @@ def outcomes(job: Job, stage: Stage, old: Installation, today: Installation) -> 
     return before, stage.perform(job, old, today, confirmation)
 
 
-def require_done(job: Job, outcome: Outcome, who: str = "the earlier release") -> None:
+def require_done(job: Job, outcome: Outcome) -> None:
     """Two runs that fail in the same way would prove nothing."""
     advice = "Give the job a scene in scenes.py, or a reason to leave it out."
     if not 0 < manuals.calls(job.script) == len(outcome.calls):
@@ -36,6 +29,6 @@ def require_done(job: Job, outcome: Outcome, who: str = "the earlier release") -
     for call in outcome.calls:
         if call.code not in job.scene.codes:
             raise Problem(
-                f"{who} did not do the job: `{call.arguments}` exited with {call.code}: "
+                f"the earlier release did not do the job: `{call.arguments}` exited with {call.code}: "
                 f"{explanation(call)}\n{advice}"
             )

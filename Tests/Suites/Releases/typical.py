@@ -5,7 +5,6 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from jobs import Job, Scene
-from releases import Release
 from scenes import BACKUP, CONTEXTS, SAVE, USERS
 
 RUN = "etcd-playbook run job.yaml"
@@ -71,32 +70,25 @@ def records(before: str) -> Scene:
     return Scene(members=1, files={"job.yaml": RECORDS, "tenant.yaml": TENANT}, before=before, after=VERSIONS)
 
 
-FIRST, THIRD = ("a4e2f9e",), ("238fd6b",)
-BEFORE_0_3 = (*FIRST, "4b2da17", *THIRD, "921aa1c")
-BEFORE_0_7 = (*BEFORE_0_3, "4cebb05", "8c60ee0", "8c00ffa", "71b3a6f")
-# The title, the releases that could not do the job, the script, and the scene.
-JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
+# The title, the script, and the scene.
+JOBS: list[tuple[str, str, Scene]] = [
     (
         "two named keys are deleted",
-        THIRD,
         f"{RUN} --yes",
         one("{action: delete, with: {key: /old/a}}", "{action: delete, with: {key: /old/b}}"),
     ),
     (
         "keys are deleted in a loop",
-        THIRD,
         f"{RUN} --yes",
         one('{for-each: [a, b], action: delete, with: {key: "/old/${{ item }}"}}'),
     ),
     (
         "a user and a role are deleted",
-        (),
         RUN,
         one("{action: user-delete, with: {user: shop}}", "{action: role-delete, with: {role: orders}}", before=USERS),
     ),
     (
         "the playbook names the cluster, and the environment has the login",
-        THIRD,
         f"unset ETCDCTL_ENDPOINTS\n{RUN}",
         Scene(
             members=1,
@@ -106,7 +98,6 @@ JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
     ),
     (
         "an input whose default is empty selects all keys",
-        THIRD,
         RUN,
         Scene(
             members=1,
@@ -121,7 +112,6 @@ JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
     ),
     (
         "a defragmentation removes a deleted secret from the file",
-        THIRD,
         f"{RUN}\ngrep -c stored-by-mistake ../members/m1/member/snap/db >copies.txt",
         one(
             "{action: defragment, with: {allow-downtime: true}}",
@@ -131,7 +121,6 @@ JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
     ),
     (
         "the plan of a plain defragmentation is run after the upgrade",
-        (),
         "etcd-playbook run job.plan",
         Scene(
             fragmented=False,
@@ -141,7 +130,6 @@ JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
     ),
     (
         "an import writes in the order of its file",
-        THIRD,
         # The revisions of the keys never go down.
         f"{RUN}\netcdctl get --prefix /new/ -w fields | grep ModRevision | sort -c -k 3n\n"
         "echo $? >unordered.txt\netcdctl del --prefix /new/",
@@ -149,13 +137,11 @@ JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
     ),
     (
         "a message mentions people and has a link",
-        THIRD,
         RUN,
         one('{action: notify, with: {url: "https://chat.example.com/h", message: "<!here> & <@U1>: <#C1|ops>"}}'),
     ),
     (
         "a program reads the events",
-        (),
         f"{RUN} --events run.events &\nawait grep asked run.events\n"
         "etcdctl member add m2 --learner --peer-urls http://10.0.0.2:2380\nwait",
         one(
@@ -165,7 +151,6 @@ JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
     ),
     (
         "a failed step is rescued, and reported",
-        (),
         f"{RUN} --report json=run.json --report prometheus=run.prom",
         Scene(
             members=1,
@@ -178,32 +163,27 @@ JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
     ),
     (
         "a deletion without confirmation is refused",
-        (),
         RUN,
         Scene(members=1, codes=(3,), files=playbook("{action: delete, with: {prefix: /orders/}}")),
     ),
     (
         "a backup is taken while a member is down",
-        (),
         "etcd-playbook run playbooks/backup.yaml",
         Scene(down=(3,)),
     ),
     (
         "two contexts are backed up with one command",
-        (*FIRST, "4b2da17", *THIRD),
         "ETCDCTL_USER= ETCDCTL_PASSWORD= ETCDCTL_CACERT= etcd-playbook run backup.yaml --context staging,production",
         CONTEXTS,
     ),
-    ("a monitor sees that a member is down", (), "etcd-playbook health", Scene(down=(3,), codes=(1,))),
+    ("a monitor sees that a member is down", "etcd-playbook health", Scene(down=(3,), codes=(1,))),
     (
         "old backups are deleted after the upgrade",
-        (),
         "etcd-playbook run playbooks/backup.yaml --set keep=2",
         Scene(members=1, before="for night in 1 2 3; do etcd-playbook run playbooks/backup.yaml; sleep 1; done"),
     ),
     (
         "an export of the earlier release is imported",
-        (),
         RUN,
         Scene(
             members=1,
@@ -214,7 +194,6 @@ JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
     ),
     (
         "the lock of a killed run is broken",
-        (),
         "etcd-playbook lock show\netcd-playbook lock break $(ls $XDG_STATE_HOME/*/runs | sed s/.jsonl//)",
         one(
             "{action: put, with: {key: /began, value: v}}",
@@ -225,13 +204,11 @@ JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
     ),
     (
         "a folder is verified while etcdctl writes the next backup",
-        FIRST + THIRD,
         "etcd-playbook snapshot verify backups",
         Scene(members=1, before=BACKUP + "head -c 5000 backup.db >backups/next.db.part"),
     ),
     (
         "a weekly backup is rehearsed three days later",
-        (*FIRST, *THIRD, "921aa1c", "4cebb05", "8c60ee0", "8c00ffa", "71b3a6f", "d7f8967", "00cba42"),
         "etcd-playbook rehearse playbooks/rehearse-backup.yaml --snapshot weekly",
         Scene(
             members=1,
@@ -241,40 +218,34 @@ JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
     ),
     (
         "the only member of a control plane must not be defragmented",
-        FIRST + THIRD,
         "etcd-playbook run /usr/share/etcd-playbook/playbooks/kubeadm-weekly.yaml --set endpoints=https://10.0.0.1:2379"
         " --set voters=1 --set min_reclaim=0B --set allow_downtime=false",
         Scene(members=1, tls=True, codes=(3, 4)),
     ),
     (
         "a member of Kubernetes is restored with a token",
-        FIRST + THIRD,
         "etcd-playbook snapshot restore backup.db --name m1 --data-dir restored --initial-cluster-token again"
         " --initial-cluster m1=http://10.0.0.1:2380,m2=http://10.0.0.2:2380,m3=http://10.0.0.3:2380",
         Scene(before="etcdctl put /registry/namespaces/default k8s\netcdctl put compact_rev_key 1" + BACKUP),
     ),
     (
         "a saved plan with loops over records is run",
-        BEFORE_0_7,
         RUN_PLAN,
         records(f"{ACKNOWLEDGE}\n{SAVE_PLAN}\nrm job.yaml tenant.yaml"),
     ),
     (
         "a killed run with loops over records is resumed",
-        BEFORE_0_7,
         "etcd-playbook resume --confirm job",
         records(f"{RUN} --confirm job &\n{KILL_IN_SECOND_CALL}"),
     ),
     (
         "a killed run of a saved plan with loops over records is resumed",
-        BEFORE_0_7,
         "etcd-playbook resume --confirm job",
         # The items that were done before the kill are not judged again.
         records(f"{SAVE_PLAN}\n{RUN_PLAN} &\n{KILL_IN_SECOND_CALL}\netcdctl del /quotas/orders"),
     ),
     (
         "a saved plan is refused if a loop over records would leave out a reviewed key",
-        BEFORE_0_7,
         f"{RUN_PLAN} &\nawait is_watching\netcdctl del /sessions/1\n{ACKNOWLEDGE}\nwait",
         replace(
             reviewed(
@@ -286,8 +257,7 @@ JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
         ),
     ),
     (
-        "repaired: a deleted user cannot write",
-        BEFORE_0_3,
+        "a deleted user cannot write",
         RUN,
         Scene(
             members=1,
@@ -301,14 +271,12 @@ JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
         ),
     ),
     (
-        "repaired: a saved plan deletes the acknowledgement that it has awaited",
-        BEFORE_0_3,
+        "a saved plan deletes the acknowledgement that it has awaited",
         f"{RUN_PLAN} &\nawait is_watching\netcdctl put /ack yes\nwait",
         reviewed("{action: watch, with: {key: /ack}, timeout: 5m}", "{action: delete, with: {key: /ack}}"),
     ),
     (
-        "repaired: a resumed plan deletes its own flag",
-        BEFORE_0_3,
+        "a resumed plan deletes its own flag",
         "etcd-playbook resume --confirm job",
         reviewed(
             '{action: put, with: {key: /flag, value: "${{ run.id }}"}}',
@@ -318,8 +286,7 @@ JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
         ),
     ),
     (
-        "repaired: the deploy job gets only the plan",
-        BEFORE_0_3,
+        "the deploy job gets only the plan",
         f"{SAVE_PLAN}\nrm job.yaml\n{RUN_PLAN}\nrm job.plan",
         reviewed(
             "{action: txn, with: {if: [{key: /live, value: {eq: blue}}], then: [{put: {key: /live, value: green}}]}}",
@@ -327,8 +294,7 @@ JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
         ),
     ),
     (
-        "repaired: a subdirectory has the pipeline of another tool",
-        BEFORE_0_3,
+        "a subdirectory has the pipeline of another tool",
         "etcd-playbook validate tree --format text",
         Scene(
             members=0,
@@ -341,8 +307,7 @@ JOBS: list[tuple[str, tuple[str, ...], str, Scene]] = [
 ]
 
 
-def typical_jobs(release: Release) -> Iterator[Job]:
-    """The jobs that this release could do."""
-    for title, unable, script, scene in JOBS:
-        if release.commit not in unable:
-            yield Job(release, f"typical: {title}", script, scene)
+def typical_jobs() -> Iterator[Job]:
+    """The jobs, with the kind in their titles."""
+    for title, script, scene in JOBS:
+        yield Job(f"typical: {title}", script, scene)

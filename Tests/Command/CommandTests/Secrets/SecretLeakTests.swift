@@ -238,7 +238,7 @@ extension Command {
                 await command.kill()
                 scene.keep("\(name), standard output", Array(command.output.utf8))
                 scene.keep("\(name), standard error", Array(command.errors.utf8))
-                try await scene.run(0, ["show"])
+                try await scene.run(0, ["history", "last"])
                 let run = try scene.run(of: "\(name).jsonl")
                 try await scene.run(78, ["resume", run, "--events", "resumed.jsonl"])
                 let resumed = try await scene.start(
@@ -265,7 +265,7 @@ extension Command {
                 let files = Self.reports.flatMap {
                     ["--report", "\($0)=show-\(run).\($0)"]
                 }
-                try await scene.run(0, ["show", String(run.dropLast(6)), "--format", "json"] + files)
+                try await scene.run(0, ["history", String(run.dropLast(6)), "--format", "json"] + files)
             }
             try await scene.run(
                 0, ["health", "--user", "root", "--format", "json"],
