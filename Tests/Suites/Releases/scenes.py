@@ -154,17 +154,14 @@ SCENES: dict[str, Scene | LeftOut] = {
     r"etcd-playbook sandbox": LeftOut("it runs until Ctrl-C, and prints only text for people"),
     r"--context this-node|--kubernetes": LeftOut("it reads the files of a Kubernetes node"),
     r"action: downgrade": LeftOut("etcd 3.5 begins a downgrade only on its newest patch releases"),
-    r"`etcd-playbook plan`": LeftOut("the sentence names the subcommand, and no playbook"),
     r"`etcd-playbook (etcdctl( put| …)?|(etcdctl )?put …)`": LeftOut("the sentence names the command, and no key"),
     r"members.md: `etcd-playbook diff`": LeftOut("the sentence names the subcommand, and no backup"),
-    r"lock break ID": LeftOut("the ID is that of a lock; a typical job breaks one"),
     r"etcd-playbook diagnose( --for 5m.*| --statefulset \S+)?`": LeftOut("its findings depend on the load of the machine"),
     r"lock break 2026": LeftOut("the ID is that of a lock; a typical job breaks one"),
     r"action: restart with: where": RESTARTS,
     r"do restart (member-timeout=\S+ )?-- ssh|action: restart with: command": LeftOut(
         "it logs in to the members' hosts; CommandTests restart members with a command"
     ),
-    r"rebuild.yaml as a plan": LeftOut("release 0.3.0 refuses each saved plan of a rebuild as out of date"),
     r"(do restart|do rebuild.*|replace-member(.yaml)?) --statefulset": LeftOut(
         "it needs a kubelet; the trials on pods run it"
     ),
@@ -175,7 +172,6 @@ SCENES: dict[str, Scene | LeftOut] = {
             "ssh -N -L {local}:{host}:{port} bastion": "socat TCP-LISTEN:{local},bind=localhost,fork TCP:{host}:{port}",
         },
     ),
-    r"helm.md: .*snapshot restore": Scene(before=BACKUP, replace={f"etcd-{n}.$domain": f"10.0.0.{n + 1}:2380" for n in range(3)}),
     # Rebuilds. host/ssh stands in for the hosts.
     r"do rebuild gone=m2,m3 initial-cluster": Scene(
         fragmented=False, before=SAVE, down=(1, 2, 3), replace={" -- ": " --confirm rebuild -- "}
@@ -200,7 +196,7 @@ SCENES: dict[str, Scene | LeftOut] = {
         inputs="--set from=backup.db --set go_back=true",
         consent="--allow-command --confirm rebuild",
     ),
-    # Jobs that release 0.7.0 is the first to document.
+    # Contexts, and the repository of a team.
     r"--context production run cleanup.yaml --context staging": replace(CONTEXTS, codes=(64,)),
     r"team.md: `etcd-playbook plan playbooks/deploy.yaml": TEAM,
     r"team.md: playbook deploy": replace(
@@ -208,12 +204,10 @@ SCENES: dict[str, Scene | LeftOut] = {
     ),
     r"team.md: playbook 001-schema": ONE,
     r"playbook quotas": Scene(members=1, inputs="--set 'tenants=[{name: orders}, {name: reports, quota: 5}]'"),
-    # Other jobs that release 0.3.0 is the first to document, or to show without the commands that prepare them.
+    # Jobs that their pages show without the commands that prepare them.
     r"apisix-user": Scene(members=1, environment={"APISIX_ETCD_PASSWORD": "app-password"}),
     r"/apisix/": Scene(members=1, before=DELETED_ROUTE),
     r"patroni": Scene(before="etcdctl put /service/main/leader pg1"),
-    r"helm.md: .*ETCDCTL_USER=root": Scene(login=True, fragmented=False, replace={":12379": ":2379"}),
-    r"helm.md: .*:22379": Scene(replace={f"127.0.0.1:{number}2379": f"10.0.0.{number}:2379" for number in (1, 2, 3)}),
     r"`etcd-playbook snapshot verify backup.db.age": Scene(
         members=1, before='etcd-playbook snapshot save backup.db.age encrypt-for="$PUBLIC_KEY"'
     ),
@@ -251,7 +245,6 @@ SCENES: dict[str, Scene | LeftOut] = {
     r"etcd-playbook user add ann": Scene(
         members=1, before="etcdctl role add reports", replace={"NEW_PASSWORD": "ETCD_APP_PASSWORD"}
     ),
-    r"undelete --prefix /app/": Scene(members=1, before=DELETED_APP, replace={"undelete ": "undelete --yes "}),
     r"undelete --prefix /config/ --revision": Scene(
         members=1, before="etcdctl del --prefix /config/", replace={"48212": "2 --yes"}
     ),
@@ -261,7 +254,6 @@ SCENES: dict[str, Scene | LeftOut] = {
     r"plan --offline playbooks/`": OFFLINE,
     r"plan --detailed-exitcode (apply-config|users)": Scene(members=1, codes=(2,)),
     r"plan users.yaml|playbook users$": ONE,
-    # Jobs that release 0.2.0 is the first to document.
     r"; etcd-playbook do auth-list": Scene(members=1, replace={"etcd-playbook do": f"{AS_ROOT} etcd-playbook do"}),
     r"resume 20261121T030405Z": Scene(
         members=1, files={"waiting.yaml": WAITING}, before=INTERRUPTED_RUN, replace={"20261121T030405Z-8f3a": "20"}
@@ -300,11 +292,7 @@ SCENES: dict[str, Scene | LeftOut] = {
         members=1, before=FOLLOWED_FOLDER, replace={"48212": "3"}
     ),
     r"monday.db": Scene(members=1, before=f"{BACKUP}mv backup.db monday.db\n{SAVE}\nmv backup.db tuesday.db"),
-    r"'password=\{env: NEW_PASSWORD": Scene(
-        members=1, before="etcdctl role add reports", replace={"NEW_PASSWORD": "ETCD_APP_PASSWORD"}
-    ),
     # Commands without a cluster.
-    r"validate - \|\|": Scene(members=0, codes=(65,)),
     r"validate FILE|actions NAME|explain (CODE|NAME)": Scene(
         members=0, replace={"FILE": "playbooks/backup.yaml", "NAME": "snapshot", "CODE": "EP0404"}
     ),
@@ -312,7 +300,6 @@ SCENES: dict[str, Scene | LeftOut] = {
         members=0, before="mkdir -p DIRECTORY .local/share/bash-completion/completions .config/fish/completions"
     ),
     r"`(etcd-playbook (validate|explain|actions|schema|init|--version)\b[^;]*(; )?)+`": OFFLINE,
-    r"run chat.yaml --endpoints": Scene(members=0, codes=(69,)),
     r"`etcd-playbook (context (list|use|show)|history --(limit|prune))[^;]*`": OFFLINE,
     # Journals.
     r"etcd-playbook (history|show)( last| RUN.*)?`": Scene(members=1, before=FINISHED_RUN, replace={"RUN": "20"}),
@@ -339,7 +326,6 @@ SCENES: dict[str, Scene | LeftOut] = {
         inputs=f"--set failed=m3 {NEW_M4}",
         replace={"--confirm replace-member": f"--confirm replace-member --set failed=m3 {NEW_M4}"},
     ),
-    r"add-member.yaml.*name=m2": Scene(members=1, starts_added_members=True),
     r"add-member": Scene(starts_added_members=True, inputs=NEW_M4),
     r"recover-quorum": Scene(down=(2, 3), inputs="--set name=m1 --set peer_url=http://10.0.0.1:2380"),
     r"action: member-promote": Scene(
@@ -357,28 +343,10 @@ SCENES: dict[str, Scene | LeftOut] = {
         replace={"--keep-daily 14": "--keep-daily 14 &", "age1…": PUBLIC_KEY},
         after="await has_snapshot s3://backups/etcd/prod\ninterrupt",
     ),
-    r"s3://backups/etcd/prod": Scene(
-        members=1,
-        before=FOLLOWED,
-        replace={
-            "48212": "3",
-            "--at 2026-12-24T12:01:00Z": "--revision 3",
-            # 238fd6b finds the place only with a slash at its end.
-            "undelete --from s3://backups/etcd/prod": "undelete --yes --from s3://backups/etcd/prod/",
-        },
-    ),
-    r"--snapshot s3://": Scene(
-        members=1, before='etcd-playbook snapshot save s3://etcd-backups/prod/etcd.db.age encrypt-for="$PUBLIC_KEY"'
-    ),
     r"--snapshot /var/backups/etcd": Scene(members=1, before=f"{FINISHED_RUN} --set folder=/var/backups/etcd"),
     r"undelete": Scene(members=1, before=DELETED_SECRET, replace={"undelete ": "undelete --yes "}),
     r"(status|restore|usage) (/var/lib/etcd|copy-of-member)": Scene(before=SAVE + DATA_FOLDER),
-    r"snapshot restore BACKUP": Scene(
-        members=1, before=BACKUP, replace={"BACKUP": "backup.db --data-dir /var/lib/etcd-new"}
-    ),
-    r"nightly-backup.md: playbook": Scene(members=1, replace={"$(age-keygen -y ~/age.key)": PUBLIC_KEY}),
     r"restore \S+\.db --data-dir /var/lib/etcd(-new| --bump-revision auto)`": Scene(members=1, before=BACKUP),
-    r"do defragment": Scene(),
     r"snapshot save": ONE,
     r"action: restore-keys.*revision": Scene(members=1, before="etcdctl put /config/mode red", replace={"1000": "2"}),
     r"`(etcd-playbook (snapshot (verify|export)|diff|usage) \S*backup[^;]*(; )?)+`|action: restore-keys": Scene(
@@ -390,7 +358,6 @@ SCENES: dict[str, Scene | LeftOut] = {
     r"compare-v2|delete-v2": Scene(members=1, before=f"{V2_KEYS}\netcdctl put /shop/mode blue"),
     r"migrate-v2": Scene(members=1, before=V2_KEYS),
     r"rename-prefix": LeftOut("its `pause` waits for an operator at a terminal"),
-    r"rename-key": Scene(members=1, inputs="--set old=/config/mode --set new=/config/colour"),
     r"playbook under-a-lease": Scene(replace={"ttl: 10s": "ttl: 10m"}),
     r"action: compact|do compact": Scene(members=1, before="etcdctl put /config/mode red", replace={"1000": "1"}),
     r"playbook tidy": Scene(inputs="--set prefix=/config/"),
