@@ -255,7 +255,7 @@ extension Command {
             let members = ["--initial-cluster", "m1=http://127.0.0.1:1,m2=http://127.0.0.1:2"]
             for (index, flags) in [members, ["--initial-cluster-token", "etcd-cluster-1"]].enumerated() {
                 (try await folder.run(restore + ["each\(index)", "--name", "m1"] + flags))
-                    .expect(0, "so Kubernetes can keep old data", "--bump-revision auto")
+                    .expect(0, "rises by 1,000,000,000", "--bump-revision auto")
             }
             // The first host proposes the token, and must not write a member that the others cannot join.
             (try await folder.run(restore + ["first", "--name", "m1"])).expect(3, "--initial-cluster-token restored-")

@@ -14,7 +14,7 @@ extension Command.Snapshots {
         let ended = try await folder.run(
             "snapshot", "restore", "a.db", "--name", "m1", "--data-dir", "new", "--initial-cluster", Self.three)
         ended.expect(
-            0, "Restored 1 member with", "note: The revision goes back to", "--name=m1", "--data-dir=new",
+            0, "Restored 1 member with", "note: The revision rises by 1,000,000,000", "--name=m1", "--data-dir=new",
             "--listen-peer-urls=http://127.0.0.1:11")
         #expect(folder.names == ["a.db", "new"])
         (try await folder.run("snapshot", "restore", "a.db", "--name", "m9", "--data-dir", "new")).expect(

@@ -27,8 +27,8 @@ package struct RestoreRequest: Sendable {
     package var data: String?
     /// The folder of the write-ahead log; nil for the usual one.
     package var wal: String?
-    /// Nil for ``Rise/automatic`` if the snapshot has the keys of Kubernetes, unless one of several members is restored
-    /// with an own token or list of members; and for no change otherwise.
+    /// Nil for ``Rise/automatic``. If one of several members is restored, nil is a fixed rise, unless the data is salvaged,
+    /// or has the keys of Kubernetes and the request names neither an own token nor a list of members.
     package var rise: Rise?
     /// The highest revision that the old cluster is known to have had.
     package var seenRevision: Int64?
@@ -108,9 +108,10 @@ package struct RestoreRequest: Sendable {
         let now = clock(for: summary, now)
         let time = token.flatMap(Self.time) ?? (isWhole ? now : nil)
         var options = options
-        // Scripts that were written for etcdutl name their members or their token. They only get a warning.
-        let raises = time != nil || token == nil && initialCluster == nil
-        switch rise ?? (summary.hasKubernetesKeys && raises || isSalvaged ? .automatic : .by(0)) {
+        // Scripts that were written for etcdutl name their members or their token. They cannot agree on a time.
+        let canAgree = time != nil || token == nil && initialCluster == nil
+        let isAutomatic = isWhole || isSalvaged || summary.hasKubernetesKeys && canAgree
+        switch rise ?? (isAutomatic ? .automatic : .by(Self.leastRise)) {
         case .by(let number): options.bumpRevision = number
         case .automatic:
             guard let time else { throw needsToken(Self.token(now) + (chosen == nil ? "" : Self.seal(of: summary))) }
@@ -125,7 +126,8 @@ package struct RestoreRequest: Sendable {
             token = "snapshot-" + SHA256Hasher.hash(Array(facts.joined(separator: " ").utf8)).prefix(8).hexadecimal
         }
         if self.token != nil, !isWhole { token = try sealed(token, summary) }
-        return (try RestoredCluster(cluster.members, token: token), options)
+        let decided = try RestoredCluster(cluster.members, token: token)
+        return (rise == nil && !isAutomatic ? decided.marked(withRise: Self.leastRise) : decided, options)
     }
 
     /// The revision that ``Rise/automatic`` would give to this data now.
@@ -185,8 +187,8 @@ package struct RestoreRequest: Sendable {
 
     /// The values of a clock that has counted 50,000 per second since ``earliestTime``, from 2026 to 2087.
     package static let shortClock: Range<Int64> = 4_000_000_000_000..<100_000_000_000_000
-    /// For a clock that is wrong, as after a power cut.
-    private static let leastRise: Int64 = 1_000_000_000
+    /// For a clock that is wrong, as after a power cut, and for hosts that share no clock.
+    fileprivate static let leastRise: Int64 = 1_000_000_000
     /// A clock that shows a time before this one, in 2023, has been reset.
     private static let earliestTime: Int64 = 1_700_000_000_000_000
 
@@ -214,6 +216,8 @@ package struct RestoredData: Sendable {
     package var notes: [String]
     /// The notes that say what a salvage has lost.
     package var losses: [String]
+    /// The note that says that the new revision may be too low; nil if it is not, or if the operator has chosen it.
+    package var revisionWarning: String?
 
     /// The revision of the restored data.
     package var revision: Int64 { summary.revision + options.bumpRevision }
@@ -242,10 +246,15 @@ extension EtcdDatabase {
         let (found, (cluster, options)) = try write(folders, isCancelled) { (summary) throws(SnapshotError) in
             try request.decide(planned, summary, isSalvaged: lost != nil)
         }
+        let hasFixedRise = request.rise == nil && options.bumpRevision == RestoreRequest.leastRise
+        let warning =
+            hasFixedRise && !request.isForAllHosts && folders.count < cluster.members.count
+            ? RestoreNotes.fixedRise : nil
         return RestoredData(
             summary: found.summary, cluster: cluster, folders: folders, options: options,
-            notes: RestoreNotes.of(found.summary, cluster, folders, options, request, self),
-            losses: lost ?? [])
+            notes: [warning].compactMap(\.self)
+                + RestoreNotes.of(found.summary, cluster, folders, options, request, self),
+            losses: lost ?? [], revisionWarning: warning)
     }
 }
 
@@ -256,26 +265,14 @@ enum RestoreNotes {
         _ request: RestoreRequest, _ database: EtcdDatabase
     ) -> [String] {
         guard !request.isForAllHosts else { return log(database.log) + content(summary, options, request) }
-        let isStale = isStale(summary, options, request)
-        return (isStale ? [staleWarning(summary)] : []) + (database.lost ?? []) + log(database.log)
-            + addresses(summary, cluster, folders, request, namesToken: !isStale)
+        return (database.lost ?? []) + log(database.log) + addresses(summary, cluster, folders, request)
             + content(summary, options, request) + owner(folders)
     }
 
-    /// Whether the revision of Kubernetes goes back only because the members are restored one after the other.
-    private static func isStale(_ summary: DatabaseSummary, _ options: RestoreOptions, _ request: RestoreRequest)
-        -> Bool
-    {
-        options.bumpRevision == 0 && summary.hasKubernetesKeys && request.rise == nil
-    }
-
-    private static func staleWarning(_ summary: DatabaseSummary) -> String {
+    static let fixedRise = """
+        The revision rises by 1,000,000,000. That is too little if this cluster was restored before. In that case, \
+        delete this directory, and restore every member with --bump-revision auto (in a playbook: bump-revision: auto).
         """
-        WARNING: the revision goes back to \(summary.revision), so Kubernetes can keep old data. To avoid that, delete \
-        this directory, and restore every member with --bump-revision auto --initial-cluster-token \
-        \(RestoreRequest.token(RestoreRequest.now)). Otherwise, restart the control plane and all kubelets.
-        """
-    }
 
     private static func log(_ log: MemberLog?) -> [String] {
         guard let log else { return [] }
@@ -292,8 +289,7 @@ enum RestoreNotes {
     }
 
     private static func addresses(
-        _ summary: DatabaseSummary, _ cluster: RestoredCluster, _ folders: [RestoredFolder], _ request: RestoreRequest,
-        namesToken: Bool
+        _ summary: DatabaseSummary, _ cluster: RestoredCluster, _ folders: [RestoredFolder], _ request: RestoreRequest
     ) -> [String] {
         var notes: [String] = []
         let members = cluster.members.flatMap { member in member.peerURLs.map { "\(member.name)=\($0)" } }
@@ -321,9 +317,8 @@ enum RestoreNotes {
             notes.append(
                 """
                 Also restore \(others.joined(separator: " and ")) from \(request.chosen ?? "the same snapshot"), with \
-                the same flags
-                """
-                    + (namesToken ? ", and with --initial-cluster-token \(ShellWord.quoted(cluster.token))" : ""))
+                the same flags, and with --initial-cluster-token \(ShellWord.quoted(cluster.token))
+                """)
         } else if cluster.members.count == 1, let url = cluster.members[0].peerURLs.first(where: isLocal) {
             notes.append(
                 """
@@ -369,7 +364,7 @@ enum RestoreNotes {
                 started: etcdctl downgrade cancel
                 """)
         }
-        if options.bumpRevision == 0, !isStale(summary, options, request) {
+        if options.bumpRevision == 0 {
             notes.append(
                 "The revision goes back to \(summary.revision). Restart clients that watch or cache keys, or restore with "
                     + "--bump-revision auto (in a playbook: bump-revision: auto).")

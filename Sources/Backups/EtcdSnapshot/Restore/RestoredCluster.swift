@@ -21,7 +21,7 @@ public struct RestoredCluster: Sendable, Hashable {
     /// What keeps clusters with equal URLs apart, as in `--initial-cluster-token`.
     public let token: String
     /// The members with their ids, in the order of the ids.
-    let identified: [DatabaseMember]
+    private(set) var identified: [DatabaseMember]
 
     /// Checks that names and URLs are valid and unique.
     public init(_ members: [Member], token: String = "etcd-cluster") throws(SnapshotError) {
@@ -51,9 +51,7 @@ public struct RestoredCluster: Sendable, Hashable {
         }
         self.members = members
         self.token = token
-        identified = members.map { member in
-            DatabaseMember(id: Self.id(member, token), name: member.name, peerURLs: member.peerURLs)
-        }.sorted { $0.id < $1.id }
+        identified = Self.identify(members, token)
     }
 
     /// Reads a list such as `m1=http://10.0.0.1:2380,m2=http://10.0.0.2:2380`, as in `--initial-cluster`. A member with
@@ -72,6 +70,18 @@ public struct RestoredCluster: Sendable, Hashable {
             }
         }
         try self.init(members, token: token)
+    }
+
+    /// The same cluster with other IDs, which also follow from a rise of the revision. Members that were restored with
+    /// the same token, but without this rise, cannot join it.
+    func marked(withRise rise: Int64) -> RestoredCluster {
+        var cluster = self
+        cluster.identified = Self.identify(members, "\(token) +\(rise)")
+        return cluster
+    }
+
+    private static func identify(_ members: [Member], _ token: String) -> [DatabaseMember] {
+        members.map { DatabaseMember(id: id($0, token), name: $0.name, peerURLs: $0.peerURLs) }.sorted { $0.id < $1.id }
     }
 
     /// The member to restore: the one with this name, or the only one if no name is given.

@@ -17,14 +17,14 @@ struct SnapshotRestoreCommand: Subcommand {
         abstract: "Restore a snapshot into the data directories of one or more members.",
         discussion: """
             Examples:
-              etcd-playbook snapshot restore backup.db --data-dir new --bump-revision auto
+              etcd-playbook snapshot restore backup.db --data-dir new
               etcd-playbook snapshot restore backup.db --name m1 \\
                 --data-dir /var/lib/etcd/default \\
                 --initial-cluster m1=https://a:2380,m2=https://b:2380,m3=https://c:2380
               etcd-playbook snapshot restore backup.db --all-members --data-dir restored \\
                 --initial-cluster m1=https://a:2380,m2=https://b:2380,m3=https://c:2380
 
-            The flags have the same meaning as in etcdutl. Without --initial-cluster, the member names and addresses \
+            The flags have the same meaning as in etcdutl, but the revision rises by default. Without --initial-cluster, the member names and addresses \
             come from the snapshot. If the snapshot lists several members and you select none of them, the result is a \
             single-member cluster whose member is named default. On each host of a cluster, use the same snapshot and \
             the same flags, except for --name. The snapshot and the directories are checked first, and a failed \
@@ -81,7 +81,9 @@ struct SnapshotRestoreCommand: Subcommand {
                     try await backup.restore(request, salvages: flags.salvage)
                 }
             }
-            if output.isQuiet { restored.losses.forEach(output.warnEvenIfQuiet) }
+            if output.isQuiet {
+                (restored.losses + [restored.revisionWarning].compactMap(\.self)).forEach(output.warnEvenIfQuiet)
+            }
             var record = RestoreRecord(file, restored)
             record.chosen = backup.choice?.record
             if let objection = objection(to: record, on: output.environment) {
@@ -186,7 +188,8 @@ struct RestoreFlags: ParsableArguments {
             """
             Bump the revision, so that it does not go backwards for clients of the old cluster. auto chooses a \
             revision higher than any that clients have seen, even if the cluster was restored before. auto is the \
-            default if the snapshot contains Kubernetes objects and all members are restored at once.
+            default if all members are restored at once. For one member of several, the default is 1000000000, or a \
+            request for a token that carries the new revision. 0 keeps the revision, as etcdutl does.
             """, valueName: "auto|number"))
     var bumpRevision: RevisionOption?
 

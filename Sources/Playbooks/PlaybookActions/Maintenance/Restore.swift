@@ -22,9 +22,10 @@ struct Restore: Action, ReadsFiles {
 
         Given a directory, this action and the commands that read one backup take the newest. The age of a backup \
         comes from the timestamp in its name, or else from its modification time. In a bucket, that is the time of \
-        the upload, unless rclone has copied the file. Backups in subdirectories count only if they belong to the \
-        same cluster as a backup in the top directory, or if the top directory has none. The search goes one level \
-        deep on local disks, two levels deep through rclone, and to any depth in a bucket.
+        the upload, unless rclone has copied the file. On a local disk, subdirectories are not searched, except for \
+        the files of a continuous backup. The search goes two levels deep through rclone, and to any depth in a \
+        bucket. There, backups in subdirectories count only if they belong to the same cluster as a backup in the top \
+        directory, or if the top directory has none.
 
         The tool compares the newest backup with the previous backup, and warns if they belong to different clusters \
         or if the revision went backwards. If another tool uploaded the files, they lack the metadata for this \
@@ -70,8 +71,8 @@ struct Restore: Action, ReadsFiles {
     @Argument("The member to restore; not needed if the cluster has only one.") var name: String?
     @Argument(
         "How much to bump the revision, so that it does not go backwards and watchers resync. auto chooses a revision "
-            + "higher than any that clients have seen. It is the default if the snapshot contains Kubernetes objects "
-            + "and the new cluster has one member.",
+            + "higher than any that clients have seen. It is the default if the new cluster has one member. Otherwise "
+            + "the default is 1000000000, or a request for a token that carries the new revision. 0 keeps the revision.",
         in: 0...1_000_000_000_000_000)
     var bumpRevision: RevisionRise?
     @Argument("Accept a file whose checksum is missing or wrong.") var skipHashCheck = false
@@ -165,7 +166,7 @@ struct Restore: Action, ReadsFiles {
             try await StepFailure.wrapping { () async throws(BackupProblem) in try await seen.snapshot.restore(request)
             }
         }
-        for note in restored.notes { performer.note(note) }
+        for note in restored.notes { performer.add(note == restored.revisionWarning ? .warning(note) : StepNote(note)) }
         outputs.keys = Int64(restored.summary.keys)
         outputs.revision = restored.revision
         outputs.cluster = String(restored.cluster.id, radix: 16)
