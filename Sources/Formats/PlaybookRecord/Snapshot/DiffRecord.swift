@@ -53,7 +53,7 @@ package struct DiffRecord: Sendable, Codable {
 
         package var key: KeyText
         package var change: Change
-        /// The values, if they were asked for.
+        /// The values, if they were asked for. Those of a Kubernetes Secret are never included.
         package var before: KeyText?
         package var after: KeyText?
         /// The parts of them that differ.

@@ -20,12 +20,16 @@ extension DiffRecord {
             total.add(change)
             prefixes[prefix, default: Counts(prefix: KeyText(prefix))].add(change)
             guard keys.count < limit else { continue }
-            let values = [before, after].map { pair in showsValues ? pair.map { KeyText($0.value) } : nil }
-            keys.append(Key(key: KeyText(key), change: change, before: values[0], after: values[1]))
+            keys.append(Key(key: KeyText(key), change: change))
             guard showsValues else { continue }
+            let isSecret = [before, after].contains { pair in
+                pair.map { ShownValues.all.hides(.stored($0.value, .key(KeyText(key)))) } == true
+            }
             keys[keys.count - 1].diff = ValueDiff.lines(
-                from: before?.value, to: after?.value, isSecret: ShownValues.isSecretOfKubernetes(.key(KeyText(key))),
-                showsBytes: true, redact)
+                from: before?.value, to: after?.value, isSecret: isSecret, showsBytes: true, redact)
+            guard !isSecret else { continue }
+            keys[keys.count - 1].before = before.map { KeyText($0.value) }
+            keys[keys.count - 1].after = after.map { KeyText($0.value) }
         }
         let most = prefixes.sorted { ($1.value.sum, $0.key.count) < ($0.value.sum, $1.key.count) }.prefix(20)
         self.init(
