@@ -42,6 +42,12 @@ playbook export '{action: export, with: {prefix: /exported/, to: export.json}}'
 cp "$work"/finished/runs/*.jsonl finished.jsonl
 
 new_cluster
+etcdctl put /leased held --lease "$(etcdctl lease grant 3600 | cut -d' ' -f2)"
+playbook leased '{action: export, with: {key: /leased, to: leased.json}}'
+"$tool" run leased.yaml --state-dir "$work/leased"
+rm leased.yaml
+
+new_cluster
 playbook reviewed '{action: put, with: {key: /reviewed, value: planned}}' '{action: import, with: {from: export.json}}'
 "$tool" plan reviewed.yaml --out reviewed.plan
 

@@ -35,7 +35,7 @@ package struct PlaybookJob: Sendable {
     /// The temporary copy for the playbook; nil if this is not a rehearsal.
     let copied: CopySource?
     /// Says why a run whose steps have succeeded has not done what was asked for.
-    var shortcoming: (@Sendable () async -> FailureRecord?)?
+    var shortcoming: (@Sendable (RunRecord) async -> FailureRecord?)?
     /// Gets the result of a job that is one of several, or that a read follows.
     package var collect: (@Sendable (RunRecord) -> Void)?
     /// Whether the caller deals with a run that has ended like this. The job then neither reports nor records it,
@@ -218,7 +218,7 @@ package struct PlaybookJob: Sendable {
             var rehearsal = prepared.rehearsal
             if let planned { rehearsal?.compare(planned, with: record) }
             record.rehearsal = rehearsal
-            if record.verdict == .done, let failure = await shortcoming?() {
+            if record.verdict == .done, let failure = await shortcoming?(record) {
                 (record.verdict, record.exitCode, record.error) = (.failed, Verdict.failed.exitCode, failure)
                 setting.journal?.append(.ended(JournalEnd(record)))
             }

@@ -61,8 +61,9 @@ package struct DirectReader: KeyReader {
         }
     }
 
+    /// Whether a lease exists. etcd rounds the remaining time down, so a lease with 0 seconds can still be renewed.
     package func hasLease(_ id: Int64) async throws(StepFailure) -> Bool {
-        try await reading { () async throws(EtcdError) in try await client.leaseTimeToLive(id) }.ttl > 0
+        try await times(ofLease: id).ttl >= 0
     }
 
     package func options(for ranges: [KeyRange]) -> CallOptions {

@@ -122,7 +122,7 @@ extension Command.Accidents {
             for key in [own[1], pods[0], own[2], pods[1], pods[2]] { try await app.delete(key) }
 
             let list = try await app.run(["undelete", "--from", "nightly"])
-            list.expect(0, "Proposed: 2 keys deleted in namespace shop (configmap, secret)")
+            list.expect(0, "2 keys deleted in namespace shop (configmap, secret)", "several incidents")
             #expect(!list.says("namespace web"), "\(list)")
             let commands = list.output.matches(of: /etcd-playbook (undelete .*)/).map {
                 "$ETCD_PLAYBOOK \($0.1) --yes --state-dir state"

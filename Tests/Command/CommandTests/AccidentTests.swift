@@ -1,6 +1,7 @@
 import EtcdClient
 import EtcdSandbox
 import Foundation
+import PlaybookRecord
 import TestSupport
 import Testing
 
@@ -112,9 +113,19 @@ extension Command {
                     seed % 4 == 0 || $0.key.hasPrefix("settings/")
                 }
                 let expected = try await app.keys().merging(before) { now, then in overwrites ? then : now }
-                let ended =
-                    overwrites
-                    ? try await app.undelete("--yes", "--overwrite", below: part) : try await app.undelete("--yes")
+                let flag = overwrites ? "--overwrite" : "--limit=50"
+                let damaged = try await app.keys()
+                var ended = try await app.undelete("--yes", flag, below: part)
+                if ended.code == 3 {
+                    // Edits and replaced settings are incidents, too. The operator then chooses.
+                    ended.expect(3, "several incidents")
+                    #expect(try await app.keys() == damaged)
+                    let list = try await app.undelete("--format", "json", flag, below: part)
+                    let rows = try JSONDecoder().decode(LostKeysRecord.self, from: Data(list.output.utf8)).incidents
+                    let row = rows?.first { $0.firstRevision == revisions.first && $0.lastRevision == revisions.last }
+                    let words = try #require(row, "\(list)").command.split(separator: " ").dropFirst().map(String.init)
+                    ended = try await app.folder.run(words + ["--yes", "--state-dir", "state"])
+                }
                 #expect(try await app.keys() == expected, "\(ended)")
                 ended.expect(0, "Proposing")
             }
@@ -134,15 +145,15 @@ extension Command {
                     0, #""revision": \#(first)"#, #""revision": \#(before)"#, #""proposed": true"#,
                     #""source": "cluster""#)
                 #expect(try await JSONSchemaCheck.problems(in: [list.output], against: "report.schema.json") == [])
-                let ended = try await app.undelete("--yes", "--report", "json=report.json")
+                (try await app.undelete("--yes")).expect(3, "several incidents", "--incident \(before + 1)")
+                let ended = try await app.undelete(
+                    "--yes", "--incident", "\(before + 1)", "--report", "json=report.json")
                 ended.expect(
                     0, "Proposing 3 keys from revision \(before) of the cluster",
                     "Not restored: 3 deleted keys", "--incident \(first + 1)-\(before)")
                 #expect((ended.output + ended.errors).ranges(of: "Not restored").count == 1, "\(ended)")
                 #expect(try app.folder.read("report.json").contains("Not restored: 3 deleted keys"))
                 #expect(try await app.keys() == app.keys(at: before))
-                // A second call does not go on to the jobs.
-                (try await app.undelete("--yes")).expect(3)
                 (try await app.undelete("--yes", "--revision", "\(first)")).expect(0, "from revision \(first)")
                 #expect(try await app.keys() == app.keys(at: first))
 
@@ -172,8 +183,7 @@ extension Command {
                 for key in ["a", "b", "c", "d"] { try await app.put(key) }
                 try await app.delete("")
                 (try await app.undelete("--yes")).expect(0)
-                var before = try await app.put("a", "newer")
-                try await app.put("a", "wrong")
+                var before = try await app.put("a", "wrong") - 1
                 (try await app.undelete("--yes", "--overwrite")).expect(0)
                 #expect(try await app.keys() == app.keys(at: before))
                 before = try await app.put("b", "newer")
@@ -238,8 +248,10 @@ extension Command {
                 }
                 follower.signal(SIGTERM)
                 _ = await follower.wait()
-                (try await app.undelete("--from", "place", "--yes", "--overwrite")).expect(
-                    0, "from revision \(before) in place, the state until 2")
+                (try await app.undelete("--from", "place", "--yes", "--overwrite")).expect(3, "several incidents")
+                (try await app.undelete("--from", "place", "--yes", "--overwrite", "--incident", "\(before + 1)"))
+                    .expect(
+                        0, "from revision \(before) in place, the state until 2")
                 #expect(try await app.keys() == ["a": "good", "b": "good", "c": "good", "end": "good"])
 
                 let later = try await app.put("late")

@@ -100,7 +100,7 @@ extension Command.Snapshots {
             try await expect(["--from", backup], brings: saved)
 
             let missing = try await folder.run(
-                ["undelete", prefix + "session", prefix + "never", "-w", "json"] + flags)
+                ["undelete", prefix + "session", prefix + "never", "--permanent", "-w", "json"] + flags)
             missing.expect(1, "not restored: \(prefix)never", #""exitCode": 1"#)
             try await folder.run(["resume"] + flags.dropLast()).expect(1, "has no step left")
             #expect(try await client.get(GetRequest(key: prefix + "session")).count == 1)

@@ -61,7 +61,11 @@ struct KeyFileTests {
             ("- {key: a}", "1:3: value is missing"), ("- {value: a}", "1:3: key is missing"),
             ("- {key: \"\", value: a}", "1:9: the key must not be empty"),
             ("key: a", "1:1: this is a single pair; make it the item of a list with \"- \""),
-            ("- {key: a, value: b, lease: c}", "1:22: unknown key \"lease\"; allowed are key and value"),
+            ("- {key: a, value: b, ttl: c}", "1:22: unknown key \"ttl\"; allowed are key, value and lease"),
+            (
+                "- {key: a, value: b, lease: long}",
+                "1:29: expected a lease ID in hexadecimal, such as 694d71ddacfda227, or 0 for none"
+            ),
             ("- {key: {base64: '!'}, value: b}", "1:9: this is neither base64 nor hex"),
             ("- {key: [a], value: b}", "1:9: expected text, {base64: …} or {hex: …}"),
             ("- a", "1:3: expected a mapping"),
@@ -141,6 +145,20 @@ struct KeyFileTests {
         #expect(pairs?.first?.value == value.map { Array($0.utf8) })
     }
 
+    @Test(
+        "The lease of a key is read from the files of export and etcdctl, however they are laid out",
+        arguments: [
+            "[\n{\"key\":\"a\",\"value\":\"b\",\"lease\":\"694d71ddacfda227\"}\n]\n",
+            "- key: \"a\"\n  value: \"b\"\n  lease: \"694d71ddacfda227\"\n",
+            "- {lease: 694d71ddacfda227, key: a, value: b}",
+            #"{"kvs": [{"key": "YQ==", "value": "Yg==", "lease": 7587846144093168167}]}"#,
+            #"{"kvs": [{"key": "YQ==", "value": "Yg==", "lease": "7587846144093168167"}]}"#,
+        ])
+    func lease(text: String) throws {
+        let pair = KeyFile.Pair(key: Array("a".utf8), value: Array("b".utf8), lease: 0x694d_71dd_acfd_a227)
+        #expect(Array(try KeyFile.read(Array(text.utf8), name: "x")) == [pair])
+    }
+
     @Test("A large file is read in one go")
     func large() throws {
         let pairs = (0..<3_000).map {
@@ -155,7 +173,9 @@ struct KeyFileTests {
         let path = FileManager.default.temporaryDirectory.appending(path: "etcd-playbook-\(UUID()).keys").path
         defer { try? FileManager.default.removeItem(atPath: path) }
         let pairs = (0..<200).map { number in
-            KeyFile.Pair(key: Array("key/\(1000 + number)".utf8), value: Self.odd[number % Self.odd.count])
+            KeyFile.Pair(
+                key: Array("key/\(1000 + number)".utf8), value: Self.odd[number % Self.odd.count],
+                lease: [0, 1, .max, 0, -7][number % 5])
         }
         let texts = [
             "[\n\(pairs.map(KeyFile.json).joined(separator: ",\n"))\n]\n", pairs.map(KeyFile.yaml).joined(),

@@ -105,7 +105,7 @@ def living_leases():
 
         cluster.ctl("put", "/session", "s", f"--lease={ended:x}")
         cluster.ctl("lease", "revoke", f"{ended:x}")
-        cluster.tool("undelete", "/session", "--yes", says="will never expire: /session")
+        cluster.tool("undelete", "/session", "--permanent", "--yes", says="will never expire: /session")
         assert stored("/session") == (b"s", 0)
 
         # A heartbeat whose owner has restarted keeps its new lease.
@@ -154,8 +154,9 @@ def living_leases():
         ended = cluster.run(TOOL, "undelete", "--prefix", "/app/", "--revision", str(before), "--yes")
         assert ended.returncode == 0 and stored("/app/config") == (b"green", 0), ended
         # Older servers do not check the lease in a transaction.
-        is_named = b"will never expire: /app/leader" in b" ".join((ended.stdout + ended.stderr).split())
-        assert stored("/app/leader") == (b"a", 0 if is_named else living), ended
+        is_named = b"may not write: 1 key: /app/leader" in b" ".join((ended.stdout + ended.stderr).split())
+        leases = [pair.get("lease") for pair in cluster.read("get", "/app/leader").get("kvs", [])]
+        assert leases == ([] if is_named else [living]), ended
 
 
 def confirm_after(cluster, command, meanwhile):

@@ -37,7 +37,7 @@ package struct FollowedPlace: Sendable {
     /// The folder, or the beginning of the names in a bucket.
     package let address: BackupAddress
     /// In the order in which they began.
-    package let histories: [History]
+    package private(set) var histories: [History]
 
     /// Lists a place; nil if nothing there was stored by a follower.
     package init?(_ address: BackupAddress, _ places: Places) async throws(BackupProblem) {
@@ -68,6 +68,13 @@ package struct FollowedPlace: Sendable {
         histories = found.values.filter { !$0.isEmpty }.map { $0.sorted() }.sorted { $0.name < $1.name }
         guard !histories.isEmpty else { return nil }
         self.address = address
+    }
+
+    /// The same place with only these histories; nil if none remains.
+    package func keeping(_ kept: [History]) -> FollowedPlace? {
+        var place = self
+        place.histories = histories.filter { history in kept.contains { $0.address == history.address } }
+        return place.histories.isEmpty ? nil : place
     }
 
     /// Whether a follower has written this file.

@@ -1,3 +1,4 @@
+import ClusterReading
 import EtcdClient
 import PlaybookActions
 import PlaybookHost
@@ -20,12 +21,17 @@ extension DirectRead {
 
     func user(_ name: String, withPermissions: Bool) async throws {
         let user = try await client.userGet(name)
+        let roles = await independently(withPermissions ? user.roles : []) { [client] name in
+            do throws(EtcdError) { return Result<_, EtcdError>.success(try await client.roleGet(name)) } catch {
+                return .failure(error)
+            }
+        }
         guard !withPermissions || !isForScripts && (printer.isForPeople || printer.format == .json) else {
             try write(["User: \(name)"])
             // Like etcdctl, the form for scripts fails if the user holds a role root that nobody has added.
-            for name in user.roles {
+            for (name, role) in zip(user.roles, roles) {
                 try write([""])
-                do { try await role(name) } catch let error as EtcdError
+                do { try show(role.get(), named: name) } catch let error as EtcdError
                     where error.code == .roleNotFound && !isForScripts
                 {
                     try write(["Role \(name)"])
@@ -36,11 +42,14 @@ extension DirectRead {
         let lines = ["User: \(name)", (["Roles:"] + user.roles).joined(separator: " ")]
         try show(lines, ["header": user.header.json, "roles": .texts(user.roles)])
         // A user can hold the role root although nobody has added it.
-        for name in user.roles where withPermissions && name != "root" { try await role(name) }
+        for (name, role) in zip(user.roles, roles) where name != "root" { try show(role.get(), named: name) }
     }
 
     func role(_ name: String) async throws {
-        let role = try await client.roleGet(name)
+        try show(try await client.roleGet(name), named: name)
+    }
+
+    private func show(_ role: RoleGetResponse, named name: String) throws {
         let lines =
             name == "root" ? ["  everything"] : role.permissions.map { "  \($0.kind) on \(KeyWords.range($0.range))" }
         let list = role.permissions.map { permission in

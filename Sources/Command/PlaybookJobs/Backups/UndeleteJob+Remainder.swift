@@ -1,3 +1,4 @@
+import BackupPlaces
 import ClusterBackup
 import PlaybookRecord
 
@@ -62,6 +63,19 @@ extension UndeleteJob {
             lines += ["  To list the others:", "    \(command(nil, nil, nil, overwrites: false)) --verbose"]
         }
         return lines
+    }
+
+    /// The arguments of the command that restores keys without their leases; nil if none of them can be named.
+    func permanentCommand(for keys: [LostKey]) -> [String]? {
+        let names = keys.prefix(limit).compactMap(Self.argument)
+        guard !names.isEmpty else { return nil }
+        var words = ["undelete"] + names
+        if let from { words += ["--from", from.name] }
+        if let revision { words += ["--revision", "\(revision)"] }
+        if case .revision(let revision)? = from?.moment { words += ["--revision", "\(revision)"] }
+        if case .time(let time)? = from?.moment { words += ["--at", "\(time)"] }
+        if let keyFile { words += ["--decrypt-with", keyFile] }
+        return words + (overwrites ? ["--overwrite"] : []) + ["--permanent"] + (isConfirmed ? ["--yes"] : [])
     }
 
     /// The key as a word of a command line; nil if it cannot be one.

@@ -1,3 +1,4 @@
+import BackupPlaces
 package import ClusterBackup
 import ClusterReading
 package import EtcdClient
@@ -26,6 +27,8 @@ package struct UndeleteJob: Sendable {
     package var keyFile: String?
     package var overwrites = false
     package var keepsLeases = false
+    /// Whether a key that cannot get its lease is restored without one.
+    package var makesPermanent = false
     /// Whether to bring back what is proposed, without asking.
     package var isConfirmed = false
     package var onlyPlans = false
@@ -83,13 +86,14 @@ package struct UndeleteJob: Sendable {
             }
         }
         var job = PlaybookJob(request, outputs, output, state: state)
-        job.shortcoming = { [found] in await missing(chosen, found, client) }
+        job.shortcoming = { [found] in await missing(chosen, found, after: $0, client) }
         let code =
             onlyPlans ? await job.plan(detailed: false) : await job.run(Confirmations(yes: isConfirmed, name: nil))
         file.remove(after: code)
         guard code == 0 || code == 1 && !onlyPlans, output.shows(resultWith: code) else { return code }
-        // A step that succeeds skips only Kubernetes objects.
-        let doubtful = Set(chosen.filter { !onlyPlans && (code != 0 || $0.object != nil) }.map(\.loss.key))
+        // A step that succeeds skips only Kubernetes objects, and keys that had a lease.
+        let skippable = chosen.filter { code != 0 || $0.object != nil || $0.loss.lease != 0 }
+        let doubtful = Set(onlyPlans ? [] : skippable.map(\.loss.key))
         var failed = await absent(doubtful, client) ?? doubtful
         if code != 0, !namesKeys { failed.formUnion(chosen.filter(\.loss.exists).map(\.loss.key)) }
         remainder(of: found, after: chosen, failed: failed).forEach(output.console.say)
@@ -182,20 +186,45 @@ package struct UndeleteJob: Sendable {
     }
 
     /// Asks the cluster after the run: each named key must exist, and of others at least one.
-    private func missing(_ chosen: [LostKey], _ found: LostKeys, _ client: EtcdClient) async -> FailureRecord? {
+    private func missing(_ chosen: [LostKey], _ found: LostKeys, after run: RunRecord, _ client: EtcdClient) async
+        -> FailureRecord?
+    {
         var (keys, needsAll) = (Set(chosen.prefix(1000).map(\.loss.key)), false)
         if case .keys(let named) = selection { (keys, needsAll) = (Set(named), true) }
         let tried = chosen + found.entries.filter { $0.leftOut == .exists }
-        let gone = await absent(keys, client) ?? keys.subtracting(tried.map(\.loss.key))
+        let leaseless = leftOutForLease(chosen, by: run)
+        var gone = await absent(keys, client) ?? keys.subtracting(tried.map(\.loss.key))
+        if overwrites { gone.formUnion(keys.intersection(leaseless.map(\.loss.key))) }
         guard needsAll ? !gone.isEmpty : gone == keys else { return nil }
         let names = gone.sorted { $0.lexicographicallyPrecedes($1) }.prefix(limit).map { key in
+            if leaseless.contains(where: { $0.loss.key == key }) { return "\(KeyText(key)) (it cannot get its lease)" }
             let entry = found.entries.first { $0.loss.key == key }
             return
                 "\(KeyText(key)) (\(entry.map { $0.leftOut?.words ?? "see the notes of the step" } ?? "no earlier value was found"))"
         }
-        return FailureRecord(
+        var remedy = Remedy(help: "check the name, or pass an earlier backup with --from")
+        if let command = permanentCommand(for: leaseless.filter { gone.contains($0.loss.key) }) {
+            remedy = Remedy(
+                help: "only if such a key should never expire, restore it without a lease", command: command)
+        }
+        var failure = FailureRecord(
             kind: Verdict.failed.rawValue, message: "not restored: \(names.joined(separator: ", "))",
-            help: "check the name, or pass an earlier backup with --from")
+            help: remedy.sentence)
+        remedy.message = failure.message
+        failure.remedy = remedy
+        return failure
+    }
+
+    /// The keys that may have had a lease, and that a run has not written although it has reported missing leases.
+    private func leftOutForLease(_ chosen: [LostKey], by run: RunRecord) -> [LostKey] {
+        guard !makesPermanent, run.attention?.contains(where: { $0.code == .restoreIncomplete }) == true else {
+            return []
+        }
+        let written = run.steps.flatMap(\.effects).filter { $0.outcome == .done }.map(\.change)
+        // One effect stands for very many keys, and does not tell which of them were written.
+        guard written.allSatisfy({ if case .key = $0 { true } else { false } }) else { return [] }
+        let changes = Set(written)
+        return chosen.filter { $0.loss.lease != 0 && !changes.contains(.key(KeyText($0.loss.key))) }
     }
 
     private func nothing(in found: LostKeys) -> SessionFailure {

@@ -43,7 +43,8 @@ struct UndeletePlaybook {
                 fields.append(("decrypt-with", .object([("file", Self.literal(absolutePath(file)))])))
             }
             if replaces { fields.append(("existing", .string("overwrite"))) }
-            fields.append((job.keepsLeases ? "leases" : "living-leases", .bool(true)))
+            if job.keepsLeases { fields.append(("leases", .bool(true))) }
+            if job.makesPermanent { fields.append(("living-leases", .bool(true))) }
             lines += ["  - action: restore-keys", "    with:"] + fields.map { "      \($0.name): \($0.value.line)" }
         }
         text = lines.joined(separator: "\n") + "\n"

@@ -41,7 +41,8 @@ extension AttentionCode {
         case .peerCertificateExpiring:
             "`check-certificates` found a peer certificate that is invalid, or that expires soon and has less than a quarter of its lifetime left."
         case .twoVoters: "The run has promoted a second voter. A cluster of two voters stops if either of them fails."
-        case .restoreIncomplete: "Restored keys lack their lease or their volume."
+        case .restoreIncomplete:
+            "Keys were left out because their lease has ended, or restored keys lack their lease or their volume."
         case .rebuildUnfinished:
             "A rebuild has left something for the operator to do or to check, such as old members that must stay stopped."
         case .kubernetesLockedOut:

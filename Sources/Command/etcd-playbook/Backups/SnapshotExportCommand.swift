@@ -20,7 +20,7 @@ struct SnapshotExportCommand: ReportingCommand {
               etcd-playbook snapshot export s3://backups/etcd/prod --revision 48212 \\
                 --key /config/mode --to mode.yaml
 
-            No server is needed. Leases and revisions are not in the file.
+            No server is needed. The file shows the lease of each key that has one, but no revisions.
 
             Exit codes: 0 written, 1 the snapshot is corrupt or a change file is missing, 3 no key matches, the choice \
             of the backup is ambiguous, or a running member uses the snapshot, 66 it cannot be read, 73 the file exists or cannot be written.

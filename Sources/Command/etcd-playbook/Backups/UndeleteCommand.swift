@@ -24,13 +24,15 @@ struct UndeleteCommand: ClusterCommand {
             snapshot, a directory with snapshots, or a continuous backup. At a terminal you choose from the list, \
             see the plan, and confirm it. Nothing else is changed.
 
-            The command lists incidents, each with the command that undoes it. --yes takes the latest one, and exits \
-            with 3 if that would be a guess. To restore a point in time instead, use --revision \
-            or --at, or pass a snapshot file. etcd does not record times, so --at needs --from. With --since, the \
-            command includes all deletions since then. If you specify a key, it gets the last value that it lost. \
-            Released locks and keys with an expired lease are restored only if you specify them. A key gets its \
-            lease back if that lease still exists. The last lines \
-            count the selected keys that are still deleted or overwritten.
+            The command lists incidents, each with the command that undoes it. --yes undoes an incident only if it is \
+            the only one in the selection that is not undone yet. Otherwise, it lists them and exits with 3. To restore \
+            a point in time instead, use --revision or --at, or pass a snapshot file. etcd does not record times, so \
+            --at needs --from. With --since, the command includes all deletions since then. If you specify a key, it \
+            gets the last value that it lost. The last lines count the selected keys that are still deleted or \
+            overwritten.
+
+            A key gets its lease back if that lease still exists. A key that cannot get its lease is left out, unless \
+            you add --leases, or specify the key and add --permanent. A released lock is restored only if you specify it.
 
             A key is routine if it was overwritten at least four times, or lived about as briefly as three or more \
             keys that came and went beside it. Other losses form one incident until a pause of a minute, or of 1,000 \
@@ -38,9 +40,8 @@ struct UndeleteCommand: ClusterCommand {
             others, and around one request that deleted most of its keys. The list also offers the whole incident, \
             and its parts in each directory.
 
-            The proposal counts as a guess if a larger incident happened just before it, if its keys were only \
-            created after another incident, or if the latest incident has already been undone. If only routine keys \
-            were overwritten, --overwrite proposes their last round of writes, which is a guess if it omits some of \
+            Overwritten keys count as incidents only with --overwrite, and never if undelete has written them. If only \
+            routine keys were overwritten, --overwrite proposes their last round of writes, unless that omits some of \
             them. The proposal leaves a key with a lease alone, because it may be a heartbeat, unless the key rarely \
             changes, has kept its lease, and was overwritten in one request with an ordinary key.
 
@@ -101,6 +102,9 @@ struct UndeleteCommand: ClusterCommand {
     @Flag(help: "Attach each key to its original lease, or to a new lease with the same TTL.")
     var leases = false
 
+    @Flag(help: "Restore a specified key that cannot get its lease without one, so that it never expires.")
+    var permanent = false
+
     @Option(help: ArgumentHelp("How many keys to list.", valueName: "number"))
     var limit = 50
 
@@ -126,6 +130,8 @@ struct UndeleteCommand: ClusterCommand {
         guard !yes || incident != nil || prefix != nil || !keys.isEmpty else {
             throw ValidationError("--yes needs the keys to restore, or --prefix")
         }
+        if permanent, leases { throw ValidationError("--permanent cannot be combined with --leases") }
+        if permanent, keys.isEmpty { throw ValidationError("--permanent needs the names of the keys to restore") }
         guard !keys.contains("") else { throw ValidationError("a key must not be empty") }
         guard from != nil || backups.at == nil else {
             throw ValidationError(
@@ -160,6 +166,7 @@ struct UndeleteCommand: ClusterCommand {
             )
             (job.since, job.overwrites, job.keepsLeases) = (since, overwrite, leases)
             job.incident = incident
+            job.makesPermanent = permanent
             if from == nil { job.revision = backups.revision }
             (job.isConfirmed, job.onlyPlans, job.limit) = (yes, dryRun, limit)
             let client = try await typed.connection.client(output, readsOnly: !yes, flags: flags)

@@ -22,12 +22,20 @@ enum EtcdctlOutput {
         for item in items {
             let key = try bytes(of: "key", in: item)
             guard !key.isEmpty else { throw UnreadableKeys("\(item.range.start): key is missing") }
-            pairs.append(KeyFile.Pair(key: key, value: try bytes(of: "value", in: item)))
+            pairs.append(KeyFile.Pair(key: key, value: try bytes(of: "value", in: item), lease: try lease(of: item)))
         }
         return pairs
     }
 
     private static let names = ["header", "kvs", "more", "count"]
+
+    private static func lease(of item: Node) throws(UnreadableKeys) -> Int64 {
+        guard let node = item["lease"], !node.isEmptyValue else { return 0 }
+        guard let id = node.scalar.flatMap({ Int64($0.text) }) else {
+            throw UnreadableKeys("\(node.range.start): lease is not a decimal number, as etcdctl writes it")
+        }
+        return id
+    }
 
     private static func bytes(of name: String, in item: Node) throws(UnreadableKeys) -> [UInt8] {
         guard let node = item[name], !node.isEmptyValue else { return [] }

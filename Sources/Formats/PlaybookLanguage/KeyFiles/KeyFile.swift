@@ -1,7 +1,7 @@
 import YAMLSyntax
 
 /// A file of keys with their values. `export` writes a list of mappings with `key` and `value`, in JSON or YAML. Valid text
-/// is stored directly, anything else as `{base64: …}`.
+/// is stored directly, anything else as `{base64: …}`. A key with a lease also has `lease`, with the ID in hexadecimal.
 ///
 /// Read are also a mapping of keys to values, a table, `.env` and `.properties` files, and the JSON output of
 /// `etcdctl get` and `consul kv export`.
@@ -9,10 +9,13 @@ package enum KeyFile {
     package struct Pair: Sendable, Hashable {
         package var key: [UInt8]
         package var value: [UInt8]
+        /// The lease that the key had where it was read; 0 for none.
+        package var lease: Int64
 
-        package init(key: [UInt8], value: [UInt8]) {
+        package init(key: [UInt8], value: [UInt8], lease: Int64 = 0) {
             self.key = key
             self.value = value
+            self.lease = lease
         }
     }
 
@@ -128,7 +131,7 @@ package enum KeyFile {
 
     /// Adds a pair to a file that is written: an element of the JSON list, or an item of the YAML one.
     package static func append(_ pair: Pair, isYAML: Bool, to file: inout [UInt8]) {
-        guard isSimple(pair.key), isSimple(pair.value) else {
+        guard pair.lease == 0, isSimple(pair.key), isSimple(pair.value) else {
             file += (isYAML ? yaml(pair) : json(pair)).utf8
             return
         }
@@ -146,12 +149,14 @@ package enum KeyFile {
 
     /// One pair as a line of JSON. The lines are separated by commas and surrounded by brackets.
     package static func json(_ pair: Pair) -> String {
-        JSONValue.object([("key", form(pair.key)), ("value", form(pair.value))]).line
+        let fields = [("key", form(pair.key)), ("value", form(pair.value))]
+        return JSONValue.object(fields + (pair.lease == 0 ? [] : [("lease", .string(LeaseID(pair.lease).text))])).line
     }
 
     /// One pair as a YAML list item. Strings are quoted as in JSON, which is also valid YAML.
     package static func yaml(_ pair: Pair) -> String {
         "- key: \(form(pair.key).line)\n  value: \(form(pair.value).line)\n"
+            + (pair.lease == 0 ? "" : "  lease: \"\(LeaseID(pair.lease).text)\"\n")
     }
 
     private static func form(_ bytes: [UInt8]) -> JSONValue {
@@ -188,6 +193,8 @@ package struct KeyPairs: RandomAccessCollection, Sendable, Equatable, Expressibl
     private var bytes: [UInt8] = []
     /// Where each key and each value ends in `bytes`.
     private var ends: [Int32] = []
+    /// The leases by the places of their pairs. Most keys have none.
+    private var leases: [Int: Int64] = [:]
     /// Whether the file says that it lacks keys, as the output of `etcdctl get -w json` does after `--limit`.
     package var isCut: Bool = false
 
@@ -201,8 +208,14 @@ package struct KeyPairs: RandomAccessCollection, Sendable, Equatable, Expressibl
     package var endIndex: Int { ends.count / 2 }
 
     package subscript(place: Int) -> KeyFile.Pair {
-        KeyFile.Pair(key: Array(key(at: place)), value: part(2 * place + 1))
+        KeyFile.Pair(key: Array(key(at: place)), value: part(2 * place + 1), lease: lease(at: place))
     }
+
+    /// Whether any key has a lease.
+    package var hasLeases: Bool { !leases.isEmpty }
+
+    /// The lease of a pair; 0 for none.
+    package func lease(at place: Int) -> Int64 { leases.isEmpty ? 0 : leases[place] ?? 0 }
 
     /// The key of a pair, without a copy.
     package func key(at place: Int) -> ArraySlice<UInt8> { bytes[range(2 * place)] }
@@ -212,6 +225,7 @@ package struct KeyPairs: RandomAccessCollection, Sendable, Equatable, Expressibl
 
     /// A part of a file has far fewer than 2 GiB, and its pairs have no more.
     package mutating func append(_ pair: KeyFile.Pair) {
+        if pair.lease != 0 { leases[endIndex] = pair.lease }
         bytes += pair.key
         ends.append(Int32(bytes.count))
         bytes += pair.value

@@ -168,6 +168,8 @@ struct ExportedKeys {
     private var place = 0
     /// Whether the bytes have ended in the middle of something.
     private var isCut = false
+    /// Whether the file ends with these bytes.
+    private var isLast = true
 
     private init(_ bytes: [UInt8], isYAML: Bool) { (self.bytes, self.isYAML) = (bytes, isYAML) }
 
@@ -210,6 +212,7 @@ struct ExportedKeys {
         _ piece: [UInt8], isYAML: Bool, isFirst: Bool, isLast: Bool
     ) -> (pairs: KeyPairs, length: Int)? {
         var reader = ExportedKeys(piece, isYAML: isYAML)
+        reader.isLast = isLast
         var pairs = KeyPairs()
         if isFirst, !isYAML {
             if piece.elementsEqual("[\n]\n".utf8) || piece.elementsEqual("[]\n".utf8) { return (pairs, piece.count) }
@@ -231,9 +234,19 @@ struct ExportedKeys {
 
     private mutating func pair() -> KeyFile.Pair? {
         guard take(isYAML ? "- key: " : "{\"key\":"), let key = content(), !key.isEmpty,
-            take(isYAML ? "\n  value: " : ",\"value\":"), let value = content(), take(isYAML ? "\n" : "}")
+            take(isYAML ? "\n  value: " : ",\"value\":"), let value = content(), let lease = lease(),
+            take(isYAML ? "\n" : "}")
         else { return nil }
-        return KeyFile.Pair(key: key, value: value)
+        return KeyFile.Pair(key: key, value: value, lease: lease)
+    }
+
+    /// The lease after a value; 0 if none follows, and nil if it cannot be read.
+    private mutating func lease() -> Int64? {
+        guard take(isYAML ? "\n  lease: " : ",\"lease\":") else {
+            // If a piece of the file ends here, the next piece may begin with the lease.
+            return isCut && !isLast ? nil : 0
+        }
+        return text().flatMap { LeaseID(text: String(decoding: $0, as: UTF8.self)) }?.id
     }
 
     /// A text, or bytes in base 64.

@@ -1,6 +1,6 @@
 import YAMLSyntax
 
-/// Reads a list of mappings with `key` and `value`, in one part or in several.
+/// Reads a list of mappings with `key`, `value` and perhaps `lease`, in one part or in several.
 ///
 /// Items with `flags` come from `consul kv export`. Their values are in base64.
 struct KeyList {
@@ -19,16 +19,25 @@ struct KeyList {
         isFromConsul = hasFlags
         let names = hasFlags ? Self.namesOfConsul : Self.names
         if let entry = entries.first(where: { !names.contains($0.key) }) {
-            let allowed = hasFlags ? "key, flags, value, namespace and partition" : "key and value"
+            let allowed = hasFlags ? "key, flags, value, namespace and partition" : "key, value and lease"
             throw UnreadableKeys("\(entry.keyRange.start): unknown key \"\(entry.key)\"; allowed are \(allowed)")
         }
         guard let key = item["key"], let value = item["value"] else {
             throw UnreadableKeys("\(item.range.start): \(item["key"] == nil ? "key" : "value") is missing")
         }
         let pair = KeyFile.Pair(
-            key: try KeyFile.bytes(key), value: hasFlags ? try Self.decoded(value) : try KeyFile.bytes(value))
+            key: try KeyFile.bytes(key), value: hasFlags ? try Self.decoded(value) : try KeyFile.bytes(value),
+            lease: try Self.lease(item["lease"]))
         guard !pair.key.isEmpty else { throw UnreadableKeys("\(key.range.start): the key must not be empty") }
         return pair
+    }
+
+    private static func lease(_ node: Node?) throws(UnreadableKeys) -> Int64 {
+        guard let node else { return 0 }
+        guard let lease = node.scalar.flatMap({ LeaseID(text: $0.text) }) else {
+            throw UnreadableKeys("\(node.range.start): expected \(LeaseID.expected)")
+        }
+        return lease.id
     }
 
     /// Spaces and missing padding are refused, because much plain text would pass as base64 with them.
@@ -40,7 +49,7 @@ struct KeyList {
         return bytes
     }
 
-    private static let names = ["key", "value"]
+    private static let names = ["key", "value", "lease"]
     private static let namesOfConsul = ["key", "flags", "value", "namespace", "partition"]
 }
 

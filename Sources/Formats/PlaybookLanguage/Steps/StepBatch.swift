@@ -12,7 +12,7 @@ package enum StepBatch {
     package static func isOne(_ arguments: Node) -> Bool { arguments[items] != nil }
 
     /// The arguments of a batch, evaluated for each of its items.
-    package static func bind<Arguments: ArgumentSet>(
+    package static func bind<Arguments: BatchItem>(
         _ type: Arguments.Type, _ node: Node, in scope: Scope
     ) -> Binding<[Arguments]> {
         let values: [Value]
@@ -25,9 +25,14 @@ package enum StepBatch {
         let arguments = withoutItems(node)
         var scope = scope
         if let list = node[items] { scope.declareItem(of: list) }
+        let varying = (arguments.entries ?? []).filter { $0.value.scalar?.text.contains("${{") != false }
         var all: [Arguments] = []
         for (index, value) in values.enumerated() {
             scope.setItem(value, at: index)
+            if let first = all.first, let item = Binding(in: scope, { first.rereading(varying, by: $0) }).value {
+                all.append(item)
+                continue
+            }
             switch type.bind(arguments, in: scope) {
             case .bound(let one): all.append(one)
             case .unknown(let names): return .unknown(names)
@@ -77,4 +82,12 @@ package enum StepBatch {
                 help: "use item, index and outer only below with, or remove batch")
         }
     }
+}
+
+/// The arguments for one item of a batch.
+package protocol BatchItem: ArgumentSet {
+    /// The same arguments, with some of them evaluated for another item. That is much faster than binding all of them.
+    ///
+    /// - Returns: nil if all arguments must be bound, which also reports what is wrong with them.
+    func rereading(_ entries: [Node.Entry], by reader: ArgumentReader) -> Self?
 }

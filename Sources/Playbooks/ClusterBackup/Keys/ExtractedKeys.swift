@@ -200,7 +200,7 @@ package struct ExtractedKeys: Sendable {
     package func eachPart(_ body: (KeyPairs) async throws(StepFailure) -> Void) async throws(StepFailure) {
         var reader = reader
         while let pairs = try await reader.next(size: 16 << 20) {
-            try await body(KeyPairs(pairs.lazy.map { KeyFile.Pair(key: $0.key, value: $0.value) }))
+            try await body(KeyPairs(pairs.lazy.map { KeyFile.Pair($0) }))
         }
     }
 

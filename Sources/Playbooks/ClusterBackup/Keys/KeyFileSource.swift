@@ -126,7 +126,9 @@ package struct KeyFileSource: Sendable {
         }
         isCut = isCut || found?.isCut == true
         guard let found, !addedPrefix.isEmpty else { return found }
-        return KeyPairs(found.lazy.map { [addedPrefix] in KeyFile.Pair(key: addedPrefix + $0.key, value: $0.value) })
+        return KeyPairs(
+            found.lazy.map { [addedPrefix] in KeyFile.Pair(key: addedPrefix + $0.key, value: $0.value, lease: $0.lease)
+            })
     }
 
     /// The next part of a file; nil after the last one.

@@ -21,6 +21,18 @@ extension KeyReader {
         }
     }
 
+    /// The pairs that exist of any number of keys, in the order of the keys, without that of the run lock.
+    ///
+    /// - Parameter revision: the revision to read; 0 for the newest.
+    package func existingPairs(of keys: [[UInt8]], at revision: Int64 = 0) async throws(StepFailure) -> [KeyValue] {
+        let sorted = Set(keys).sorted { $0.lexicographicallyPrecedes($1) }
+        var found: [KeyValue] = []
+        try await look(for: KeyPairs(sorted.lazy.map { KeyFile.Pair(key: $0, value: []) }), most: 128, at: revision) {
+            found += $1.compactMap(\.self)
+        }
+        return found
+    }
+
     /// Reads the keys of a list, except that of the run lock. `take` gets the places of some at a time, with the pairs that
     /// exist.
     ///
@@ -34,13 +46,21 @@ extension KeyReader {
         }
         let lockKey = lockKey ?? []
         var start = 0
+        // Keys without an order are often far apart, so their ranges are given up after the first miss.
+        var sortsKeys = true
         while start < list.count {
             let section = Self.section(of: list, from: start)
             start = section.upperBound
             let places = section.filter { list.key(at: $0) != lockKey[...] }
-            if section.count > most, let found = try await lookInRange(places, of: list, at: revision) {
-                take(places, compared(places, found))
-                continue
+            let isSorted = zip(places, places.dropFirst()).allSatisfy(list.isBefore)
+            if section.count > most, isSorted || sortsKeys {
+                let sorted = isSorted ? places : places.sorted(by: list.isBefore)
+                if let found = try await lookInRange(sorted, of: list, at: revision) {
+                    let inOrder = isSorted ? found : zip(sorted, found).sorted { $0.0 < $1.0 }.map(\.1)
+                    take(places, compared(places, inOrder))
+                    continue
+                }
+                sortsKeys = false
             }
             for first in stride(from: 0, to: places.count, by: most) {
                 let some = Array(places[first..<min(first + most, places.count)])
@@ -80,11 +100,7 @@ extension KeyReader {
     private func lookInRange(_ places: [Int], of list: KeyPairs, at revision: Int64) async throws(StepFailure)
         -> [KeyValue?]?
     {
-        guard let first = places.first, let last = places.last,
-            zip(places, places.dropFirst()).allSatisfy({
-                list.key(at: $0).lexicographicallyPrecedes(list.key(at: $1))
-            })
-        else { return nil }
+        guard let first = places.first, let last = places.last else { return nil }
         var request = Self.request(.range(Array(list.key(at: first)), Array(list.key(at: last)) + [0]), at: revision)
         request.limit = Int64(2 * places.count)
         let answer: GetResponse
@@ -111,4 +127,11 @@ extension KeyReader {
 
     private static var mostInRange: Int { 512 }
     private static var mostBytes: Int { 4 << 20 }
+}
+
+extension KeyPairs {
+    /// Whether the key at one place sorts before the key at another.
+    fileprivate func isBefore(_ place: Int, _ other: Int) -> Bool {
+        key(at: place).lexicographicallyPrecedes(key(at: other))
+    }
 }

@@ -10,6 +10,8 @@ package struct KeySource: Sendable {
         case range(RangeReader, any KeyReader)
         case extracted(ExtractedKeys.Reader)
         case file(KeyFileSource, prefix: [UInt8])
+        /// All pairs are in the first page.
+        case memory
     }
 
     private var origin: Origin
@@ -20,6 +22,12 @@ package struct KeySource: Sendable {
 
     /// The pairs of a range.
     package init(_ pages: RangeReader, of cluster: any KeyReader) { origin = .range(pages, cluster) }
+
+    /// Pairs that have been read already.
+    package init(_ pairs: [KeyValue]) {
+        origin = .memory
+        page = pairs[...]
+    }
 
     /// The pairs of a backup.
     package init(_ keys: ExtractedKeys) { origin = .extracted(keys.reader) }
@@ -38,11 +46,13 @@ package struct KeySource: Sendable {
     /// The next pair; nil after the last one.
     package mutating func next() async throws(StepFailure) -> KeyValue? {
         while page.isEmpty, order.isEmpty { guard try await load() else { return nil } }
-        return page.popFirst() ?? order.popFirst().map { part[$0] }.map { KeyValue(key: $0.key, value: $0.value) }
+        return page.popFirst()
+            ?? order.popFirst().map { part[$0] }.map { KeyValue(key: $0.key, value: $0.value, lease: $0.lease) }
     }
 
     private mutating func load() async throws(StepFailure) -> Bool {
         switch origin {
+        case .memory: return false
         case .range(var pages, let cluster):
             guard let pairs = try await pages.next(cluster) else { return false }
             (page, origin) = (pairs[...], .range(pages, cluster))
@@ -94,6 +104,11 @@ package struct KeyComparison: Sendable {
         needs = (true, heads.second?.key == name)
         return (name, heads.first, needs.second ? heads.second : nil)
     }
+}
+
+extension KeyFile.Pair {
+    /// What a file has of a pair: its key, its value and its lease.
+    package init(_ pair: KeyValue) { self.init(key: pair.key, value: pair.value, lease: pair.lease) }
 }
 
 /// Writes keys in the form that `import` reads, one part after the other.

@@ -183,12 +183,18 @@ extension KeyHistory {
         let doubtful = states.values.compactMap(\.events.last?.loss).filter {
             mayHaveBeenEnding($0) && $0.revision >= own
         }
-        for loss in doubtful {
+        let objects = try await independently(doubtful) { loss async throws(StepFailure) in
             var request = GetRequest(.key(loss.key))
             request.revision = loss.revisions.upperBound
             let value = try await cluster.getIfKept(request)?.keyValues.first?.value
-            states[loss.key]?.isRecreated = Self.isRecreated(loss.key, value ?? [])
-            guard value.map({ Self.isEnding(loss.key, $0) }) ?? true else { continue }
+            return (
+                isRecreated: Self.isRecreated(loss.key, value ?? []),
+                isEnding: value.map { Self.isEnding(loss.key, $0) } ?? true
+            )
+        }
+        for (loss, object) in zip(doubtful, objects) {
+            states[loss.key]?.isRecreated = object.isRecreated
+            guard object.isEnding else { continue }
             states[loss.key]?.events = []
             ending.append(loss)
         }

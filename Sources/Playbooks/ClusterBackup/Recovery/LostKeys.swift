@@ -33,7 +33,7 @@ package struct LostKey: Sendable {
             case .other: "routine work, or part of another incident"
             case .exists: "exists; add --overwrite"
             case .lock: "a released lock or election"
-            case .endedLease: "its lease has ended; specify the key to restore it without a lease"
+            case .endedLease: "its lease has ended; to restore it without a lease, specify the key and --permanent"
             case .heartbeat: "a client keeps it alive with a lease; specify the key to overwrite it"
             case .fleeting: "Kubernetes recreates it automatically"
             case .notStored: "no snapshot contains its value"
@@ -99,7 +99,7 @@ package struct LostKeys: Sendable {
     package let doubts: [String]
     /// The most likely first; without their commands.
     package var incidents: [Row]
-    /// Why the proposal is only a guess; nil if one incident stands out.
+    /// Why the operator must choose an incident; nil if there is no choice to make.
     package let guess: String?
 
     /// A state, and how to read it.

@@ -5,19 +5,20 @@ import KubernetesObjects
 import PlaybookLanguage
 import PlaybookRecord
 
-/// Chooses the incident to undo, if one stands out.
+/// Proposes an incident, and counts those that the operator could mean instead.
 extension LostKeysSearch {
     /// Lists the incidents of some changes, and leaves out the entries that the chosen one does not have.
     func propose(
         among incidents: Incidents, of stretch: LossSource.Stretch, _ entries: inout [LostKey], _ found: inout Findings
     ) async {
         var chosen: Incident?
-        if !found.isComplete {
-            if let incident {
-                chosen = stretch.history.first <= incident.revisions.lowerBound ? incidents.named(incident) : nil
-            } else {
-                chosen = await choose(among: incidents, stretch, &found)
-            }
+        if let incident {
+            let isInside = !found.isComplete && stretch.history.first <= incident.revisions.lowerBound
+            chosen = isInside ? incidents.named(incident) : nil
+        } else {
+            let open = await openIncidents(among: incidents, stretch, &found)
+            found.openIncidents += open.count
+            if !found.isComplete { chosen = open.first }
         }
         for (index, entry) in entries.enumerated() where counts(entry) && entry.leftOut == nil {
             guard let chosen else {
@@ -53,19 +54,16 @@ extension LostKeysSearch {
         }
         // If a deletion had begun before the history, it goes on in the backup before it.
         found.isComplete = stretch.history.ending.isEmpty || incident != nil
-        if incident == nil, chosen.created > 0 { found.youngKeys = chosen.events.count }
     }
 
     /// Groups the losses, without locks and the like, and notes for each entry how to undo its last loss.
-    func incidents(of stretch: LossSource.Stretch, _ entries: inout [LostKey], _ found: inout Findings)
-        async throws(StepFailure) -> Incidents
-    {
+    func incidents(of stretch: LossSource.Stretch, _ entries: inout [LostKey], _ found: Findings) async -> Incidents {
         let known = Dictionary(entries.map { ($0.loss.key, $0.loss) }) { first, _ in first }
         var events: [KeyHistory.Event] = []
         for var event in stretch.history.events {
             guard let last = known[event.loss.key] else { continue }
             (event.loss.exists, event.loss.lease) = (last.exists, event.loss.lease ?? last.lease)
-            if try await routine(stretch.entry(event.loss), &found) == nil { events.append(event) }
+            if routine(stretch.entry(event.loss), found) == nil { events.append(event) }
         }
         let incidents = Incidents(events, of: stretch)
         var names: [[UInt8]: IncidentName] = [:]
@@ -73,7 +71,7 @@ extension LostKeysSearch {
             for event in incident.events { names[event.loss.key] = stretch.history.isBack(event) ? nil : incident.name }
         }
         let grouped = Set(events.map(\.loss.key))
-        var questions = 20
+        var reversals: [Int: Int64] = [:]
         for (index, entry) in entries.enumerated() {
             let key = entry.loss.key
             (entries[index].incident, entries[index].changed) = (names[key], stretch.history.lastChange(of: key))
@@ -83,95 +81,84 @@ extension LostKeysSearch {
             guard !entries[index].isDamaged, grouped.contains(key), !stretch.history.isRecreated(key),
                 let last = stretch.history.lastEvent(of: key), !stretch.history.isBack(last)
             else { continue }
-            if last.isReversal, questions > 0 {
-                questions -= 1
-                if await isOwnWrite(last.loss.revision) == true { continue }
-            }
+            if last.isReversal { reversals[index] = last.loss.revision }
             entries[index].looksRoutine = true
         }
+        let own = await ownWrites(among: reversals.values)
+        for (index, revision) in reversals where own[revision] == true { entries[index].looksRoutine = false }
         return incidents
     }
 
-    /// How many of its keys this command would write.
-    private func open(_ incident: Incident, _ history: KeyHistory) -> Int {
-        incident.events.count {
+    /// The losses of an incident that this command would undo.
+    private func openLosses(of incident: Incident, _ history: KeyHistory) -> [KeyHistory.Event] {
+        incident.events.filter {
             overwrites
                 ? !history.isBack($0) && $0.undone == nil : $0.loss.isDeletion && !$0.loss.exists && $0.comeback == nil
         }
     }
 
-    /// The newest incident. Notes in `found` why that is a guess.
-    private func choose(among incidents: Incidents, _ stretch: LossSource.Stretch, _ found: inout Findings) async
-        -> Incident?
-    {
-        let counted = incidents.all.filter { $0.isDeletion || overwrites }
+    /// How many of its keys this command would write.
+    private func open(_ incident: Incident, _ history: KeyHistory) -> Int { openLosses(of: incident, history).count }
+
+    /// The incidents that are not undone, the newest first.
+    private func openIncidents(
+        among incidents: Incidents, _ stretch: LossSource.Stretch, _ found: inout Findings
+    ) async -> [Incident] {
+        let history = stretch.history
+        let counted = incidents.all.filter { ($0.isDeletion || overwrites) && open($0, history) > 0 }
         var all = counted.filter { !$0.isRoutine && !$0.isAlternative }
-        func size(_ incident: Incident) -> Int { open(incident, stretch.history) }
         // The last write of a key that changes often counts if nothing else has happened at that time.
-        if let last = counted.first(where: { $0.isRoutine && $0.isAlternative }),
-            all.allSatisfy({
-                $0.revisions.upperBound < last.revisions.upperBound && (size($0) == 0 || !incidents.areClose($0, last))
-            })
+        if !found.isComplete, let last = counted.first(where: { $0.isRoutine && $0.isAlternative }),
+            all.allSatisfy({ $0.revisions.upperBound < last.revisions.upperBound && !incidents.areClose($0, last) })
         {
-            all.insert(last, at: 0)
-        }
-        guard var chosen = all.first(where: { size($0) > 0 }) else { return nil }
-        // Writes after a deletion are the reaction of the clients.
-        if !chosen.isDeletion, let deletion = all.first(where: { $0.isDeletion && size($0) > 0 }),
-            incidents.areClose(deletion, chosen),
-            size(deletion) >= size(chosen), await repair(of: deletion) ?? .max > chosen.revisions.upperBound
-        {
-            chosen = deletion
-        }
-        for later in all.prefix(while: { $0.revisions != chosen.revisions }).filter(\.isDeletion).prefix(5)
-        where await repair(of: later) != nil {
-            found.guess = "the latest deletion has been undone already"
-        }
-        if !chosen.isDeletion, await isOwnWrite(chosen.revisions.upperBound) ?? chosen.events.allSatisfy(\.isReversal) {
-            found.guess = "the latest writes were a repair, and undoing them would bring the accident back"
-        }
-        // A script can both delete and overwrite keys.
-        let mixed = counted.first {
-            overwrites && $0.scope == .all && chosen.revisions.clamped(to: $0.revisions) == chosen.revisions
-        }
-        if let mixed,
-            case let turns = zip(mixed.events, mixed.events.dropFirst()).filter({
-                $0.loss.isDeletion != $1.loss.isDeletion
-            }),
-            turns.count > 1 || turns.allSatisfy({ Incident.area(of: $0.loss.key) == Incident.area(of: $1.loss.key) })
-        {
-            chosen = mixed
-        }
-        let (own, created) = (size(chosen), chosen.created)
-        let hasRival = all.contains { other in
-            guard other.revisions != chosen.revisions, other.isDeletion || !chosen.isDeletion else { return false }
-            let (keys, isClose) = (size(other), incidents.areClose(other, chosen))
-            // Keys that were created after the other incident may be temporary ones.
-            guard chosen.isDeletion, created > other.revisions.upperBound else { return isClose && keys > own }
-            return other.events.count { !$0.loss.exists && $0.comeback == nil } > (isClose ? 1 : own)
-        }
-        if hasRival { found.guess = found.guess ?? Self.rivalry }
-        if chosen.isRoutine {
-            let keys = Set(chosen.events.map(\.loss.key))
-            let omitsKeys = counted.filter { $0.isRoutine && !$0.isDeletion }.flatMap(\.events).contains {
-                $0.loss.exists && !keys.contains($0.loss.key) && !stretch.history.isLeased($0.loss.key)
+            // Keys that change often at other times are as likely to be meant.
+            let keys = Set(last.events.map(\.loss.key))
+            let others = counted.filter { other in
+                other.isRoutine && !other.isDeletion
+                    && other.events.map(\.loss).contains {
+                        $0.exists && !keys.contains($0.key) && !history.isLeased($0.key)
+                    }
             }
-            if omitsKeys { found.guess = found.guess ?? "several keys change often, and any of them could be meant" }
+            all = [last] + all + others.prefix(1)
         }
-        return chosen
+        if overwrites, !all.isEmpty {
+            all = await withoutRepairs(all, history)
+            if all.isEmpty { found.hasOnlyRepairs = true }
+        }
+        // A script that both deletes and overwrites keys is one incident.
+        let mixed = counted.first { mixed in
+            mixed.scope == .all && all.allSatisfy { $0.revisions.clamped(to: mixed.revisions) == $0.revisions }
+        }
+        guard overwrites, !all.isEmpty, let mixed else { return all }
+        let turns = zip(mixed.events, mixed.events.dropFirst()).filter { $0.loss.isDeletion != $1.loss.isDeletion }
+        let isOneScript =
+            turns.count > 1 || turns.allSatisfy { Incident.area(of: $0.loss.key) == Incident.area(of: $1.loss.key) }
+        return isOneScript ? [mixed] : all
     }
 
-    static let rivalry = "more than one incident could be the accident"
+    /// Leaves out what `undelete` itself has overwritten, and the incidents whose keys it has restored since.
+    private func withoutRepairs(_ incidents: [Incident], _ history: KeyHistory) async -> [Incident] {
+        let keys = incidents.flatMap { openLosses(of: $0, history) }.filter(\.loss.exists).map(\.loss.key)
+        let own = await ownWrites(among: incidents.map(\.revisions.upperBound) + keys.map(history.lastChange))
+        return incidents.filter { incident in
+            let isRepair = own[incident.revisions.upperBound] ?? incident.events.allSatisfy(\.isReversal)
+            let isRepaired = openLosses(of: incident, history).allSatisfy {
+                $0.loss.exists && own[history.lastChange(of: $0.loss.key)] == true
+            }
+            return !(isRepair && !incident.isDeletion) && !isRepaired
+        }
+    }
 
-    /// The revision at which deleted keys were restored; nil if they were not.
-    private func repair(of incident: Incident) async -> Int64? {
-        if let undone = incident.events.compactMap(\.undone).max() { return undone }
-        guard let last = incident.events.compactMap(\.comeback).max() else { return nil }
-        return await isOwnWrite(last) == false ? nil : last
+    /// Whether `undelete` has made each of these revisions, as far as the cluster tells. Each costs a request, so only
+    /// the latest are asked.
+    func ownWrites(among revisions: some Sequence<Int64>) async -> [Int64: Bool] {
+        let asked = Array(Set(revisions).sorted().suffix(128))
+        let answers = await independently(asked) { await isOwnWrite($0) }
+        return Dictionary(uniqueKeysWithValues: zip(asked, answers)).compactMapValues(\.self)
     }
 
     /// Whether `undelete` held the run lock at a revision; nil if the cluster does not tell.
-    func isOwnWrite(_ revision: Int64) async -> Bool? {
+    private func isOwnWrite(_ revision: Int64) async -> Bool? {
         var request = GetRequest(.key(KeySelection.runLock))
         request.revision = revision
         guard let lock = try? await cluster.get(request) else { return nil }
@@ -283,12 +270,15 @@ extension LostKeysSearch {
         guard overwrites, let origin = stretch.origin(before: since), let revision = origin.revision else { return }
         let later = chosen.filter { entries[$0].loss.revision > revision }
         let leases = try await leases(of: later.map { entries[$0].loss }, in: origin)
+        var earlier: [Int: LostKey] = [:]
         for index in later {
             guard let lease = leases[entries[index].loss.key] else { continue }
             var entry = entries[index]
             (entry.origin, entry.loss.lease) = (origin, lease)
-            if try await routine(entry, &found) == nil { entries[index] = entry }
+            earlier[index] = entry
         }
+        try await lookUpLeases(of: Array(earlier.values), &found)
+        for (index, entry) in earlier where routine(entry, found) == nil { entries[index] = entry }
         if !leases.isEmpty {
             found.doubts.append(
                 "with --since and --overwrite, a key gets the value that it had at revision \(revision), even if it has "

@@ -48,10 +48,17 @@ package struct LostKeysSearch: Sendable {
         var candidates: [LostKeys.Candidate] = []
         var doubts: [String] = []
         var incidents: [LostKeys.Row] = []
-        /// Why the proposal is only a guess.
-        var guess: String?
-        /// How many keys the chosen incident has, if all of them were created within the history.
-        var youngKeys: Int?
+        /// How many incidents are not undone.
+        var openIncidents = 0
+        /// Whether the only writes that could be undone are those of an earlier `undelete`.
+        var hasOnlyRepairs = false
+
+        /// Why `--yes` restores nothing; nil if there is no choice to make.
+        var guess: String? {
+            if openIncidents > 1 { return "there are several incidents that are not undone" }
+            guard hasOnlyRepairs, openIncidents == 0 else { return nil }
+            return "the latest writes were a repair, and undoing them would bring the accident back"
+        }
 
         /// Whether the next snapshot is read only to show what the proposal leaves out. The newest ones may already
         /// lack what an accident before the last compaction has deleted.
@@ -103,10 +110,9 @@ package struct LostKeysSearch: Sendable {
         var entries = found.entries.filter {
             ($0.isAvailable || !usable.contains($0.loss.key)) && seen.insert($0.loss.key).inserted
         }
-        // What an earlier run has written is no damage. Each question is a request, so only the latest are asked.
-        var repairs: Set<Int64> = []
-        for revision in Set(entries.filter { $0.isDamaged && $0.loss.exists }.compactMap(\.changed)).sorted().suffix(50)
-        where await isOwnWrite(revision) == true { repairs.insert(revision) }
+        // What an earlier run has written is no damage.
+        let written = entries.filter { $0.isDamaged && $0.loss.exists }.compactMap(\.changed)
+        let repairs = Set(await ownWrites(among: written).filter(\.value).keys)
         for index in entries.indices where entries[index].loss.exists && repairs.contains(entries[index].changed ?? 0) {
             entries[index].isDamaged = false
         }
@@ -140,23 +146,27 @@ package struct LostKeysSearch: Sendable {
             entries.removeAll { !$0.loss.isDeletion && !$0.loss.exists }
         }
         if !namesKeys, !found.isComplete { try await addLeases(to: &entries) }
+        if !namesKeys {
+            try await lookUpLeases(of: entries + stretch.history.events.map { stretch.entry($0.loss) }, &found)
+        }
         var isOver = found.isComplete
         for (index, entry) in entries.enumerated() where !namesKeys && counts(entry) && entry.leftOut != .wasEnding {
-            if !isOver, let routine = try await routine(entry, &found) {
+            if !isOver, let routine = routine(entry, found) {
                 entries[index].leftOut = routine
                 continue
             }
             isOver = isOver || isAfterSince(entry, in: stretch) == false
             if isOver { entries[index].leftOut = entry.leftOut ?? (entry.isFleeting ? .fleeting : .earlier) }
         }
-        let incidents = namesKeys ? nil : try await incidents(of: stretch, &entries, &found)
+        let incidents = namesKeys ? nil : await incidents(of: stretch, &entries, found)
         if let since {
             try await proposeAll(since: since, of: stretch, &entries, &found)
         } else if let incidents {
             await propose(among: incidents, of: stretch, &entries, &found)
         } else if overwrites, stretch.isOfCluster {
-            for entry in entries.prefix(100) where !entry.loss.isDeletion {
-                guard await isOwnWrite(entry.loss.revision) == true else { continue }
+            let overwritten = entries.prefix(100).filter { !$0.loss.isDeletion }
+            let own = await ownWrites(among: overwritten.map(\.loss.revision))
+            if let entry = overwritten.first(where: { own[$0.loss.revision] == true }) {
                 throw StepFailure(
                     .refused,
                     "undelete has restored \(entry.name) already, and repeating it would bring the replaced value back",
@@ -220,18 +230,26 @@ package struct LostKeysSearch: Sendable {
         return found
     }
 
-    /// Why such a loss is no accident; nil if it can be one.
-    func routine(_ entry: LostKey, _ found: inout Findings) async throws(StepFailure) -> LostKey.Reason? {
-        if entry.isFleeting { return .fleeting }
-        if entry.isLock { return .lock }
-        guard let lease = entry.loss.lease, lease != 0, !keepsLeases else { return nil }
-        if found.leases[lease] == nil {
-            do throws(StepFailure) { found.leases[lease] = try await cluster.hasLease(lease) } catch {
+    /// Finds out which leases of these losses are alive, for ``routine(_:_:)``.
+    func lookUpLeases(of entries: [LostKey], _ found: inout Findings) async throws(StepFailure) {
+        guard !keepsLeases else { return }
+        let leases = Set(
+            entries.lazy.filter { $0.loss.lease ?? 0 != 0 && !$0.isFleeting && !$0.isLock }.compactMap(\.loss.lease))
+        let ids = Array(leases.subtracting(found.leases.keys))
+        let areAlive = try await independently(ids) { [cluster] id async throws(StepFailure) in
+            do throws(StepFailure) { return try await cluster.hasLease(id) } catch {
                 guard error.kind == .denied else { throw error }
-                found.leases[lease] = true
+                return true
             }
         }
-        return found.leases[lease] == true ? nil : .endedLease
+        found.leases.merge(zip(ids, areAlive)) { $1 }
+    }
+
+    /// Why such a loss is no accident; nil if it can be one. Its lease must have been looked up.
+    func routine(_ entry: LostKey, _ found: Findings) -> LostKey.Reason? {
+        if entry.isFleeting { return .fleeting }
+        if entry.isLock { return .lock }
+        return entry.loss.lease.flatMap { found.leases[$0] } == false ? .endedLease : nil
     }
 
     // MARK: States
@@ -252,10 +270,12 @@ package struct LostKeysSearch: Sendable {
         candidate.time = opened.time
         var (hasLoss, reader, lost) = (false, keys.reader, [KeyHistory.Loss]())
         while let part = try await reader.next() {
-            for var entry in try await losses(of: part.filter { !found.known.contains($0.key) }, origin) {
+            let entries = try await losses(of: part.filter { !found.known.contains($0.key) }, origin)
+            if !namesKeys { try await lookUpLeases(of: entries.filter(counts), &found) }
+            for var entry in entries {
                 if !namesKeys {
                     if counts(entry) {
-                        entry.leftOut = try await routine(entry, &found) ?? (found.isComplete ? .earlier : nil)
+                        entry.leftOut = routine(entry, found) ?? (found.isComplete ? .earlier : nil)
                     }
                     hasLoss = hasLoss || counts(entry) && entry.leftOut == nil
                     if entry.isFleeting || entry.leftOut == .lock || entry.leftOut == .endedLease {
@@ -275,7 +295,9 @@ package struct LostKeysSearch: Sendable {
             var row = LostKeysRecord.Incident(lost, time: opened.time)
             (row.backup, row.backupRevision, row.proposed) = (origin.backup, origin.revision, !found.isComplete)
             found.incidents.insert((row, nil, lost), at: min(found.isComplete ? 1 : 0, found.incidents.count))
-            if let young = found.youngKeys, row.missing > young { found.guess = found.guess ?? Self.rivalry }
+            // A deletion that began before the history goes on in this backup, and is counted already.
+            let isFurther = found.isComplete || found.openIncidents == 0
+            if incident == nil, isFurther, row.missing > 0 || overwrites { found.openIncidents += 1 }
         }
         found.backup = state.origin.backup
         found.isComplete = found.isComplete || isComplete(after: state, hasLoss: hasLoss, found)

@@ -91,8 +91,11 @@ package struct OwnHistory: Sendable {
 
     private func readLong(_ revisions: ClosedRange<Int64>, _ history: inout KeyHistory) async throws(StepFailure) {
         if let fewKeys {
-            for key in fewKeys {
-                for pair in try await lastChanges(of: key, in: revisions).reversed() {
+            let changes = try await independently(fewKeys) { [self] key async throws(StepFailure) in
+                try await lastChanges(of: key, in: revisions)
+            }
+            for (key, pairs) in zip(fewKeys, changes) {
+                for pair in pairs.reversed() {
                     history.add(
                         key, pair.modRevision, value: pair.version == 0 ? nil : pair.value, isNew: pair.version == 1,
                         lease: pair.lease)

@@ -9,9 +9,12 @@ import SystemTools
 extension OpenedBackup {
     /// Opens what an address names; of several backups, the newest good one.
     ///
-    /// - Parameter skipsDamaged: whether an older backup is taken if the newest one is damaged.
+    /// - Parameters:
+    ///   - skipsDamaged: whether an older backup is taken if the newest one is damaged.
+    ///   - preferring: finds the cluster whose backups come first. It is called only for a folder.
     package static func open(
-        _ source: BackupSource, skipsDamaged: Bool = true, _ display: any WorkDisplay = NoDisplay()
+        _ source: BackupSource, skipsDamaged: Bool = true, _ display: any WorkDisplay = NoDisplay(),
+        preferring: () async -> ConnectedCluster? = { nil }
     ) async throws(BackupProblem) -> OpenedBackup {
         let folder = try await display.showing("Looking for \(source.name)", SnapshotProgress()) {
             () async throws(BackupProblem) in try await source.folder()
@@ -20,7 +23,12 @@ extension OpenedBackup {
             return try await open(file: source.address.withoutSlash, named: source.name, source.reader, display)
         }
         guard let followed = folder.followed, let moment = source.moment else {
-            return try await newest(in: folder, source, skipsDamaged, display)
+            guard let cluster = await preferring() else {
+                return try await newest(in: folder, source, skipsDamaged, display)
+            }
+            return try await cluster.open(folder, source) { part throws(BackupProblem) in
+                try await newest(in: part, source, skipsDamaged, display)
+            }
         }
         let (file, choice) = try await restore(
             try await MomentSearch(followed, source.reader).find(moment), source, gaps: folder.gaps, display)

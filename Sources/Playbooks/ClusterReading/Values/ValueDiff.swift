@@ -12,6 +12,10 @@ package enum ValueDiff {
     package static func lines(
         from old: [UInt8]?, to new: [UInt8]?, isSecret: Bool, showsBytes: Bool = false, _ redact: (String) -> String
     ) -> [String] {
+        // A batch of puts has thousands of short new values.
+        if old == nil, !isSecret, let new, isOnePlainLine(new) {
+            return ["+ \(redact(String(decoding: new, as: UTF8.self)))"]
+        }
         let values = [old, new]
         guard showsBytes || values.allSatisfy({ $0?.count ?? 0 <= 256 << 10 }) else {
             return ["  ... not compared: the value is larger than 256KiB"]
@@ -59,6 +63,12 @@ package enum ValueDiff {
     }
 
     private typealias Line = [UInt8]
+
+    /// Whether a value is a short line of ASCII that cannot be a JSON document.
+    private static func isOnePlainLine(_ value: [UInt8]) -> Bool {
+        (1...200).contains(value.count)
+            && value.allSatisfy { $0 >= 0x20 && $0 < 0x7F && $0 != UInt8(ascii: "{") && $0 != UInt8(ascii: "[") }
+    }
 
     private static func split(_ text: String?) -> [Line] {
         text?.utf8.split(separator: 10, omittingEmptySubsequences: false).map { Line($0) } ?? []

@@ -7,7 +7,7 @@ import PlaybookLanguage
 import PlaybookRecord
 
 /// `delete`: deletes a key or a range of keys.
-struct Delete: Action, ReadsFiles, ReadsKeys, HasMomentaryOutputs {
+struct Delete: Action, ReadsFiles, ReadsKeys, ReadsAhead, HasMomentaryOutputs {
     static let name = "delete"
     static let presentation = ActionPresentation(verboseOutputs: ["revision"])
     static let needs = ClusterNeed.keys
@@ -52,7 +52,7 @@ struct Delete: Action, ReadsFiles, ReadsKeys, HasMomentaryOutputs {
               with: {prefix: /orders/, listed-in: old-orders.txt}
             """),
     ]
-    static let traits: Set<ActionTrait> = [.canDestroy, .findsKeysToDelete, .seesLock]
+    static let traits: Set<ActionTrait> = [.canDestroy, .findsKeysToDelete, .seesLock, .readsAhead]
 
     @ArgumentGroup var range: KeyRangeArgument
     @Argument("The expected number of keys; if there are more or fewer, nothing is deleted.", in: 0 ... .max)
@@ -96,11 +96,18 @@ struct Delete: Action, ReadsFiles, ReadsKeys, HasMomentaryOutputs {
         try await ListedKeys.names(in: file, keys).reduce(into: KeyTally()) { $0.add($1) }.words
     }
 
+    var firstRead: GetRequest? { request }
+
+    /// Reads the key, or counts the keys of a range.
+    private var request: GetRequest {
+        var request = GetRequest(keys)
+        request.countOnly = !keys.isSingleKey
+        return request
+    }
+
     func needsValues(_ cluster: ClusterReader) -> Bool { false }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Found {
-        var request = GetRequest(keys)
-        request.countOnly = !keys.isSingleKey
         let response = try await cluster.get(request)
         var found = Found(
             count: response.count, revision: response.header.revision, pair: response.keyValues.first)
@@ -181,6 +188,8 @@ struct Delete: Action, ReadsFiles, ReadsKeys, HasMomentaryOutputs {
         if deleted != found.count {
             performer.note("another client had already deleted \(KeyWords.count(found.count &- deleted))")
         }
+        // The response proves that the key is gone.
+        if keys.isSingleKey { performer.skipReadingBack() }
         outputs.deleted = deleted
         return outputs
     }

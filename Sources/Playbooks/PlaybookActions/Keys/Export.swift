@@ -16,9 +16,10 @@ struct Export: Action {
     static let summary = "Write keys and their values to a JSON or YAML file."
     static let discussion = """
         All keys are read at one revision. The file is a list of mappings with key and value. Text is written as \
-        it is, other bytes as {base64: …}, so that import restores the same bytes. The file is written completely \
-        or not at all, and only its owner can read it. It does not contain leases, revisions, versions or the run \
-        lock. To back up the whole cluster, use snapshot.
+        it is, other bytes as {base64: …}, so that import restores the same bytes. A key with a lease also has the \
+        field lease, so that import does not make it permanent. The file is written completely or not at all, and \
+        only its owner can read it. It does not contain the TTLs of leases, revisions, versions or the run lock. To \
+        back up the whole cluster, use snapshot.
         """
     static let examples = [
         ActionExample(
@@ -155,8 +156,7 @@ struct Export: Action {
                 }
             }
             next = try await alongside(reading) { following in
-                try await file.write(
-                    page.lazy.filter { $0.key != lockKey }.map { KeyFile.Pair(key: $0.key, value: $0.value) })
+                try await file.write(page.lazy.filter { $0.key != lockKey }.map { KeyFile.Pair($0) })
                 performer.progress(.init(what: "keys", done: file.count, total: seen.count, isBytes: false))
                 return try await following.value().get()
             }

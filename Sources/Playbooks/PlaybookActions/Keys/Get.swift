@@ -7,7 +7,7 @@ import PlaybookLanguage
 import PlaybookRecord
 
 /// `get`: reads keys for later steps.
-struct Get: Action, ReadsKeys, HasMomentaryOutputs {
+struct Get: Action, ReadsKeys, ReadsAhead, HasMomentaryOutputs {
     static let name = "get"
     static let presentation = ActionPresentation(answer: .keysAndValues)
     static let needs = ClusterNeed.keys
@@ -81,12 +81,18 @@ struct Get: Action, ReadsKeys, HasMomentaryOutputs {
 
     private static let mostUnusedKeys: Int64 = 100_000
 
-    static let traits: Set<ActionTrait> = [.seesLock]
+    static let traits: Set<ActionTrait> = [.seesLock, .readsAhead]
     var faultOccasions: Set<FaultOccasion> { [.read] }
     var outputsOfTheMoment: [String] { ["revision"] }
     var reads: [Subject] {
         let range = fields.range.range
         return [.keys(range.key, end: range.rangeEnd)]
+    }
+
+    var firstRead: GetRequest? {
+        let request = fields.request
+        let isSmall = request.range.isSingleKey || request.countOnly
+        return isSmall && !request.serializable && request.revision == 0 ? request : nil
     }
 
     func needsValues(_ cluster: ClusterReader) -> Bool { cluster.usesValues }

@@ -37,6 +37,11 @@ struct Import: Action, ReadsFiles, ReadsKeys {
         existing: keep skips keys that exist. existing: fail writes nothing if a key exists with another value. \
         If there are more than 1,000 writes, the report shows only their range and number. The run lock is not written.
 
+        The files of export and etcdctl show which keys have a lease. Such a key is written with its lease if this \
+        cluster has that lease. Otherwise the step is refused before its first write, because a lock or a \
+        registration would never expire. missing-lease: skip leaves these keys out, and missing-lease: permanent \
+        writes them without a lease. If a lease ends after the first write, its keys are left out.
+
         Write "" for an empty value. Duplicate keys, list values and keys without a value are errors. In a table, \
         columns other than key and value are ignored. If every row has spaces around its separators, those spaces are \
         removed.
@@ -61,6 +66,7 @@ struct Import: Action, ReadsFiles, ReadsKeys {
     var from: PathList
     @Argument("A prefix to add to each key in the file, for example for a .env file.") var addPrefix: ByteText?
     @Argument("What to do with a key that exists with another value.") var existing = ExistingKeys.overwrite
+    @Argument("What to do with a key whose lease this cluster does not have.") var missingLease = MissingLease.fail
     @Argument("The number of keys in one transaction; fewer if the server accepts fewer.", in: 1...10_000)
     var batch: Int64 = 127
     @Argument("Write many keys faster, and not in the order of the file.") var parallel = false
@@ -79,7 +85,7 @@ struct Import: Action, ReadsFiles, ReadsKeys {
     var writer: PairWriter {
         PairWriter(
             source: "\(from)", existing: existing, batch: batch, eachPart: eachPart(_:_:),
-            isParallel: parallel)
+            isParallel: parallel, leases: .living(.init(missing: missingLease)))
     }
 
     var sourceFiles: [String] { from.paths }
@@ -97,7 +103,9 @@ struct Import: Action, ReadsFiles, ReadsKeys {
     }
 
     func predict(_ seen: PairWriter.Observation) throws(StepFailure) -> Prediction<WrittenKeys> {
-        try writer.predict(seen)
+        var prediction = try writer.predict(seen)
+        prediction.notes += try seen.missingLease.notes(on: seen.withoutLease, of: "\(from)")
+        return prediction
     }
 
     func possibleEffects(_ seen: PairWriter.Observation, after earlier: EarlierSteps) -> [Effect] {

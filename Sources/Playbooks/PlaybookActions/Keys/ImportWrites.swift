@@ -14,6 +14,8 @@ struct ImportWrites: RandomAccessCollection, Sendable, Equatable {
     private var places: [Int32] = []
     /// The current pairs, by the place in the file.
     private var found: [Int32: KeyValue] = [:]
+    /// The leases that replace those of the file, by the place in the file; 0 for none.
+    private var leases: [Int32: Int64] = [:]
     /// Whether the keys are sorted, and the cluster has no key from the first to the last of them.
     private(set) var fillVacantRange = false
 
@@ -32,7 +34,26 @@ struct ImportWrites: RandomAccessCollection, Sendable, Equatable {
     var newestFound: Int64 { found.values.lazy.map(\.modRevision).max() ?? 0 }
 
     subscript(index: Int) -> ImportWrite {
-        ImportWrite(pair: pairs[Int(places[index])], found: found[places[index]])
+        var pair = pairs[Int(places[index])]
+        if pair.lease != 0, let other = leases[places[index]] { pair.lease = other }
+        return ImportWrite(pair: pair, found: found[places[index]])
+    }
+
+    /// The leases that the file has for these keys.
+    var sourceLeases: Set<Int64> {
+        pairs.hasLeases ? Set(places.lazy.map { pairs.lease(at: Int($0)) }.filter { $0 != 0 }) : []
+    }
+
+    /// Decides the lease of each key that has one in the file.
+    ///
+    /// - Parameter lease: returns the lease to write the key with, 0 for none; nil to leave the key out.
+    mutating func chooseLeases(_ lease: (ImportWrite) -> Int64?) {
+        places = places.filter { place in
+            guard pairs.lease(at: Int(place)) != 0 else { return true }
+            leases[place] = lease(ImportWrite(pair: pairs[Int(place)], found: found[place]))
+            if leases[place] == nil { found[place] = nil }
+            return leases[place] != nil
+        }
     }
 
     /// Adds a pair of the file.

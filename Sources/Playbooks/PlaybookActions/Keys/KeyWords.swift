@@ -108,18 +108,21 @@ extension Effect.Contents {
 }
 
 /// Counts keys, and remembers the first ones.
-struct KeyTally {
+struct KeyTally: Sendable, Equatable {
     private(set) var count: Int64 = 0
     private var first: [String] = []
+    private let mostNamed: Int
+
+    init(naming mostNamed: Int = 10) { self.mostNamed = mostNamed }
 
     mutating func add(_ key: [UInt8]) {
         count += 1
-        if first.count < 10 { first.append("\(KeyText(key))") }
+        if first.count < mostNamed { first.append("\(KeyText(key))") }
     }
 
     /// `2 keys: /a, /b`.
-    var words: String {
-        KeyWords.count(count) + (first.isEmpty ? "" : ": " + first.joined(separator: ", "))
-            + (count > first.count ? ", and more" : "")
-    }
+    var words: String { KeyWords.count(count) + (first.isEmpty ? "" : ": " + names) }
+
+    /// `/a, /b`.
+    var names: String { first.joined(separator: ", ") + (count > first.count ? ", and more" : "") }
 }

@@ -55,7 +55,9 @@ struct KeyWriter {
     }
 
     init(_ performer: Performer, batch: Int64, what: String) {
-        (self.performer, self.what, size) = (performer, what, Int(batch))
+        self.performer = performer
+        self.what = what
+        size = batch == Self.usualSize + 1 ? Self.usualSize : Int(batch)
     }
 
     /// Makes the first changes in one transaction.
@@ -77,7 +79,7 @@ struct KeyWriter {
                 guard error.code == .tooManyOperations || error.code == .requestTooLarge, some.count > 1 else {
                     throw error
                 }
-                size = some.count / 2
+                size = some.count > Self.usualSize ? max(some.count / 2, Self.usualSize) : some.count / 2
             }
         }
     }
@@ -134,6 +136,8 @@ struct KeyWriter {
     }
 
     private static let mostInFlight = 8
+    /// By default, a server accepts 128 comparisons, and the run lock needs one of them.
+    private static let usualSize = 127
 
     /// As many changes as fit into one request of the default size, but at least one.
     private func fitting(_ changes: some RandomAccessCollection<KeyChange>) -> [KeyChange] {

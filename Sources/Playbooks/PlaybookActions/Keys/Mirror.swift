@@ -22,9 +22,17 @@ struct Mirror: Action, HasMomentaryOutputs {
         already copied stay unchanged. With --cluster FILE, credentials in from are refused unless from \
         also refers to a connection file.
 
-        The copy of a key with a lease never expires, and the step warns of that. With keep-leases, it gets the same \
-        lease. If the source is another cluster, the lease is granted here with the same id and its full time to live. \
-        Only the application renews it, once it uses this cluster.
+        With prune, the step is refused if the source has no keys and the destination has some, unless allow-empty is \
+        true.
+
+        The copy of a key with a lease expires, too. Within one cluster, it gets a new lease with the same time to \
+        live. If the source is another cluster, the lease is granted here with the same ID. The step renews these \
+        leases until it ends, also while it follows changes. After that, the copies expire unless a client renews \
+        their leases in this cluster.
+
+        With keep-leases: true, a copy within one cluster shares the lease of its key. etcd then denies further writes \
+        with that lease to a user who may not write the copy. With keep-leases: false, the copies never expire, and the \
+        step warns of that.
         """
     static let examples = [
         ActionExample(
@@ -53,7 +61,10 @@ struct Mirror: Action, HasMomentaryOutputs {
     @Argument("The prefix of the copies; the same by default.")
     var toPrefix: KeyArgument<ByteText>?
     @Argument("Delete keys here that do not exist in the source.") var prune = false
-    @Argument("Give the copies the leases of their keys, so that they expire, too.") var keepLeases = false
+    @Argument("With prune, delete every key here if the source has none.") var allowEmpty = false
+    @Argument(
+        "Give the copies the same leases as their keys, or none if false. By default, they get leases of their own.")
+    var keepLeases: Bool?
     @Argument("Continue to copy changes for this time.") var follow: PlaybookDuration?
     @Argument("The number of keys in one transaction; fewer if the server accepts fewer.", in: 1...10_000)
     var batch: Int64 = 127
@@ -104,21 +115,23 @@ struct Mirror: Action, HasMomentaryOutputs {
     }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> MirrorDifference {
-        // Later changes and the leases of another cluster are unknown, and a recorded state has no values to copy.
-        let isKnown = follow == nil && !(keepLeases && from != nil) && !cluster.isRecorded
+        // Later changes are unknown, and a recorded state has no values to copy.
+        let isKnown = follow == nil && !cluster.isRecorded
         var edits = isKnown ? cluster.edits : .unknown
         var seen = try await difference(at: nil, cluster) { writes in
             for write in writes where edits.isKept && (prune || write.value != nil) {
-                edits.add(write.edit(keepingLease: keepLeases))
+                edits.add(write.edit)
             }
         }
-        seen.edits = edits
+        // The model does not have the new leases.
+        seen.edits = grantsLeases(seen) ? .unknown : edits
         return seen
     }
 
     func predict(_ seen: MirrorDifference) throws(StepFailure) -> Prediction<Outputs> {
+        if prune, seen.count == 0, seen.surplus > 0, !allowEmpty { throw .emptySource(source, target) }
         var prediction = Prediction<Outputs>(edits: seen.edits)
-        if keepLeases, from != nil, seen.leased > 0 { prediction.effects.append(MirrorLeases.effect) }
+        if grantsLeases(seen) { prediction.effects.append(MirrorLeases.effect) }
         if seen.writes > 0 {
             prediction.effects.append(
                 Effect(
@@ -160,13 +173,19 @@ struct Mirror: Action, HasMomentaryOutputs {
             notes.append(
                 "\(KeyWords.count(seen.surplus)) found only at the destination; to delete such keys, set prune to true")
         }
-        if !keepLeases, seen.leased > 0 {
+        if grantsLeases(seen) {
+            notes.append(.warning(Self.expiry(of: "\(KeyWords.count(seen.leased)) with a lease")))
+        } else if keepLeases == false, seen.leased > 0 {
             notes.append(
                 StepNote.warning(
-                    "the copy of \(KeyWords.count(seen.leased)) with a lease never expires; to change that, set "
-                        + "keep-leases to true"))
+                    "the copy of \(KeyWords.count(seen.leased)) with a lease never expires; to change that, remove "
+                        + "keep-leases"))
         }
         return notes
+    }
+
+    private static func expiry(of keys: String) -> String {
+        "the source has \(keys). Such copies expire after the step, unless a client renews their leases in this cluster"
     }
 
     func possibleEffects(_ seen: MirrorDifference, after earlier: EarlierSteps) -> [Effect] {
@@ -177,15 +196,33 @@ struct Mirror: Action, HasMomentaryOutputs {
     func act(
         _ seen: MirrorDifference, _ prediction: Prediction<Outputs>, through performer: Performer
     ) async throws(StepFailure) -> Outputs {
-        var outputs = prediction.outputs
+        guard !prediction.effects.isEmpty else { return prediction.outputs }
+        let hasLeases = follow != nil || !seen.sourceLeases.isEmpty || !seen.leasedCopies.isEmpty
+        guard keepLeases != false, hasLeases else {
+            return try await make(prediction, seen, leases: nil, performer)
+        }
+        return try await performer.renewingLeases { renewals throws(StepFailure) in
+            try await performer.reader.reading(in: from) { source throws(StepFailure) in
+                let areShared = keepLeases == true && seen.isInOneCluster
+                if !areShared { renewals.attach(seen.leasedCopies) }
+                let leases = MirrorLeases(source: source, renewals: renewals, areShared: areShared)
+                return try await make(prediction, seen, leases: leases, performer)
+            }
+        }
+    }
+
+    private func make(
+        _ prediction: Prediction<Outputs>, _ seen: MirrorDifference, leases: MirrorLeases?, _ performer: Performer
+    ) async throws(StepFailure) -> Outputs {
         var writer = MirrorWriter(performer, batch: batch, what: KeyWords.range(target))
-        if keepLeases { writer.leases = MirrorLeases(from: from) }
+        writer.leases = leases
+        var outputs = prediction.outputs
         for effect in prediction.effects where effect.id != MirrorLeases.effect.id {
             performer.beginParts(of: [effect])
             switch effect.id {
             case Self.copying: try await copy(seen, effect, &writer, of: seen.writes) { $0.value != nil }
             case Self.pruning: try await copy(seen, effect, &writer, of: seen.surplus) { $0.value == nil }
-            default: outputs.revision = try await follow(after: seen.revision, effect, &writer)
+            default: outputs.revision = try await follow(after: seen, effect, &writer)
             }
         }
         if writer.madePermanent > seen.leased {
@@ -195,15 +232,29 @@ struct Mirror: Action, HasMomentaryOutputs {
         outputs.written = writer.written
         outputs.deleted = writer.deleted
         outputs.changed = writer.written + writer.deleted > 0
+        guard let leases = writer.leases, !leases.renewals.isEmpty || !leases.ended.isEmpty else { return outputs }
+        if !grantsLeases(seen), !leases.renewals.isEmpty {
+            performer.add(.warning(Self.expiry(of: "keys with a lease")))
+        }
+        // The copies must not expire while they are read back.
+        for note in try await readBack(outputs, without: leases.ended, performer.reader) { performer.note(note) }
+        performer.skipReadingBack()
         return outputs
     }
 
     func verify(
         _ prediction: Prediction<Outputs>, _ outputs: Outputs, _ cluster: ClusterReader
     ) async throws(StepFailure) -> [String] {
-        guard !prediction.effects.isEmpty, let revision = outputs.revision else { return [] }
+        prediction.effects.isEmpty ? [] : try await readBack(outputs, without: [], cluster)
+    }
+
+    /// - Parameter ended: the leases that have ended in the source.
+    private func readBack(
+        _ outputs: Outputs, without ended: Set<Int64>, _ cluster: ClusterReader
+    ) async throws(StepFailure) -> [String] {
+        guard let revision = outputs.revision else { return [] }
         do throws(StepFailure) {
-            return differences(try await difference(at: revision, cluster))
+            return differences(try await difference(at: revision, without: ended, cluster))
         } catch {
             guard error.code == .compacted else { throw error }
             return ["not verified: the source has compacted revision \(revision) in the meantime"]
@@ -216,6 +267,9 @@ struct Mirror: Action, HasMomentaryOutputs {
         if left.writes > 0 {
             differences.append("\(KeyWords.count(left.writes)) changed by other clients since the copy")
         }
+        if left.withoutLease.count > 0 {
+            differences.append("not copied, because the lease has ended in the source: \(left.withoutLease.words)")
+        }
         if prune, left.surplus > 0 {
             differences.append("\(KeyWords.count(left.surplus)) written again by other clients since the copy")
         }
@@ -227,27 +281,29 @@ struct Mirror: Action, HasMomentaryOutputs {
     /// - Parameters:
     ///   - revision: the revision of the source to compare with; nil for the latest.
     ///   - targetRevision: the same for the copy.
+    ///   - ended: the leases whose keys are left out.
     ///   - take: gets the differences, some at a time.
     private func difference(
-        at revision: Int64?, targetRevision: Int64? = nil, _ cluster: ClusterReader,
+        at revision: Int64?, targetRevision: Int64? = nil, without ended: Set<Int64> = [], _ cluster: ClusterReader,
         _ take: ([MirrorWrite]) async throws(StepFailure) -> Void = { _ throws(StepFailure) in }
     ) async throws(StepFailure) -> MirrorDifference {
         try await cluster.readingOneSide(in: from) { other throws(StepFailure) in
             let there = try await Self.count(source, other)
             let here = try await Self.count(target, cluster)
-            if from != nil, there.header.clusterID == here.header.clusterID, source.overlaps(target) {
-                throw .sameCluster
-            }
+            let isInOneCluster = from == nil || there.header.clusterID == here.header.clusterID
+            if from != nil, isInOneCluster, source.overlaps(target) { throw .sameCluster }
             var comparison = MirrorComparison(
                 source: KeySource(RangeReader(source, revision: revision ?? there.header.revision), of: other),
                 target: KeySource(RangeReader(target, revision: targetRevision ?? here.header.revision), of: cluster),
                 renaming: renaming,
                 leavingOut: cluster.lockKey)
-            comparison.keepsLeases = keepLeases
+            comparison.leases = copiedLeases(isInOneCluster: isInOneCluster)
+            comparison.leases.missing = ended
             (comparison.isInOneCluster, comparison.reviewedName) = (from == nil, cluster.reviewedName)
             if revision == nil { comparison.changedKeys = cluster.changedKeys }
             var difference = try await comparison.run(revision: revision ?? there.header.revision, take)
             difference.targetRevision = here.header.revision
+            difference.isInOneCluster = isInOneCluster
             return difference
         }
     }
@@ -256,6 +312,21 @@ struct Mirror: Action, HasMomentaryOutputs {
         var request = GetRequest(range)
         request.countOnly = true
         return try await cluster.get(request)
+    }
+
+    // MARK: Leases
+
+    private func copiedLeases(isInOneCluster: Bool) -> CopiedLeases {
+        if let keepLeases { return keepLeases ? CopiedLeases(comparison: .allKeys) : CopiedLeases(lease: { _ in 0 }) }
+        guard isInOneCluster else { return CopiedLeases(comparison: .leasedKeys) }
+        // etcd would deny the owner of a shared lease its writes, unless that user may write the copies, too.
+        return CopiedLeases(
+            lease: { [renaming] in MirrorLeases.id(for: $0, below: renaming.to) }, comparison: .leasedKeys)
+    }
+
+    /// Whether the keys that differ need leases that the step provides.
+    private func grantsLeases(_ seen: MirrorDifference) -> Bool {
+        !seen.sourceLeases.isEmpty && (keepLeases == nil || keepLeases == true && from != nil)
     }
 
     // MARK: Writing
@@ -284,8 +355,12 @@ struct Mirror: Action, HasMomentaryOutputs {
 
     /// - Returns: the last revision of the source that was copied.
     private func follow(
-        after revision: Int64, _ effect: Effect, _ writer: inout MirrorWriter
+        after seen: MirrorDifference, _ effect: Effect, _ writer: inout MirrorWriter
     ) async throws(StepFailure) -> Int64 {
+        let revision = seen.revision
+        var leases = copiedLeases(isInOneCluster: seen.isInOneCluster)
+        // A write can also take the lease away from a key.
+        if keepLeases != false { leases.comparison = .allKeys }
         guard let follow else { return revision }
         let performer = writer.performer
         let lockKey = performer.reader.lockKey
@@ -301,7 +376,7 @@ struct Mirror: Action, HasMomentaryOutputs {
                 }
                 sender = update.header.memberID
                 let changes = update.events.compactMap { MirrorChange($0, renaming, leavingOut: lockKey) }
-                try await copier.copy(changes, as: effect, at: update.revision)
+                try await copier.copy(changes, leases, as: effect, at: update.revision)
                 last = max(last, update.revision)
             }
         }
@@ -327,6 +402,15 @@ extension StepFailure {
             "the source's changes now come from another member, and \(difference.problem). "
                 + difference.figures.dropLast(),
             help: "start a new run, which compares all keys again, and reads only one side")
+    }
+
+    fileprivate static func emptySource(_ source: KeyRange, _ target: KeyRange) -> StepFailure {
+        StepFailure(
+            .refused,
+            "the source has no keys\(source == .all ? "" : " in \(KeyWords.range(source))"), so prune would delete "
+                + (target == .all ? "every key here" : "every key in \(KeyWords.range(target))"),
+            help: "check the source and its prefix"
+        ).offering(.init("allow-empty", to: "delete all of those keys"))
     }
 
     fileprivate static let sameCluster = StepFailure(

@@ -22,6 +22,14 @@ struct MirrorDifference: Sendable, Equatable {
     var equal: Int64 = 0
     /// How many keys have a lease that their copy does not have yet.
     var leased: Int64 = 0
+    /// The leases that the source has for the keys that need a write.
+    var sourceLeases: Set<Int64> = []
+    /// The keys that need a write, and whose leases are missing.
+    var withoutLease = KeyTally(naming: 50)
+    /// The equal copies that already have their leases, with these leases.
+    var leasedCopies: [[UInt8]: Int64] = [:]
+    /// Whether the source is in the same cluster as the copy.
+    var isInOneCluster = false
     /// The revision of the source.
     var revision: Int64
     /// The revision at which the copy was read.
@@ -44,21 +52,45 @@ struct MirrorWrite: Sendable {
     var value: [UInt8]?
     /// The key in the copy; nil if it does not exist.
     var found: KeyValue?
-    /// The lease of the key in the source; 0 for none.
+    /// The lease of the key in the source, and the lease of its copy; 0 for none.
+    var sourceLease: Int64 = 0
     var lease: Int64 = 0
 
-    func change(keepingLease: Bool) -> KeyChange {
+    var change: KeyChange {
         let revision = found?.modRevision ?? 0
-        return value.map { .put(key, $0, lease: keepingLease ? lease : 0, found: revision) }
-            ?? .delete(key, found: revision)
+        return value.map { .put(key, $0, lease: lease, found: revision) } ?? .delete(key, found: revision)
     }
 
-    func edit(keepingLease: Bool) -> ModelEdits.Edit {
-        value.map { .put(KeyValue(key: key, value: $0, lease: keepingLease ? lease : 0), replacing: found) }
-            ?? .delete(.key(key))
+    var edit: ModelEdits.Edit {
+        value.map { .put(KeyValue(key: key, value: $0, lease: lease), replacing: found) } ?? .delete(.key(key))
     }
 
     var bytes: Int { key.count + (value?.count ?? 0) + (found?.value.count ?? 0) + 64 }
+}
+
+/// Which leases the copies of keys get.
+struct CopiedLeases: Sendable {
+    /// Which copies with the right value are written again, because they have another lease.
+    enum Comparison { case none, leasedKeys, allKeys }
+
+    /// The lease of a copy, given the lease of its key; 0 for none.
+    var lease: @Sendable (Int64) -> Int64 = { $0 }
+    var comparison = Comparison.none
+    /// The leases of the source that no copy can get.
+    var missing: Set<Int64> = []
+    /// Whether the keys of these leases are copied without a lease. Otherwise they are left out.
+    var makesPermanent = false
+
+    /// The lease of a copy; 0 for none.
+    func ofCopy(_ sourceLease: Int64) -> Int64 {
+        sourceLease == 0 || missing.contains(sourceLease) ? 0 : lease(sourceLease)
+    }
+
+    /// Whether a copy is as it should be.
+    func isEqual(_ copy: KeyValue?, to value: [UInt8]?, sourceLease: Int64) -> Bool {
+        let isCompared = comparison == .allKeys || comparison == .leasedKeys && sourceLease != 0
+        return copy?.value == value && (!isCompared || copy?.lease ?? 0 == ofCopy(sourceLease))
+    }
 }
 
 /// The name of a key in the copy.
@@ -91,8 +123,7 @@ struct MirrorChange: Sendable {
 struct MirrorComparison {
     private var keys: KeyComparison
     private let lockKey: [UInt8]?
-    /// Whether keys with different leases differ.
-    var keepsLeases = false
+    var leases = CopiedLeases()
     /// Collects the keys that differ.
     var changedKeys = ChangedKeys()
     /// The keys whose values no plan shows.
@@ -123,7 +154,7 @@ struct MirrorComparison {
             guard key != lockKey, lockKey == nil || original?.key != lockKey else { continue }
             let write =
                 if let original {
-                    difference.add(original, key, copy.map { comparable($0, original.value) }, keepsLeases)
+                    difference.add(original, key, copy.map { comparable($0, original.value) }, leases)
                 } else {
                     copy.map { difference.addSurplus($0) }
                 }
@@ -157,20 +188,30 @@ struct MirrorComparison {
 }
 
 extension MirrorDifference {
-    /// - Returns: the change that the key needs; nil if it is equal.
-    fileprivate mutating func add(_ pair: KeyValue, _ key: [UInt8], _ found: KeyValue?, _ keepsLeases: Bool)
+    /// - Returns: the change that the key needs; nil if it is equal, or left out.
+    fileprivate mutating func add(_ pair: KeyValue, _ key: [UInt8], _ found: KeyValue?, _ leases: CopiedLeases)
         -> MirrorWrite?
     {
         count += 1
-        if pair.lease != 0, found?.lease != pair.lease || found?.value != pair.value { leased += 1 }
-        guard found?.value != pair.value || keepsLeases && found?.lease != pair.lease else {
+        let lease = leases.ofCopy(pair.lease)
+        guard !leases.isEqual(found, to: pair.value, sourceLease: pair.lease) else {
             equal += 1
+            if pair.lease != 0, found?.lease == 0 { leased += 1 }
+            if lease != 0, leases.comparison != .none { leasedCopies[key] = lease }
             return nil
+        }
+        if pair.lease != 0 {
+            leased += 1
+            sourceLeases.insert(pair.lease)
+        }
+        if leases.missing.contains(pair.lease) {
+            withoutLease.add(key)
+            guard leases.makesPermanent else { return nil }
         }
         writes += 1
         if found != nil { replaced += 1 }
         newestReplaced = max(newestReplaced, found?.modRevision ?? 0)
-        return MirrorWrite(key: key, value: pair.value, found: found, lease: pair.lease)
+        return MirrorWrite(key: key, value: pair.value, found: found, sourceLease: pair.lease, lease: lease)
     }
 
     fileprivate mutating func addSurplus(_ found: KeyValue) -> MirrorWrite {

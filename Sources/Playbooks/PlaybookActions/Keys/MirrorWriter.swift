@@ -1,3 +1,4 @@
+import ClusterBackup
 import ClusterReading
 import EtcdClient
 import PlaybookEngine
@@ -11,7 +12,7 @@ struct MirrorWriter {
     private(set) var deleted: Int64 = 0
     /// How many keys were written without the lease that they have in the source.
     private(set) var madePermanent: Int64 = 0
-    /// Nil if the copies get no leases.
+    /// Nil if the leases of the copies need no care.
     var leases: MirrorLeases?
 
     /// - Parameter what: the target, in words.
@@ -36,10 +37,12 @@ struct MirrorWriter {
     }
 
     /// Applies the changes of one source revision, in one transaction if they fit.
-    mutating func copy(_ changes: [MirrorChange], as effect: Effect, at revision: Int64) async throws(StepFailure) {
+    mutating func copy(
+        _ changes: [MirrorChange], _ rule: CopiedLeases, as effect: Effect, at revision: Int64
+    ) async throws(StepFailure) {
         for attempt in 1... {
             do throws(StepFailure) {
-                return try await carryOut(try await writes(changes), { _ in [effect] }, revision) { _ in }
+                return try await carryOut(try await writes(changes, rule), { _ in [effect] }, revision) { _ in }
             } catch {
                 guard error.kind == .conflict, attempt < 5 else { throw error }
             }
@@ -47,15 +50,14 @@ struct MirrorWriter {
     }
 
     /// The changes that are not applied yet.
-    private func writes(_ changes: [MirrorChange]) async throws(StepFailure) -> [MirrorWrite] {
-        var writes: [MirrorWrite] = []
-        for change in changes {
-            let found = try await performer.reader.get(GetRequest(.key(change.key))).keyValues.first
-            let lacksLease = leases != nil && found?.lease ?? 0 != change.lease
-            guard found?.value != change.value || lacksLease else { continue }
-            writes.append(MirrorWrite(key: change.key, value: change.value, found: found, lease: change.lease))
+    private func writes(_ changes: [MirrorChange], _ rule: CopiedLeases) async throws(StepFailure) -> [MirrorWrite] {
+        let pairs = try await performer.reader.existingPairs(of: changes.map(\.key))
+        let copies = Dictionary(pairs.map { ($0.key, $0) }) { $1 }
+        return changes.filter { !rule.isEqual(copies[$0.key], to: $0.value, sourceLease: $0.lease) }.map {
+            MirrorWrite(
+                key: $0.key, value: $0.value, found: copies[$0.key], sourceLease: $0.lease, lease: rule.ofCopy($0.lease)
+            )
         }
-        return writes
     }
 
     /// - Parameter report: gets the number of writes made so far.
@@ -63,17 +65,17 @@ struct MirrorWriter {
         _ writes: [MirrorWrite], _ effects: (ArraySlice<MirrorWrite>) -> [Effect], _ revision: Int64,
         _ report: (Int) -> Void
     ) async throws(StepFailure) {
-        let (performer, keepsLeases) = (performer, leases != nil)
+        let performer = performer
         var rest = (try await leases?.provide(for: writes, performer) ?? writes)[...]
         while !rest.isEmpty {
-            let changes = rest.lazy.map { $0.change(keepingLease: keepsLeases) }
+            let changes = rest.lazy.map(\.change)
             let count: Int
             do throws(StepFailure) {
                 count = try await writer.writeFirst(of: changes, seen: revision) { effects(rest.prefix($0)) }
             } catch {
-                throw error.code == .leaseNotFound ? StepFailure(.conflict, "a lease expired during the copy") : error
+                throw error.code == .leaseNotFound ? .leaseExpired : error
             }
-            if !keepsLeases { madePermanent += Int64(rest.prefix(count).count { $0.lease != 0 }) }
+            madePermanent += Int64(rest.prefix(count).count { $0.sourceLease != 0 && $0.lease == 0 })
             let puts = Int64(rest.prefix(count).count { $0.value != nil })
             written += puts
             deleted += Int64(count) - puts

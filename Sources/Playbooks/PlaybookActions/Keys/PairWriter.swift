@@ -31,12 +31,31 @@ struct PairWriter: Sendable {
             Whole
     /// Whether several transactions may be sent at a time, so that keys can arrive in another order.
     var isParallel = true
-    /// The lease that a key is written with; 0 for none.
-    var lease: @Sendable (_ key: [UInt8]) -> Int64 = { _ in 0 }
+    /// What becomes of the leases of the pairs.
+    var leases = LeaseRule.given
     /// Whether a key that has its value, but another lease, is written.
     var comparesLeases = false
     /// The keys whose values have secrets.
     var secretKeys: Set<[UInt8]> = []
+
+    /// What becomes of the lease that a key has in its source.
+    enum LeaseRule: Sendable {
+        /// The key gets it, and the caller sees to it that it exists.
+        case given
+        /// The key is written without it.
+        case dropped
+        /// The key gets it if the cluster has it.
+        case living(LivingLeases)
+    }
+
+    struct LivingLeases: Sendable {
+        var missing: MissingLease
+        /// Whether a key that is overwritten keeps its present lease, if its own is missing. A heartbeat whose owner has
+        /// a new lease by now must still end with that owner.
+        var keepsPresentLease = false
+        /// Leases that count as missing, because the user may not attach keys to them.
+        var forbidden: Set<Int64> = []
+    }
 
     /// What is known of a source after its last pair.
     struct Whole: Sendable, Equatable {
@@ -54,6 +73,12 @@ struct PairWriter: Sendable {
         var summary = ImportSummary()
         /// Keys that the step has written before, and that have changed since.
         var changedSince: Int64 = 0
+        /// The leases with which keys are written, each with the number of its keys.
+        var leases: [Int64: Int] = [:]
+        /// The keys that need a write, and cannot get a lease although they have one in the source.
+        var withoutLease = KeyTally(naming: 50)
+        /// What the step does with these keys.
+        var missingLease = MissingLease.skip
         var edits = ModelEdits.unknown
         var keys = ChangedKeys()
         /// What the keys that need no write have in common.
@@ -81,6 +106,7 @@ struct PairWriter: Sendable {
             (seen.writes, seen.kept) = parts == 1 ? (part.writes, part.kept) : (nil, [])
         }
         seen.whole = whole
+        if case .living(let rule) = leases { seen.missingLease = rule.missing.orSkipOnceBegun(cluster) }
         return seen
     }
 
@@ -100,7 +126,9 @@ struct PairWriter: Sendable {
         into part: inout ImportPart
     ) {
         for (place, found) in zip(places, found) {
-            let isEqual = found.map { holds($0, pairs[place].value) && (!comparesLeases || $0.lease == lease($0.key)) }
+            let isEqual = found.map {
+                holds($0, pairs[place].value) && (!comparesLeases || $0.lease == pairs.lease(at: place))
+            }
             if isEqual == true || written.contains(place) {
                 part.equal += 1
                 part.unwritten.add(pairs.key(at: place))
@@ -139,13 +167,22 @@ struct PairWriter: Sendable {
         (prediction.source, prediction.keepsOtherValues) = (seen.whole.digest, kept > 0)
         prediction.mark(seen.whole.decrypted)
         // Another client may change the other keys before the writes.
-        prediction.isCompared = summary.equal == 0 && kept == 0
+        prediction.isCompared = summary.equal == 0 && kept == 0 && seen.withoutLease.count == 0
         // Another client has written the key, so an earlier call may or may not have written it before.
         prediction.writtenByOthers = { $0.isEmpty ? [] : $0.intersection(seen.kept.lazy.map(Self.name)) }
         return prediction
     }
 
     func act(
+        _ seen: Observation, _ prediction: Prediction<WrittenKeys>, through performer: Performer
+    ) async throws(StepFailure) -> WrittenKeys {
+        do throws(StepFailure) { return try await writeAll(seen, prediction, through: performer) } catch {
+            guard case .living = leases, error.code == .leaseNotFound else { throw error }
+            throw .changedMeanwhile("the lease of a key")
+        }
+    }
+
+    private func writeAll(
         _ seen: Observation, _ prediction: Prediction<WrittenKeys>, through performer: Performer
     ) async throws(StepFailure) -> WrittenKeys {
         let effect = effect(of: seen)
@@ -186,15 +223,43 @@ struct PairWriter: Sendable {
         return try await eachPart(cluster) { pairs throws(StepFailure) in
             let sent = earlier.calls(of: pairs)
             if sent.isEmpty, pairs.count > Self.mostEffects, try await cluster.isVacant(for: pairs) {
-                return try await take(ImportPart(writes: ImportWrites(filling: pairs)))
+                return try await take(withLeases(ImportPart(writes: ImportWrites(filling: pairs)), cluster))
             }
             var part = ImportPart(writes: ImportWrites(of: pairs))
             let most = Int(min(batch, 128))
             let written = try await earlier.changedSince(pairs, sent, most: most, cluster)
             part.changedSince = Int64(written.count)
             try await cluster.look(for: pairs, most: most) { sort($0, of: pairs, $1, except: written, into: &part) }
-            try await take(part)
+            try await take(withLeases(part, cluster))
         }
+    }
+
+    /// Applies the rule on leases to the writes of a part.
+    private func withLeases(_ compared: ImportPart, _ cluster: ClusterReader) async throws(StepFailure) -> ImportPart {
+        let ids = compared.writes.sourceLeases
+        guard !ids.isEmpty else { return compared }
+        var part = compared
+        var missing: Set<Int64> = []
+        var rule = LivingLeases(missing: .permanent)
+        switch leases {
+        case .given: break
+        case .dropped: missing = ids
+        case .living(let living):
+            rule = living
+            missing = try await cluster.missingLeases(among: ids.subtracting(rule.forbidden)).union(rule.forbidden)
+        }
+        var writes = part.writes
+        writes.chooseLeases { write in
+            let present = rule.keepsPresentLease ? write.found?.lease ?? 0 : 0
+            guard let lease = [write.pair.lease, present].first(where: { $0 != 0 && !missing.contains($0) }) else {
+                part.withoutLease.append(write.pair.key)
+                return rule.missing == .permanent ? 0 : nil
+            }
+            part.leases[lease, default: 0] += 1
+            return lease
+        }
+        part.writes = writes
+        return part
     }
 
     // MARK: Writing
@@ -245,12 +310,12 @@ struct PairWriter: Sendable {
 
     private func change(_ write: ImportWrite) -> KeyChange {
         let pair = write.pair
-        return .put(pair.key, pair.value, lease: lease(pair.key), found: write.found?.modRevision ?? 0)
+        return .put(pair.key, pair.value, lease: pair.lease, found: write.found?.modRevision ?? 0)
     }
 
     /// The pair as a plan knows it.
     private func written(_ pair: KeyFile.Pair) -> KeyValue {
-        let written = KeyValue(key: pair.key, value: pair.value, lease: lease(pair.key))
+        let written = KeyValue(key: pair.key, value: pair.value, lease: pair.lease)
         return secretKeys.contains(pair.key) ? written.withoutSecret : written
     }
 
@@ -281,6 +346,8 @@ private struct ImportPart {
     /// Keys that the step has written before, and that have changed since.
     var changedSince: Int64 = 0
     var unwritten = SharedPrefix()
+    var leases: [Int64: Int] = [:]
+    var withoutLease: [[UInt8]] = []
 }
 
 /// The longest prefix that some keys share.
@@ -299,6 +366,8 @@ extension PairWriter.Observation {
         summary.add(part.writes)
         summary.equal += part.equal
         changedSince += part.changedSince
+        leases.merge(part.leases, uniquingKeysWith: +)
+        for key in part.withoutLease { withoutLease.add(key) }
         if let prefix = part.unwritten.bytes { unwritten.add(prefix) }
         summary.kept += Int64(part.kept.count)
     }

@@ -5,9 +5,10 @@ import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
 import PlaybookRecord
+import YAMLSyntax
 
 /// `put`: writes one key, unless it already has the value.
-struct Put: Action, ReadsKeys, AcceptsStandIns, Batching {
+struct Put: Action, ReadsKeys, ReadsAhead, AcceptsStandIns, Batching {
     static let name = "put"
     static let presentation = ActionPresentation(verboseOutputs: ["version", "revision"])
     static let needs = ClusterNeed.keys
@@ -53,7 +54,7 @@ struct Put: Action, ReadsKeys, AcceptsStandIns, Batching {
               with: {key: "/regions/${{ item }}", value: open, batch: 100}
             """),
     ]
-    static let traits: Set<ActionTrait> = [.comparesBeforeWriting, .batches, .writesGivenValues]
+    static let traits: Set<ActionTrait> = [.comparesBeforeWriting, .readsAhead, .batches, .writesGivenValues]
     static let standIns = ["value": String(decoding: StandIn.value, as: UTF8.self)]
     static var batchOutputs: (any OutputSet.Type)? { WrittenKeys.self }
     static func batch(of items: [Put]) -> (any Action)? { PutBatch(puts: items) }
@@ -80,6 +81,25 @@ struct Put: Action, ReadsKeys, AcceptsStandIns, Batching {
         }
     }
 
+    func rereading(_ entries: [Node.Entry], by reader: ArgumentReader) -> Put? {
+        var fields = fields
+        for entry in entries {
+            switch entry.key {
+            case "key":
+                guard let key = KeyArgument<ByteText>.read(entry.value, by: reader) else { return nil }
+                fields.key = key
+            case "value": fields.value = KeyContent.read(entry.value, by: reader)
+            case "lease":
+                guard let lease = LeaseID.read(entry.value, by: reader) else { return nil }
+                fields.lease = lease
+            default: return nil
+            }
+        }
+        var put = self
+        put.fields = fields
+        return fields.validate().isEmpty ? put : nil
+    }
+
     struct Outputs: OutputSet {
         @Output("Whether the key was written.") var changed: Bool?
         @Output("The revision at which the key was last written; 0 if it does not exist.")
@@ -90,13 +110,15 @@ struct Put: Action, ReadsKeys, AcceptsStandIns, Batching {
 
     var reads: [Subject] { [.keys(fields.key.bytes, end: [])] + (fields.lease == nil ? [] : [.leases]) }
 
+    var firstRead: GetRequest? { GetRequest(.key(fields.key.bytes)) }
+
     var secretValues: [SecretValue] { fields.secretValue.map { [$0] } ?? [] }
 
     func needsValues(_ cluster: ClusterReader) -> Bool { false }
 
     /// The current pair; nil if there is none.
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> KeyValue? {
-        try await fields.lease?.expectGranted(cluster)
+        if let lease = fields.lease { try await cluster.expectLeases([lease.id]) }
         let found = try await cluster.get(GetRequest(.key(fields.key.bytes))).keyValues.first
         if var pair = found, fields.hasSecret, cluster.isRecorded {
             // Such a plan has not read the secret, so it takes a key that exists for unchanged, as it does a password.

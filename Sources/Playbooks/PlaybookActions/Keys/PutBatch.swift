@@ -38,8 +38,9 @@ struct PutBatch: Action, ReadsKeys {
             requests[request.key] = request
         }
         if let lock = cluster.lockKey, requests[lock] != nil { throw .ownLock("\(KeyText(lock))") }
-        for lease in Set(requests.values.map(\.lease)).sorted() { try await LeaseID(lease).expectGranted(cluster) }
-        let pairs = KeyPairs(order.lazy.map { [requests] in KeyFile.Pair(key: $0, value: requests[$0]?.value ?? []) })
+        try await cluster.expectLeases(requests.values.lazy.map(\.lease))
+        let pairs = KeyPairs(
+            order.compactMap { requests[$0] }.map { KeyFile.Pair(key: $0.key, value: $0.value, lease: $0.lease) })
         let secretKeys = secretValues.keys
         if cluster.isRecorded, !secretKeys.isEmpty { cluster.assumePasswords() }
         var writer = PairWriter(
@@ -49,8 +50,7 @@ struct PutBatch: Action, ReadsKeys {
             return PairWriter.Whole(digest: ValueDigest(ofPairs: pairs, withoutValuesOf: secretKeys))
         }
         writer.secretKeys = secretKeys
-        let leases = requests.filter { $0.value.lease != 0 }.mapValues(\.lease)
-        (writer.lease, writer.comparesLeases) = ({ leases[$0] ?? 0 }, true)
+        writer.comparesLeases = true
         return Observation(writer: writer, pairs: try await writer.observe(cluster))
     }
 

@@ -20,9 +20,17 @@ struct RestoreKeys: Action, ReadsFiles {
         Without from, the keys are read from the cluster's own history, which goes back to the last compaction. A key that \
         exists with another value is kept, unless existing: overwrite is set. All other keys of the cluster stay unchanged.
 
-        The keys are written without a lease. With leases: true, each key gets its original lease. If that lease has \
-        ended, a new lease with the same id and time to live is granted, which expires unless a client keeps it alive. \
-        With living-leases: true, a key gets its original lease only if that lease has not ended.
+        If from is a directory, the step uses the newest backup of the connected cluster. If the directory has no \
+        backup of this cluster, but backups of several others, the step is refused, and names the newest backup of each.
+
+        A key that had a lease gets that lease again if it still exists, and if the user may write its other keys. \
+        Otherwise a key that is overwritten keeps its current lease. Any other such key is left out, so that a lock or \
+        a registration does not become permanent, and the report has the entry restore-incomplete.
+
+        With leases: true, a lease that has ended is granted again with the same ID and time to live, and expires \
+        unless a client keeps it alive. With living-leases: true, a key that cannot get its lease is written without \
+        one, and never expires. If you set one of these arguments to false and neither to true, all keys are written \
+        without a lease.
 
         Kubernetes objects are copied unchanged. An object is skipped if Kubernetes would delete it again, because it \
         was being deleted or its owner is gone. A Service is skipped if another Service now uses its cluster IP or \
@@ -62,9 +70,9 @@ struct RestoreKeys: Action, ReadsFiles {
     @Argument("More keys, from other revisions or backups. All are checked and written together.") var also:
         [EarlierKeys] = []
     @Argument("What to do with a key that exists with another value.") var existing = ExistingKeys.keep
-    @Argument("Attach each key to its original lease, or to a new lease with the same TTL.") var leases = false
-    @Argument("Attach each key to its original lease if that lease still exists, or else to its current one.")
-    var livingLeases = false
+    @Argument("Attach each key to its original lease, which is granted again if it has ended.") var leases: Bool?
+    @Argument("Attach each key to its original lease if that still exists, and write the other keys without a lease.")
+    var livingLeases: Bool?
     @ArgumentGroup var place: OldBackupArguments
 
     static let constraints: [FieldConstraint] = [
@@ -106,10 +114,6 @@ struct RestoreKeys: Action, ReadsFiles {
         var writer: PairWriter
         /// The leases to grant.
         var missingLeases: [DatabaseLease] = []
-        /// How many of the keys to write get their lease back.
-        var withLease = 0
-        /// The keys to write that had a lease, and get none.
-        var permanent: [[UInt8]] = []
         var notes: [StepNote] = []
     }
 
@@ -117,8 +121,7 @@ struct RestoreKeys: Action, ReadsFiles {
         var old = try await earlierKeys(cluster)
         guard old.keys.count > 0 else { throw .noSuchKey(source) }
         try old.keys.remove(Set(except.map(\.bytes)))
-        let attached = try await leasesToAttach(old.keys, cluster)
-        var seen = try await compare(old.keys, attached, cluster)
+        var seen = try await compare(old.keys, cluster)
         var objects = RestoredObjects()
         if let writes = seen.pairs.writes {
             objects.add(writes.lazy.map(\.pair))
@@ -129,53 +132,25 @@ struct RestoreKeys: Action, ReadsFiles {
         if !objects.refused.isEmpty {
             guard seen.pairs.summary.count > 1 else { throw objects.refusal }
             try old.keys.remove(Set(objects.refused.map(\.key)))
-            seen = try await compare(old.keys, attached, cluster)
+            seen = try await compare(old.keys, cluster)
         }
         seen.notes = old.notes + objects.notes
-        let had = Set(old.keys.leases.map(\.key))
-        let leased = seen.pairs.writes.map { $0.map(\.pair.key).filter(had.contains) } ?? old.keys.leases.map(\.key)
-        let written = leased.compactMap { attached[$0] }
-        seen.withLease = written.count
-        seen.permanent = leased.filter { attached[$0] == nil }
-        if leases { seen.missingLeases = try await missing(Set(written), old.leases, cluster) }
+        if leases == true { seen.missingLeases = try await missing(Set(seen.pairs.leases.keys), old.leases, cluster) }
         return seen
     }
 
-    /// The lease with which each key is written. A key that gets none is left out.
-    private func leasesToAttach(
-        _ keys: ExtractedKeys, _ cluster: ClusterReader
-    ) async throws(StepFailure) -> [[UInt8]: Int64] {
-        guard leases || livingLeases else { return [:] }
-        let had = Dictionary(keys.leases.map { ($0.key, $0.id) }) { $1 }
-        if leases { return had }
-        let ids = Array(Set(had.values))
-        let found = try await concurrently(ids, atMost: 32) { id async throws(StepFailure) -> Int64? in
-            do throws(StepFailure) { return try await cluster.hasLease(id) ? id : nil } catch {
-                // A user who may not read the lease can still restore the key.
-                guard error.kind == .denied else { throw error }
-                return nil
-            }
-        }
-        let living = Set(found.compactMap(\.self))
-        var attached = had.filter { living.contains($0.value) }
-        guard existing == .overwrite else { return attached }
-        // A heartbeat whose owner has a new lease by now must still end with that owner.
-        let others = had.keys.filter { attached[$0] == nil }
-        for start in stride(from: 0, to: others.count, by: 100) {
-            let current = try await cluster.pairs(of: Array(others[start...].prefix(100)))
-            for case let pair? in current where pair.lease != 0 { attached[pair.key] = pair.lease }
-        }
-        return attached
+    private var leaseRule: PairWriter.LeaseRule {
+        if leases == true { return .given }
+        if livingLeases == true { return .living(.init(missing: .permanent, keepsPresentLease: true)) }
+        return leases == nil && livingLeases == nil ? .living(.init(missing: .skip, keepsPresentLease: true)) : .dropped
     }
 
-    private func compare(
-        _ keys: ExtractedKeys, _ attached: [[UInt8]: Int64], _ cluster: ClusterReader
-    ) async throws(StepFailure) -> Observation {
+    private func compare(_ keys: ExtractedKeys, _ cluster: ClusterReader) async throws(StepFailure) -> Observation {
         var writer = PairWriter(source: source, existing: existing, batch: 127) { _, take throws(StepFailure) in
             try await keys.eachPart(take)
             return PairWriter.Whole(digest: ValueDigest { keys.digest })
         }
-        writer.lease = { attached[$0] ?? 0 }
+        writer.leases = leaseRule
         return Observation(pairs: try await writer.observe(cluster), writer: writer)
     }
 
@@ -185,7 +160,7 @@ struct RestoreKeys: Action, ReadsFiles {
     ) async throws(StepFailure) -> [DatabaseLease] {
         guard ids.count <= Self.mostLeases else { throw .tooManyLeases(ids.count) }
         var missing: [DatabaseLease] = []
-        for id in ids.sorted() where try await !cluster.hasLease(id) {
+        for id in try await cluster.missingLeases(among: ids).sorted() {
             guard let lease = known.first(where: { $0.id == id }) else { throw .unknownTime(LeaseID(id), source) }
             missing.append(lease)
         }
@@ -195,32 +170,41 @@ struct RestoreKeys: Action, ReadsFiles {
     func predict(_ seen: Observation) throws(StepFailure) -> Prediction<WrittenKeys> {
         var prediction = try seen.writer.predict(seen.pairs)
         prediction.notes += seen.notes
+        prediction.notes += notes(on: seen.pairs.withoutLease, because: "the lease has ended")
         guard !prediction.effects.isEmpty else { return prediction }
         let grants = seen.missingLeases.map { lease in
             Effect(Self.grant(lease), .lease(LeaseID(lease.id).text), after: "\(lease.timeToLive)s to live")
         }
         prediction.effects = grants + prediction.effects
         for lease in seen.missingLeases { prediction.edits.add(.grant(lease: lease.id, seconds: lease.timeToLive)) }
-        if seen.withLease > 0 {
-            let fate = leases ? "had a lease, which is restored too" : "will expire with a lease that still exists"
-            prediction.notes.append("\(KeyWords.count(Int64(seen.withLease))) \(fate)")
+        let leased = seen.pairs.leases.values.reduce(0, +)
+        if leased > 0 {
+            let fate =
+                leases == true ? "had a lease, which is restored too" : "will expire with a lease that still exists"
+            prediction.notes.append("\(KeyWords.count(Int64(leased))) \(fate)")
         }
-        if !seen.permanent.isEmpty { prediction.notes.append(note(onPermanent: seen.permanent)) }
         return prediction
     }
 
-    private func note(onPermanent keys: [[UInt8]]) -> StepNote {
-        let count = KeyWords.count(Int64(keys.count))
-        guard livingLeases else { return "\(count) had a lease, which is not restored" }
-        return StepNote.warning(
-            "\(count) had a lease that was not found, and will never expire: \(Self.names(of: keys))"
-        )
-        .raising(.restoreIncomplete, help: Self.helpWithPermanentKeys)
-    }
-
-    private static func names(of keys: [[UInt8]]) -> String {
-        let names = keys.prefix(mostNames).map { "\(KeyText($0))" }
-        return HumanValue.list(names + (keys.count > names.count ? ["\(keys.count - names.count) more"] : []))
+    /// What the report says about keys that had a lease, and get none.
+    private func notes(on keys: KeyTally, because reason: String) -> [StepNote] {
+        guard keys.count > 0 else { return [] }
+        guard case .living(let rule) = leaseRule else {
+            return ["\(KeyWords.count(keys.count)) had a lease, which is not restored"]
+        }
+        guard rule.missing == .permanent else {
+            let help =
+                "the clients of these keys normally write them again. Restore them without a lease only if they "
+                + "should never expire"
+            return [
+                StepNote.warning("left out, because \(reason): \(keys.words)").raising(.restoreIncomplete, help: help)
+            ]
+        }
+        return [
+            StepNote.warning("\(reason), so these keys will never expire: \(keys.names)")
+                .raising(
+                    .restoreIncomplete, help: "delete these keys, unless their clients write them again with a lease")
+        ]
     }
 
     func possibleEffects(_ seen: Observation, after earlier: EarlierSteps) -> [Effect] {
@@ -230,36 +214,58 @@ struct RestoreKeys: Action, ReadsFiles {
     func act(
         _ seen: Observation, _ prediction: Prediction<WrittenKeys>, through performer: Performer
     ) async throws(StepFailure) -> WrittenKeys {
-        for lease in seen.missingLeases {
-            guard let effect = prediction.effects.first(where: { $0.id == Self.grant(lease) }) else { continue }
-            _ = try await performer.perform(effect) { client in
-                try await client.grant(LeaseID(lease.id), seconds: lease.timeToLive)
+        let grants = Array(prediction.effects.prefix(seen.missingLeases.count))
+        if !grants.isEmpty {
+            try await performer.perform(grants, made: { grants }) { client in
+                try await client.grant(seen.missingLeases.map { ($0.id, $0.timeToLive) })
             }
         }
         do throws(StepFailure) { return try await seen.writer.act(seen.pairs, prediction, through: performer) } catch {
-            guard livingLeases, !leases, seen.withLease > 0 else { throw error }
-            if error.code == .leaseNotFound { throw .changedMeanwhile("the lease of a key") }
-            guard error.kind == .denied else { throw error }
-            try await writeRestWithoutLeases(seen.writer, through: performer)
-            return prediction.outputs
+            guard case .living(let rule) = leaseRule, error.kind == .denied, !seen.pairs.leases.isEmpty else {
+                throw error
+            }
+            return try await writeAroundForbiddenLeases(seen, rule, through: performer)
         }
     }
 
-    /// etcd lets a user attach a key to a lease only if that user may write all other keys of the lease.
-    private func writeRestWithoutLeases(_ leasing: PairWriter, through performer: Performer) async throws(StepFailure) {
-        var writer = leasing
-        writer.lease = { _ in 0 }
-        let rest = try await writer.observe(performer.reader)
-        _ = try await writer.act(rest, writer.predict(rest), through: performer)
-        let permanent = rest.writes.map { Self.names(of: $0.map(\.pair.key).filter { leasing.lease($0) != 0 }) }
-        performer.add(
-            StepNote.warning(
-                "this user may not use a lease that has keys outside its permissions, so these keys "
-                    + "have no lease after all, and will never expire: \(permanent ?? "all that were still missing")"
-            ).raising(.restoreIncomplete, help: Self.helpWithPermanentKeys))
+    /// etcd lets a user attach a key to a lease only if that user may write all other keys of the lease. It does not say
+    /// which lease it objects to, so the leases are tried in ever smaller groups.
+    private func writeAroundForbiddenLeases(
+        _ seen: Observation, _ rule: PairWriter.LivingLeases, through performer: Performer
+    ) async throws(StepFailure) -> WrittenKeys {
+        func write(_ rule: PairWriter.LivingLeases) async throws(StepFailure) -> PairWriter.Observation {
+            var writer = seen.writer
+            writer.leases = .living(rule)
+            let rest = try await writer.observe(performer.reader)
+            _ = try await writer.act(rest, writer.predict(rest), through: performer)
+            return rest
+        }
+        let all = Set(seen.pairs.leases.keys)
+        var trial = rule
+        trial.missing = .skip
+        var final = rule
+        // The empty group comes first. If it is denied, too, no lease is the cause.
+        var groups: [ArraySlice<Int64>] = [all.sorted()[...], []]
+        while let group = groups.popLast() {
+            trial.forbidden = all.subtracting(group)
+            do throws(StepFailure) { _ = try await write(trial) } catch {
+                guard error.kind == .denied, !group.isEmpty else { throw error }
+                if group.count == 1 {
+                    final.forbidden.formUnion(group)
+                } else {
+                    groups += [group.prefix(group.count / 2), group.dropFirst(group.count / 2)]
+                }
+            }
+        }
+        let reason = "the lease has ended, or has other keys that this user may not write"
+        notes(on: try await write(final).withoutLease, because: reason).forEach(performer.add)
+        performer.skipReadingBack()
+        var outputs = WrittenKeys()
+        outputs.written = performer.count(0)
+        outputs.changed = outputs.written != 0
+        outputs.unchanged = seen.pairs.summary.equal + seen.pairs.summary.kept
+        return outputs
     }
-
-    private static let helpWithPermanentKeys = "delete these keys, unless their clients write them again with a lease"
 
     /// Compares the written keys with their digests, so that the source need not be read again.
     func verify(
@@ -289,13 +295,27 @@ struct RestoreKeys: Action, ReadsFiles {
         var notes: [StepNote] = []
     }
 
+    /// Keys that are read from one state.
+    private struct Part: Sendable {
+        var selection: KeySelection
+        var from: String?
+        var time: String?
+        var revision: Int64?
+    }
+
     private func earlierKeys(_ cluster: ClusterReader) async throws(StepFailure) -> Past {
         let selection: KeySelection =
             prefix.map { .prefix($0.bytes) } ?? .keys(key.map { [$0.bytes] } ?? keys.map(\.bytes))
-        var past = try await read(selection, from: from, at: at, revision, cluster)
-        for other in also {
-            let more = try await read(
-                .keys(other.keys.map(\.bytes)), from: other.from, at: nil, other.revision, cluster)
+        let parts =
+            [Part(selection: selection, from: from, time: at, revision: revision)]
+            + also.map { Part(selection: .keys($0.keys.map(\.bytes)), from: $0.from, revision: $0.revision) }
+        var past = try await read(parts[0], cluster)
+        var rest = parts.dropFirst()
+        while let next = rest.first {
+            // Parts of the cluster's own history are read together.
+            let own = Array(rest.prefix { $0.from == nil })
+            let more = own.isEmpty ? try await read(next, cluster) : Past(keys: try await history(of: own, cluster))
+            rest = rest.dropFirst(max(own.count, 1))
             do throws(FileProblem) { try past.keys.add(more.keys) } catch { throw StepFailure(error) }
             past.leases += more.leases
             past.notes += more.notes
@@ -303,16 +323,15 @@ struct RestoreKeys: Action, ReadsFiles {
         return past
     }
 
-    private func read(
-        _ selection: KeySelection, from: String?, at time: String?, _ revision: Int64?, _ cluster: ClusterReader
-    ) async throws(StepFailure) -> Past {
-        guard let from else { return Past(keys: try await history(of: selection, at: revision ?? 0, cluster)) }
-        let backup = try await place.open(from, at: Moment(at: time, revision: revision), cluster)
+    private func read(_ part: Part, _ cluster: ClusterReader) async throws(StepFailure) -> Past {
+        guard let from = part.from else { return Past(keys: try await history(of: [part], cluster)) }
+        let moment = Moment(at: part.time, revision: part.revision)
+        let backup = try await place.open(from, at: moment, cluster, prefersOwnCluster: true)
         do throws(BackupProblem) {
-            let keys = try await ExtractedKeys(selection, of: backup)
+            let keys = try await ExtractedKeys(part.selection, of: backup)
             let leases = try await backup.read { database throws(SnapshotError) in try database.leases() }
             // A revision that is named needs no words.
-            return Past(keys: keys, leases: leases, notes: Array(backup.notes.dropFirst(revision == nil ? 0 : 1)))
+            return Past(keys: keys, leases: leases, notes: Array(backup.notes.dropFirst(part.revision == nil ? 0 : 1)))
         } catch {
             var failure = StepFailure(error)
             if error.kind == .database(.damaged) {
@@ -323,23 +342,28 @@ struct RestoreKeys: Action, ReadsFiles {
         }
     }
 
-    private func history(of selection: KeySelection, at revision: Int64, _ cluster: ClusterReader)
-        async throws(StepFailure) -> ExtractedKeys
-    {
-        let ranges = if case .keys(let keys) = selection { keys.map { KeyRange.key($0) } } else { [selection.range] }
+    /// Reads the cluster's own history. Of several parts that have a key, the first one decides its value.
+    private func history(of parts: [Part], _ cluster: ClusterReader) async throws(StepFailure) -> ExtractedKeys {
+        let sources = try await independently(parts) { part async throws(StepFailure) -> KeySource in
+            let revision = part.revision ?? 0
+            guard case .keys(let keys) = part.selection else {
+                return KeySource(RangeReader(part.selection.range, revision: revision), of: cluster)
+            }
+            do throws(StepFailure) { return KeySource(try await cluster.existingPairs(of: keys, at: revision)) } catch {
+                throw error.code == .compacted ? .compacted(revision) : error
+            }
+        }
         do throws(StepFailure) {
-            var keys = try await ExtractedKeys(
-                ranges.map { KeySource(RangeReader($0, revision: revision), of: cluster) })
+            var keys = try await ExtractedKeys(sources.reversed())
             if let lock = cluster.lockKey { try keys.remove([lock]) }
             return keys
         } catch {
-            throw error.code == .compacted ? .compacted(revision) : error
+            throw error.code == .compacted ? .compacted(parts[0].revision ?? 0) : error
         }
     }
 
     private static func grant(_ lease: DatabaseLease) -> String { "grant:\(LeaseID(lease.id).text)" }
     private static let mostLeases = 1_000
-    private static let mostNames = 50
 }
 
 /// An item of `also`.

@@ -167,11 +167,10 @@ struct RestoredObjects: Sendable {
 
     /// With the usual reclaim policy, the storage is deleted together with the volume, and no key brings it back.
     private mutating func checkVolumes(_ cluster: ClusterReader) async throws(StepFailure) {
-        for claim in objects where !claim.facts.volume.isEmpty {
-            guard
-                try await cluster.get(GetRequest(key: "\(root)persistentvolumes/\(claim.facts.volume)")).keyValues
-                    .isEmpty
-            else { continue }
+        let claims = objects.filter { !$0.facts.volume.isEmpty }
+        func key(_ claim: Object) -> [UInt8] { Array("\(root)persistentvolumes/\(claim.facts.volume)".utf8) }
+        let volumes = Set(try await cluster.existingPairs(of: claims.map(key)).map(\.key))
+        for claim in claims where !volumes.contains(key(claim)) {
             let cause =
                 "the volume \(claim.facts.volume) of \(claim.name) is gone, and probably its data. Pods cannot use that claim"
             let help = "restore the volume from a backup of the storage"
@@ -183,9 +182,10 @@ struct RestoredObjects: Sendable {
         let restored = Set(objects.filter { $0.name.kind == "namespace" }.map(\.name.name))
         let names = Set(objects.compactMap(\.name.namespace)).subtracting(restored).sorted()
         var ending: Set<String> = []
-        for name in names {
-            let key = "\(root)namespaces/\(name)"
-            let found = try await cluster.get(GetRequest(key: key)).keyValues.first
+        let namespaces = try await independently(names) { [root] name async throws(StepFailure) in
+            try await cluster.get(GetRequest(key: "\(root)namespaces/\(name)")).keyValues.first
+        }
+        for (name, found) in zip(names, namespaces) {
             if found == nil {
                 notes.append("the namespace \(name) does not exist; restore it too")
             } else if let found, KubernetesObject(found.value)?.isBeingDeleted == true {

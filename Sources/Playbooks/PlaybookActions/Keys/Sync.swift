@@ -28,6 +28,9 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
         The keys are written in transactions that check that they have not changed since they were read. If a run is \
         interrupted, resume makes the other changes. The leases of keys that stay equal remain. The run lock is \
         neither written nor deleted.
+
+        If the file shows that a key has a lease, the rules of import apply. A key that is left out because of its \
+        lease is neither written nor deleted.
         """
     static let examples = [
         ActionExample(
@@ -58,6 +61,7 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
     @Argument("Keys with their values, which override those of the files.") var keys: [SyncedKey]?
     @Argument("A prefix to add to each key in the file, for example for a .env file.") var addPrefix: ByteText?
     @Argument("Delete every key under the prefix if the files and the list have none.") var allowEmpty = false
+    @Argument("What to do with a key whose lease this cluster does not have.") var missingLease = MissingLease.fail
     @Argument("The number of keys in one transaction; fewer if the server accepts fewer.", in: 1...10_000)
     var batch: Int64 = 127
     @ArgumentGroup var place: OldBackupArguments
@@ -115,17 +119,26 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
     func needsValues(_ cluster: ClusterReader) -> Bool { false }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> SyncChanges {
+        let changes = try await changes(missing: [], cluster)
+        let missing = try await cluster.missingLeases(among: changes.difference.sourceLeases)
+        return missing.isEmpty ? changes : try await self.changes(missing: missing, cluster)
+    }
+
+    /// - Parameter missing: the leases of the file that this cluster does not have.
+    private func changes(missing: Set<Int64>, _ cluster: ClusterReader) async throws(StepFailure) -> SyncChanges {
         var changes = SyncChanges(below: prefix.bytes, showsValues: cluster.showsValues, hiding: keys?.secretKeys ?? [])
         let unhashed = secretValues.keys
         changes.unhashedKeys = unhashed
         var edits = cluster.edits
         let source = try await source(cluster)
         changes.decrypted = source.decryptedKeys
-        changes.difference = try await compare(source, at: 0, cluster) { writes in
+        changes.missingLeases = missing
+        changes.missingLease = missingLease.orSkipOnceBegun(cluster)
+        changes.difference = try await compare(source, at: 0, missing: missing, cluster) { writes in
             changes.add(writes)
             for var write in writes where edits.isKept {
                 if unhashed.contains(write.key) { write.value = StandIn.value }
-                edits.add(write.edit(keepingLease: false))
+                edits.add(write.edit)
             }
         }
         changes.difference.edits = edits
@@ -137,12 +150,13 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
         guard difference.count > 0 || allowEmpty else {
             throw .empty(sourceName, KeyWords.range(range), isList: from == nil)
         }
+        let leaseNotes = try seen.missingLease.notes(on: difference.withoutLease, of: sourceName)
         var outputs = Outputs()
         (outputs.written, outputs.deleted) = (difference.writes, difference.surplus)
         outputs.unchanged = difference.equal
         outputs.changed = difference.writes + difference.surplus > 0
         var prediction = Prediction(
-            effects: seen.effects(in: range), outputs: outputs, notes: seen.notes, edits: difference.edits)
+            effects: seen.effects(in: range), outputs: outputs, notes: seen.notes + leaseNotes, edits: difference.edits)
         prediction.source = difference.source
         prediction.mark(seen.decrypted)
         return prediction
@@ -165,7 +179,9 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
         } else {
             performer.beginParts(of: prediction.effects)
             // The same changes as in the prediction, because the keys are read at the same revision.
-            let again = try await compare(source(performer.reader), at: revision, performer.reader) {
+            let again = try await compare(
+                source(performer.reader), at: revision, missing: seen.missingLeases, performer.reader
+            ) {
                 part throws(StepFailure) in
                 let effects = { (part: ArraySlice<MirrorWrite>) in
                     prediction.effects.filter { effect in
@@ -185,7 +201,9 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
         _ prediction: Prediction<Outputs>, _ outputs: Outputs, _ cluster: ClusterReader
     ) async throws(StepFailure) -> [String] {
         guard !prediction.effects.isEmpty else { return [] }
-        let left = try await compare(source(cluster), at: 0, cluster) { _ in }
+        var left = try await compare(source(cluster), at: 0, missing: [], cluster) { _ in }
+        // Keys that were left out, or that have expired since, are no changes of other clients.
+        if !left.sourceLeases.isEmpty { left = try await observe(cluster).difference }
         let count = left.writes + left.surplus
         return count == 0 ? [] : ["\(KeyWords.count(count)) changed by other clients since the step"]
     }
@@ -194,9 +212,10 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
     ///
     /// - Parameters:
     ///   - revision: the revision of the keys; 0 for the newest.
+    ///   - missing: the leases of the file that this cluster does not have.
     ///   - take: gets the differences, some at a time.
     private func compare(
-        _ source: KeyFileSource, at revision: Int64, _ cluster: ClusterReader,
+        _ source: KeyFileSource, at revision: Int64, missing: Set<Int64>, _ cluster: ClusterReader,
         _ take: ([MirrorWrite]) async throws(StepFailure) -> Void
     ) async throws(StepFailure) -> MirrorDifference {
         var request = GetRequest(range)
@@ -207,6 +226,7 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
             target: KeySource(RangeReader(range, revision: revision), of: cluster),
             renaming: MirrorRenaming(from: [], to: []), leavingOut: cluster.lockKey)
         (comparison.comparable, comparison.changedKeys) = (cluster.comparable, cluster.changedKeys)
+        comparison.leases = CopiedLeases(missing: missing, makesPermanent: missingLease == .permanent)
         comparison.secretKeys = keys?.secretKeys ?? []
         if cluster.isRecorded, !comparison.secretKeys.isEmpty {
             // Such a plan has not read the secrets, so it takes a key that exists for unchanged, as it does a password.

@@ -24,6 +24,9 @@ struct SyncChanges: Sendable {
     /// Those of them with named secrets, which no digest has either.
     var unhashedKeys: Set<[UInt8]> = []
     var decrypted = DecryptedKeys.listed([])
+    /// The leases of the file that the cluster does not have, and what the step does with their keys.
+    var missingLeases: Set<Int64> = []
+    var missingLease = MissingLease.fail
 
     private struct Part {
         var (added, changed, deleted) = (0, 0, 0)
@@ -102,8 +105,8 @@ struct SyncChanges: Sendable {
         if unhashedKeys.contains(write.key) {
             return .secretWrite("put:\(key)", of: KeyValue(key: write.key, value: []), replacing: write.found)
         }
-        var words = KeyWords.change(from: write.found, to: KeyValue(key: write.key, value: value))
-        var contents = Effect.Contents(replacing: write.found, with: value)
+        var words = KeyWords.change(from: write.found, to: KeyValue(key: write.key, value: value, lease: write.lease))
+        var contents = Effect.Contents(replacing: write.found, with: value, lease: write.lease)
         contents.isSecret = secretKeys.contains(write.key)
         if showsValues, !contents.isSecret, let after = KeyWords.shown(value) {
             let before = write.found.map { KeyWords.shown($0.value) }

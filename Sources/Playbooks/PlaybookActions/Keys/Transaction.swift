@@ -132,7 +132,7 @@ struct Transaction: Action, ReadsKeys, HasMomentaryOutputs, AcceptsStandIns {
                 pairs.map { cluster.comparable($0, with: request.value) }, count: count)
             return TransactionStep(path: step.path, operation: step.operation, answer: answer)
         }
-        for step in steps { try await LeaseID(step.operation.lease).expectGranted(cluster) }
+        try await cluster.expectLeases(steps.map(\.operation.lease))
         return Observation(succeeded: response.succeeded, revision: response.header.revision, steps: steps)
     }
 

@@ -127,12 +127,12 @@ extension ChangingClient {
     }
 }
 
-extension LeaseID {
-    /// Fails if the lease does not exist; 0 stands for no lease.
-    func expectGranted(_ cluster: ClusterReader) async throws(StepFailure) {
-        guard id != 0, try await !cluster.hasLease(id) else { return }
+extension ClusterReader {
+    /// Fails if one of the leases does not exist; 0 stands for no lease.
+    func expectLeases(_ ids: some Sequence<Int64>) async throws(StepFailure) {
+        guard let id = try await missingLeases(among: ids).min() else { return }
         throw StepFailure(
-            .failed, "lease \(text) does not exist or has expired",
+            .failed, "lease \(LeaseID(id).text) does not exist or has expired",
             help: "lease IDs are hexadecimal, as etcdctl lease list prints them"
         )
         .explained(by: Remedy(help: "lease IDs are hexadecimal", command: ["lease", "list"]))

@@ -24,6 +24,7 @@ struct LeaseList: Action, HasMomentaryOutputs {
             """)
     ]
     static let changesCluster = false
+    static let traits: Set<ActionTrait> = [.instantCheck]
 
     struct Outputs: OutputSet {
         @Output("Each lease.") var leases: [LeaseSummary]?
@@ -33,13 +34,11 @@ struct LeaseList: Action, HasMomentaryOutputs {
     var reads: [Subject] { [.leases, .keys([], end: [0])] }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> [LeaseTimeToLiveResponse] {
-        var found: [LeaseTimeToLiveResponse] = []
-        for id in try await cluster.leases() {
-            let lease = try await cluster.lease(id)
-            // That of the run lock belongs to this run.
-            if lease.ttl > 0, lease.keys != cluster.lockKey.map({ [$0] }) { found.append(lease) }
+        let leases = try await independently(try await cluster.leases()) { id async throws(StepFailure) in
+            try await cluster.lease(id)
         }
-        return found
+        // The lease of the run lock belongs to this run.
+        return leases.filter { $0.ttl > 0 && $0.keys != cluster.lockKey.map { [$0] } }
     }
 
     func predict(_ seen: [LeaseTimeToLiveResponse]) throws(StepFailure) -> Prediction<Outputs> {

@@ -1,5 +1,6 @@
 import BackupPlaces
 import ClusterBackup
+import ClusterObservation
 import ClusterReading
 import EtcdSnapshot
 import PlaybookEngine
@@ -87,11 +88,20 @@ struct OldBackupArguments: ArgumentSet {
 
     /// Opens a backup. An ambiguous choice is refused.
     ///
-    /// - Parameter moment: the state of a followed cluster to read.
-    func open(_ name: String, at moment: Moment?, _ cluster: ClusterReader) async throws(StepFailure) -> OpenedBackup {
+    /// - Parameters:
+    ///   - moment: the state of a followed cluster to read.
+    ///   - prefersOwnCluster: whether the backups of the connected cluster come first in a directory.
+    func open(_ name: String, at moment: Moment?, _ cluster: ClusterReader, prefersOwnCluster: Bool = false)
+        async throws(StepFailure) -> OpenedBackup
+    {
         let source = BackupSource(name, at: moment, try await reader(of: name, cluster))
         let backup = try await StepFailure.wrapping { () async throws(BackupProblem) in
-            try await OpenedBackup.open(source)
+            try await OpenedBackup.open(source) {
+                guard prefersOwnCluster else { return nil }
+                // A cluster that does not say who it is has no backups of its own.
+                let view = try? await cluster.view()
+                return ConnectedCluster(id: view?.id ?? 0, members: Set(view?.members.map(\.id) ?? []))
+            }
         }
         guard let choice = backup.choice, let doubt = choice.doubts.first else { return backup }
         throw .ambiguous(doubt, choice, wasTime: moment?.isTime == true)

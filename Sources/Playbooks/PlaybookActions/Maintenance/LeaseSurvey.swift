@@ -27,7 +27,7 @@ struct LeaseSurvey: Sendable {
     /// Each lease costs a call to the leader.
     private static let mostRead = 1_000
     private static let mostLists = 5
-    private static let callsAtOnce = 16
+    private static let callsAtOnce = 32
 
     /// - Parameter readingTimes: false if it only matters whether there are leases.
     init(_ cluster: ClusterReader, readingTimes: Bool = true) async {
@@ -41,7 +41,7 @@ struct LeaseSurvey: Sendable {
             isComplete = ids.isEmpty
             guard !isComplete, readingTimes, !cluster.isRecorded else { return }
             let chosen = Array(ids.prefix(Self.mostRead - read.count))
-            let times = try? await concurrently(chosen, atMost: Self.callsAtOnce) { id async throws(StepFailure) in
+            let times = try? await independently(chosen) { id async throws(StepFailure) in
                 try await cluster.live.times(ofLease: id)
             }
             guard let times else { return }

@@ -142,14 +142,14 @@ private struct ResultSearch {
         guard let ready, !expiries.isEmpty else { return absent }
         // A key that is gone before its time, or whose lease still exists, was deleted.
         return try await cluster.reading(in: ready.sourceCluster) { source throws(StepFailure) in
-            var (absent, exists) = (absent, [String: Bool]())
+            var absent = absent
+            let ended = try await source.missingLeases(
+                among: expiries.compactMap { if case .lease(let id) = $0.1 { Int64(id) } else { nil } })
             for (key, expiry) in expiries {
                 switch expiry {
                 // v2 rounds the time to live up to whole seconds.
                 case .time(let end): if end <= Timestamp.now().adding(.seconds(2)) { absent.remove(key) }
-                case .lease(let id):
-                    if exists[id] == nil { exists[id] = try await source.hasLease(Int64(id) ?? 0) }
-                    if exists[id] == false { absent.remove(key) }
+                case .lease(let id): if Int64(id).map(ended.contains) ?? true { absent.remove(key) }
                 }
             }
             return absent

@@ -46,7 +46,7 @@ extension ClusterReader {
         var reads: [AccessRead] =
             [.isOn, .roles] + (users?.map { .user($0) } ?? [.users]) + (roles ?? []).map { .role($0) }
         while !reads.isEmpty {
-            let answers = try await concurrently(reads, atMost: 64) { read async throws(StepFailure) in
+            let answers = try await independently(reads) { read async throws(StepFailure) in
                 try await self.answer(to: read)
             }
             reads = []

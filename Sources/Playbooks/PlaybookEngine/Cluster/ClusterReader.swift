@@ -190,6 +190,13 @@ package final class ClusterReader: KeyReader {
         try await source.hasLease(id)
     }
 
+    /// Those of these leases that do not exist, or have expired. 0 stands for no lease, and is never among them.
+    package func missingLeases(among ids: some Sequence<Int64>) async throws(StepFailure) -> Set<Int64> {
+        let asked = Array(Set(ids).subtracting([0]))
+        let exist = try await independently(asked) { id async throws(StepFailure) in try await self.hasLease(id) }
+        return Set(zip(asked, exist).filter { !$0.1 }.map(\.0))
+    }
+
     /// A lease with its keys; its time to live is 0 or less if it has expired.
     package func lease(_ id: Int64) async throws(StepFailure) -> LeaseTimeToLiveResponse {
         try await source.lease(id)
@@ -345,8 +352,12 @@ package final class ClusterReader: KeyReader {
 
     // MARK: Expressions
 
-    /// Evaluates conditions with the current state of the cluster, which is read once for all of them.
+    /// Evaluates conditions with the current state of the cluster, which is read once for all of them, and only if one of
+    /// them mentions it.
     package func evaluate(_ conditions: [BareExpression]) async throws(StepFailure) -> [Evaluation] {
+        guard conditions.contains(where: { $0.mentionsCluster || $0.mentionsMember }) else {
+            return conditions.map { $0.evaluate(in: context.scope) }
+        }
         let scope = context.scope.seeing(try await view(quotas: conditions.contains(where: \.mentionsQuota)))
         return conditions.map { $0.evaluate(in: scope) }
     }

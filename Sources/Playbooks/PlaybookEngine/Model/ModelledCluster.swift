@@ -112,7 +112,9 @@ final class ModelledCluster: ClusterSource {
 
     func get(_ request: GetRequest, maxBytes: Int?) async throws(StepFailure) -> GetResponse {
         guard request.revision == 0 || StandIn.isRevision(request.revision) else {
-            return try await history(request, maxBytes: maxBytes)
+            return try await history(at: [request.revision]) { () async throws(StepFailure) in
+                try await base.get(request, maxBytes: maxBytes)
+            }
         }
         note(reading: request.range)
         var request = request
@@ -120,7 +122,9 @@ final class ModelledCluster: ClusterSource {
         let isChanged = model.keys.changes(request.range)
         if isChanged, !request.isPlain { doubt("it sorts or filters keys that an earlier step changes") }
         var response =
-            if let read = early?.read, read.request == request {
+            if let read = early?.read, read.request == request,
+                !isChanged || request.range.isSingleKey && request.isPlain
+            {
                 isChanged ? ownKey(request, read.response.header) : read.response
             } else if isChanged, request.isPlain { try await merged(request, maxBytes: maxBytes) } else {
                 try await base.get(request, maxBytes: maxBytes)
@@ -136,13 +140,13 @@ final class ModelledCluster: ClusterSource {
     }
 
     /// Earlier steps do not change the past, but they can discard it, or create the revision.
-    private func history(
-        _ request: GetRequest, maxBytes: Int?
-    ) async throws(StepFailure) -> GetResponse {
-        if model.isComplete, request.revision < model.compactedTo ?? 0 {
+    private func history<Response>(
+        at revisions: [Int64], _ read: () async throws(StepFailure) -> Response
+    ) async throws(StepFailure) -> Response {
+        if model.isComplete, revisions.contains(where: { $0 < model.compactedTo ?? 0 }) {
             doubt("an earlier step compacts the revision that it reads")
         }
-        do { return try await base.get(request, maxBytes: maxBytes) } catch {
+        do { return try await read() } catch {
             if error.code == .futureRevision, let step = touched.step(touching: [.revision]) {
                 doubt(Self.dependence(on: step))
             }
@@ -195,7 +199,10 @@ final class ModelledCluster: ClusterSource {
         let read = txn.rangesRead
         for range in read { note(reading: range) }
         guard read.contains(where: model.keys.changes) else {
-            var response = try await base.evaluate(txn, over: ranges)
+            let revisions = txn.then.compactMap { if case .get(let request) = $0 { request.revision } else { nil } }
+            var response = try await history(at: revisions.filter { $0 != 0 }) { () async throws(StepFailure) in
+                try await base.evaluate(txn, over: ranges)
+            }
             response.header = header(response.header)
             return response
         }

@@ -3,9 +3,8 @@ import ClusterReading
 import EtcdClient
 import PlaybookLanguage
 import PlaybookRecord
-import SystemTools
 
-/// Reads the keys of the next writes together, so that a plan of a thousand puts costs a few round trips instead of a
+/// Reads the keys of the next steps together, so that a plan of a thousand puts costs a few round trips instead of a
 /// thousand. Each step is still planned in its turn, on the model.
 struct LookAhead: Sendable {
     /// What was prepared for a step.
@@ -64,14 +63,14 @@ extension Planner {
         ahead.ready[turn] == nil && configuration.client != nil && earlierRun == nil && step.when == nil
             && step.require == nil
             && configuration.selection.leftOut[step.number] == nil && !StepBatch.isOne(step.arguments)
-            && configuration.catalog.action(named: step.action)?.has(.comparesBeforeWriting) == true
+            && configuration.catalog.action(named: step.action)?.has(.readsAhead) == true
     }
 
     /// - Returns: false if the arguments are not known yet.
     private mutating func add(_ step: PlaybookStep, _ turn: LookAhead.Turn, to reads: inout Reads) -> Bool {
         guard let (action, _) = try? bindOpen(step) else { return false }
         ahead.ready[turn] = LookAhead.Ready(action: step.argumentsReadTheRun || model.hasNewIDs ? nil : action)
-        if let key = action.reads.first?.keyRange, key.isSingleKey { reads.append((turn, GetRequest(key))) }
+        if let request = (action as? any ReadsAhead)?.firstRead { reads.append((turn, request)) }
         return true
     }
 
@@ -94,7 +93,7 @@ extension Planner {
     private func responses(to requests: [GetRequest], _ cluster: ClusterReader) async -> [GetResponse?] {
         guard requests.count > LookAhead.window / 2, mayReadInTransactions,
             let together = try? await cluster.evaluate(Txn(then: requests.map { .get($0) }))
-        else { return await concurrently(requests) { try? await cluster.get($0) } }
+        else { return await independently(requests) { try? await cluster.get($0) } }
         return together.responses.map { response in
             guard case .get(var read) = response else { return nil }
             // The responses inside a transaction do not name their cluster.

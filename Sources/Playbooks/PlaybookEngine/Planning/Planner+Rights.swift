@@ -21,8 +21,9 @@ struct UserRights: Sendable {
     private static func permissions(of user: String, _ reader: ClusterReader) async throws(StepFailure) -> [Permission]?
     {
         guard let roles = try await reader.roles(ofUser: user), !roles.contains("root") else { return nil }
-        var permissions: [Permission] = []
-        for role in roles { permissions += try await reader.permissions(ofRole: role) ?? [] }
+        let permissions = try await independently(roles) { role async throws(StepFailure) in
+            try await reader.permissions(ofRole: role) ?? []
+        }.flatMap(\.self)
         let isKnown = permissions.allSatisfy { if case .unrecognized = $0.kind { false } else { true } }
         return isKnown ? permissions : nil
     }

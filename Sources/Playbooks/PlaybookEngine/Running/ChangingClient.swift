@@ -1,4 +1,6 @@
+package import ClusterReading
 package import EtcdClient
+import Synchronization
 import SystemTools
 
 /// The calls that change a cluster. `EtcdClient` describes each of them.
@@ -16,6 +18,28 @@ package struct ChangingClient: ~Copyable {
         _ elements: [Element], _ call: @escaping @Sendable (Element, borrowing ChangingClient) async -> Answer
     ) async -> [Answer] {
         await SystemTools.concurrently(elements) { [client] in await call($0, ChangingClient(client)) }
+    }
+
+    /// Grants leases with these IDs, several at a time.
+    ///
+    /// - Parameter granted: is called at once for each lease, with whether it is new, or has existed already.
+    /// - Throws: a failure with an unknown outcome, if there is one, or else the first failure.
+    package func grant(
+        _ leases: [(id: Int64, seconds: Int64)],
+        granted: @escaping @Sendable (_ id: Int64, _ isNew: Bool) -> Void = { _, _ in }
+    ) async throws(StepFailure) {
+        let failures = FailureList()
+        _ = await independently(leases) { [client] lease in
+            guard failures.all.isEmpty else { return }
+            do throws(EtcdError) {
+                _ = try await client.leaseGrant(ttl: lease.seconds, id: lease.id)
+                granted(lease.id, true)
+            } catch {
+                guard error.code == .leaseExists else { return failures.add(StepFailure(changing: error)) }
+                granted(lease.id, false)
+            }
+        }
+        if let worst = failures.all.first(where: { $0.kind == .unknown }) ?? failures.all.first { throw worst }
     }
 
     /// Lends a client that sends all calls to this endpoint; nil for any endpoint.
@@ -144,4 +168,13 @@ package struct ChangingClient: ~Copyable {
     package func setCredentials(_ provider: @escaping EtcdConfiguration.CredentialsProvider) {
         client.setCredentials(provider)
     }
+}
+
+/// Collects the failures of requests that are in flight together.
+private final class FailureList: Sendable {
+    private let failures = Mutex<[StepFailure]>([])
+
+    var all: [StepFailure] { failures.withLock { $0 } }
+
+    func add(_ failure: StepFailure) { failures.withLock { $0.append(failure) } }
 }

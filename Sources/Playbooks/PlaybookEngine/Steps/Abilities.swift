@@ -1,4 +1,5 @@
 package import ClusterReading
+package import EtcdClient
 package import PlaybookLanguage
 package import PlaybookRecord
 
@@ -13,6 +14,8 @@ package enum ActionTrait: Sendable {
     case writesGivenValues
     /// It writes what differs from the keys that one member shows, so the run reports members that hold different data.
     case comparesMembers
+    /// It conforms to ``ReadsAhead``.
+    case readsAhead
     /// It conforms to ``Batching``. Asking every action for that conformance would slow down each start.
     case batches
     /// It only judges the present state of the cluster, without waiting. A run without changes follows its
@@ -111,6 +114,12 @@ extension ReadsKeys {
     package var mayDestroy: Bool { Self.has(.canDestroy) }
 }
 
+/// An action whose first read a plan can make together with those of the following steps.
+package protocol ReadsAhead: Action {
+    /// That read; nil if its response can be large, or if it must not be part of a transaction.
+    var firstRead: GetRequest? { get }
+}
+
 /// An action whose outputs later steps cannot be planned on.
 package protocol HasMomentaryOutputs: Action {
     /// Outputs that change with every write before the step, even that of the run lock.
@@ -124,7 +133,7 @@ package protocol AcceptsStandIns: Action {
 }
 
 /// An action whose loops can have the argument `batch`.
-package protocol Batching: Action {
+package protocol Batching: Action, BatchItem {
     /// The outputs of a loop with the argument `batch`.
     static var batchOutputs: (any OutputSet.Type)? { get }
     /// The action that does the work of all iterations of such a loop.

@@ -56,7 +56,11 @@ extension Planner {
         let isProved = cluster.isLoggedIn && model.access.isEmpty
         var rules = AccessRules(isOn: isProved ? true : try await cluster.authIsOn())
         rules.users[user] = try await cluster.roles(ofUser: user)
-        for role in rules.users[user] ?? [] { rules.roles[role] = try await cluster.permissions(ofRole: role) }
+        let roles = rules.users[user] ?? []
+        let permissions = try await independently(roles) { role async throws(StepFailure) in
+            try await cluster.permissions(ofRole: role)
+        }
+        for (role, granted) in zip(roles, permissions) { rules.roles[role] = granted }
         return rules
     }
 }

@@ -50,7 +50,10 @@ extension OnRealClusters {
                 let prefix = "back-\(fromSnapshot)"
                 let (snapshot, revision) = try await prepare(session, prefix)
                 let place = fromSnapshot ? "from: \(snapshot)" : "revision: \(revision)"
-                let step = "- {action: restore-keys, with: {\(place), prefix: \(prefix)/}}"
+                let cautious = try await session.run("- {action: restore-keys, with: {\(place), prefix: \(prefix)/}}")
+                #expect(cautious.verdict == .done && cautious.output("written") == .integer(0))
+                #expect(cautious.attention?.map(\.code) == [.restoreIncomplete])
+                let step = "- {action: restore-keys, with: {\(place), prefix: \(prefix)/, leases: false}}"
                 let planned = try await session.effects(step)
                 #expect(planned.count == 2, "\(planned)")
                 let record = try await session.run(step)
