@@ -26,6 +26,7 @@ from launcher import eventually, free_port, kill
 from operators import (
     HEALTH, bench_backup, bench_contexts, bench_defragmentation, bench_forwarded, bench_import,
     bench_large_defragmentation, bench_rebuild, bench_tenants, bench_writes)
+from recovery import bench_recovery
 
 
 def client_figures(program, server, count, in_flight, ca):
@@ -281,9 +282,14 @@ def bench_small_key_files(table, options, folder):
     compare_files(table, options, folder, "2,000,000 keys", ["fill", "2000000"])
 
 
+def bench_all_distances(table, options, folder):
+    bench_recovery(table, options, folder)
+    bench_distance(table, options, folder)
+
+
 PARTS = {
     "calm": bench_calm, "everyday": bench_everyday,
-    "distance": bench_distance, "plans": bench_plans, "pauses": bench_pauses,
+    "distance": bench_all_distances, "plans": bench_plans, "pauses": bench_pauses,
     "backup": bench_backup, "incident": bench_incident, "changes": bench_changes, "remote": bench_remote,
     "defragmentation": bench_defragmentation, "large-defragmentation": bench_large_defragmentation,
     "contexts": bench_contexts, "writes": bench_writes, "import": bench_import, "tenants": bench_tenants,
@@ -294,7 +300,7 @@ PARTS = {
     "retention": bench_retention, "small-key-files": bench_small_key_files, "history": bench_history,
 }
 # These parts can do without EtcdBenchmark, which takes long to build.
-WITHOUT_CLIENT = ["calm", "files", "history", "import", "tenants", "writes"]
+WITHOUT_CLIENT = ["calm", "distance", "files", "history", "import", "tenants", "writes"]
 
 
 def machine():

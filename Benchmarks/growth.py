@@ -203,10 +203,10 @@ def bench_plans(table, options, folder):
     server.stop()
 
 
-def distant(url):
-    """The URL of a relay with a round trip of 50 ms."""
+def distant(url: str, round_trip: float = 0.05) -> str:
+    """The URL of a relay with this round trip, in seconds."""
     port = free_port()
-    threading.Thread(target=lambda: asyncio.run(stores.relay(port, int(url.split(":")[2]), 0.05)), daemon=True).start()
+    threading.Thread(target=lambda: asyncio.run(stores.relay(port, int(url.split(":")[2]), round_trip)), daemon=True).start()
     return f"http://127.0.0.1:{port}"
 
 

@@ -53,7 +53,7 @@ LONG = "|".join([
 # These run a sample of their repetitions in their own lane, and all of them in the long lane; see Repetitions.swift.
 SAMPLED = "|".join([
     r"CommandTests\.(KilledInCalls|Command/KilledInMemberCalls|Command/KilledAtLines)/",
-    r"CommandTests\.Command/(RandomPlans/|RandomFlows/|Lockouts/random|Accidents/(random|incidents))",
+    r"CommandTests\.Command/(RandomPlans/|RandomCopies/leases|RandomFlows/|Lockouts/random|Accidents/(random|incidents))",
     r"CommandTests\.ShippedPlaybookRunTests/recoverQuorum\(",
     r"CommandTests\.(EtcdctlTests|AttentionTests)/random",
     r"CommandTests\.RebuildTests/(everyLine|random|choice|statefulSet)",

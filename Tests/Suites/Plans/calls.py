@@ -4,6 +4,9 @@
 
 At size N, the cluster has N keys, leases, users and roles, and a step that works on one of them runs N times. So four
 times the size may take four times the calls.
+
+The second count is of the waves in which the calls are sent. Beside MANY keys, leases, users and roles, no step and no
+command may need a wave for each of them.
 """
 
 import json
@@ -14,7 +17,8 @@ import sys
 import tempfile
 from pathlib import Path
 
-from etcd import Etcd
+from etcd import Etcd, encoded
+from waves import WaveCounter
 
 SMALL, LARGE = 4, 16
 # In an order in which they work. A step with # runs once for each number.
@@ -67,6 +71,20 @@ PLANS = {
     "auth-bootstrap with repeated entries": "action: auth-bootstrap, with: {enable: false, prune: true, "
     f"roles: [{{for-each: NUMBERS, {TENANT}}}], users: [{{for-each: NUMBERS, {TENANT}, no-password: true}}]}}",
 }
+MANY = 128
+MOST_WAVES = MANY * 3 // 4
+# The steps that work on all of the many things. The other actions run as in STEPS, on the first of them.
+ITEM = "'${{ item }}'"
+ON_MANY = {
+    "put": f"with: {{key: '/t/k${{{{ item }}}}', value: y, lease: {ITEM}, batch: 128}}, for-each: NUMBERS",
+    "txn": f"with: {{then: [{{for-each: HUNDRED, put: {{key: '/t/k${{{{ item }}}}', value: z, lease: {ITEM}}}}}]}}",
+    "auth-bootstrap": f"with: {{enable: false, users: [{{for-each: NUMBERS, name: {ITEM}, no-password: true}}]}}",
+    "record-state": "with: {to: state.yaml, prefixes: [/t/]}",
+    "rename": "with: {prefix: /t/, to: /r/}",
+    "delete": "with: {prefix: /t/}",
+    "assert": "with: {that: [item > 0]}, for-each: NUMBERS",
+}
+KEYS = [f"/t/k{number}" for number in range(1, MANY + 1)]
 NOT_COUNTED = {
     "they work on members, and poll for as long as these take": "rebuild restart member-add member-promote "
     "member-remove member-update move-leader downgrade check-upgrade check-release check-certificates",
@@ -86,14 +104,23 @@ def calls(method=r"\w+", code=None):
     return int(sum(map(float, counts)))
 
 
-def count(folder, steps, method=r"\w+", words=("run", "--confirm", "p"), code=None):
+def write_playbook(folder, steps):
     Path(folder, "p.yaml").write_text("version: 2\nname: p\nsteps:\n" + "".join(f"- {{{step}}}\n" for step in steps))
+
+
+def run(folder, words, endpoint=ENDPOINT):
     environment = {
-        "PATH": os.environ["PATH"], "HOME": folder, "ETCDCTL_ENDPOINTS": ENDPOINT, "ETCDCTL_USER": "root:first-4711",
+        "PATH": os.environ["PATH"], "HOME": folder, "ETCDCTL_ENDPOINTS": endpoint, "ETCDCTL_USER": "root:first-4711",
         "PASSWORD": "first-4711", "OTHER": "second-4711", "THIRD": "third-4711"}
+    done = subprocess.run(
+        [TOOL, *words], cwd=folder, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+    assert done.returncode == 0, f"{words[:4]}: {done.stdout}{done.stderr}"
+
+
+def count(folder, steps, method=r"\w+", words=("run", "--confirm", "p"), code=None):
+    write_playbook(folder, steps)
     before = calls(method, code)
-    done = subprocess.run([TOOL, *words, "p.yaml"], cwd=folder, env=environment, capture_output=True, text=True)
-    assert done.returncode == 0, done.stdout + done.stderr
+    run(folder, [*words, "p.yaml"])
     return calls(method, code) - before
 
 
@@ -128,8 +155,77 @@ def repeated_logins(folder):
     count(folder, ["action: auth-disable"])
 
 
+def fill():
+    """Each key has a lease of its own, whose ID in hexadecimal is its number. The user b1 has all roles."""
+    ETCD.reset()
+    ETCD.call("auth/user/add", name="b1", password="first-4711")
+    for number, key in enumerate(KEYS, 1):
+        lease = ETCD.call("lease/grant", ID=int(str(number), 16), TTL=3600)["ID"]
+        ETCD.put(key, "x", lease)
+        ETCD.call("auth/user/add", name=str(number), options={"no_password": True})
+        ETCD.call("auth/role/add", name=str(number))
+        ETCD.call("auth/user/grant", user="b1", role=str(number))
+
+
+def delete_keys():
+    """Returns the revision of the deletion."""
+    return int(ETCD.call("kv/deleterange", key=encoded("/t/"), range_end=encoded("/t0"))["header"]["revision"])
+
+
+def jobs_on_many():
+    """Gives the name and the steps of a playbook, or the words of a command. It prepares the cluster for each."""
+    numbers = list(range(1, MANY + 1))
+    for action, arguments in STEPS.items():
+        step = ON_MANY.get(action, f"with: {{{arguments.replace('#', '1')}}}")
+        step = step.replace("NUMBERS", str(numbers)).replace("HUNDRED", str(numbers[:100]))
+        yield action, [f"action: {action}, timeout: 5m, {step}"], ["run", "--confirm", "p", "p.yaml"]
+    for action in "get", "delete":
+        loop = f"action: {action}, with: {{key: {ITEM}}}, for-each: {KEYS}"
+        yield f"a plan of a loop of {action}", [loop], ["plan", "p.yaml"]
+    typed = [
+        "get --prefix /t/", "put /a x", "del /a", "lease list", "lease timetolive 1 --keys", "user list", "role list",
+        "user get b1 --detail", "etcdctl user get b1 --detail", "health", "usage", "diff backup.db",
+        "snapshot save typed.db", "del --prefix /r/ --confirm delete"]
+    for line in typed:
+        yield line, [], line.split()
+    yield "undelete", [], ["undelete", "--prefix", "/t/", "--incident", str(delete_keys()), "--yes"]
+    delete_keys()
+    yield "undelete of named keys", [], ["undelete", *KEYS, "--yes"]
+    for key in KEYS:
+        ETCD.call("kv/deleterange", key=encoded(key))
+        ETCD.put("mark", "")
+    yield "undelete of keys that were deleted one by one", [], ["undelete", *KEYS, "--yes"]
+    for lease in ETCD.leases():
+        ETCD.call("lease/revoke", ID=lease)
+    yield "the list of undelete beside ended leases", [], ["undelete"]
+    yield "undelete --leases", [], ["undelete", "--prefix", "/t/", "--from", "backup.db", "--leases", "--yes"]
+
+
+def waves_on_many(quiet):
+    fill()
+    relay, waves = WaveCounter(ENDPOINT, quiet), {}
+    with tempfile.TemporaryDirectory() as folder:
+        for name, steps, words in jobs_on_many():
+            write_playbook(folder, steps)
+            before = relay.waves
+            run(folder, words, relay.endpoint)
+            waves[name] = relay.waves - before
+    return waves
+
+
+def requests_that_wait():
+    """A busy machine can only split waves, so a job is tried again with more patience before it counts as a fault."""
+    fewest = waves_on_many(0.004)
+    for quiet in 0.02, 0.1:
+        if max(fewest.values()) > MOST_WAVES:
+            fewest = {name: min(waves, fewest[name]) for name, waves in waves_on_many(quiet).items()}
+    print(f"waves beside {MANY} keys, leases, users and roles: {fewest}")
+    return [f"{name} waits for responses {waves} times" for name, waves in fewest.items() if waves > MOST_WAVES]
+
+
 def main():
-    manual = subprocess.run([TOOL, "explain", "actions", "--format", "markdown"], capture_output=True, text=True, check=True)
+    words = [TOOL, "explain", "actions", "--format", "markdown"]
+    manual = subprocess.run(words, capture_output=True, text=True, check=True)
     known = set(STEPS) | set(" ".join(NOT_COUNTED.values()).split())
     assert not (odd := known ^ set(re.findall(r"^#+ `?([a-z0-9-]+)`?$", manual.stdout, re.M))), f"list these: {odd}"
     rows = zip(STEPS | PLANS, list(counts_at(SMALL)), list(counts_at(LARGE)), strict=True)
@@ -141,6 +237,10 @@ def main():
         # etcd 3.4 does not say whether its users have changed, so no login is reused there.
         if not ETCD.call("maintenance/status")["version"].startswith("3.4."):
             faults += repeated_logins(folder)
+        asserts = "action: assert, with: {that: [item > 0]}, for-each: "
+        if count(folder, [f"{asserts}{list(range(1, 51))}"]) > count(folder, [f"{asserts}[1]"]) + SLACK:
+            faults.append("conditions that do not mention the cluster cost calls")
+    faults += requests_that_wait()
     assert not faults, faults
     print(f"{len(STEPS)} actions were counted")
 
