@@ -111,7 +111,7 @@ def write_playbook(folder, steps):
 def run(folder, words, endpoint=ENDPOINT):
     environment = {
         "PATH": os.environ["PATH"], "HOME": folder, "ETCDCTL_ENDPOINTS": endpoint, "ETCDCTL_USER": "root:first-4711",
-        "PASSWORD": "first-4711", "OTHER": "second-4711", "THIRD": "third-4711"}
+        "PASSWORD": "first-4711", "OTHER": "second-4711", "THIRD": "third-4711", "ETCD_PLAYBOOK_ETCDCTL": "none"}
     done = subprocess.run(
         [TOOL, *words], cwd=folder, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True)
     assert done.returncode == 0, f"{words[:4]}: {done.stdout}{done.stderr}"

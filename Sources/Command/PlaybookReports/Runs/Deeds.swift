@@ -48,6 +48,8 @@ struct Deeds {
         case .keys: Deed(effect.after == nil ? "deleted keys" : "changed keys")
         case .keysWritten: Deed(isRemoval ? "deleted keys" : "wrote keys")
         case .v2Data: Deed("deleted v2 data")
+        // This effect of mirror stands for any number of leases.
+        case .lease where effect.id == "leases": Deed("granted leases")
         case .lease: Deed(isRemoval ? "revoked" : "granted", "lease")
         case .revision: Deed("compacted the history")
         case .alarm: Deed("disarmed", "alarm")
