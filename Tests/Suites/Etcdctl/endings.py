@@ -131,10 +131,10 @@ def living_leases():
         cluster.tool("undelete", "--prefix", "/vote/", "--overwrite", "--yes")
         assert stored("/vote/leader") == (b"b", successor)
 
-        # A lease that ends while the operator reads the plan stops nothing.
+        # A lease that ends while the operator reads the plan stops no other key.
         cluster.ctl("del", "--prefix", "/vote/")
-        confirm_after(cluster, ["undelete", "/vote/epoch", "/vote/leader"], ["lease", "revoke", f"{successor:x}"])
-        assert (stored("/vote/epoch"), stored("/vote/leader")) == ((b"1", 0), (b"b", 0))
+        confirm_after(cluster, ["undelete", "/vote/epoch", "/vote/leader"], ["lease", "revoke", f"{successor:x}"], 1)
+        assert stored("/vote/epoch") == (b"1", 0) and "kvs" not in cluster.read("get", "/vote/leader")
 
         # Neither does a lease that has keys of another user.
         before = cluster.revision()
@@ -159,7 +159,7 @@ def living_leases():
         assert leases == ([] if is_named else [living]), ended
 
 
-def confirm_after(cluster, command, meanwhile):
+def confirm_after(cluster, command, meanwhile, code):
     """Runs a command at a terminal, and calls etcdctl before it answers the prompt."""
     keyboard, terminal = pty.openpty()
     streams = {"stdin": terminal, "stdout": terminal, "stderr": terminal}
@@ -174,4 +174,4 @@ def confirm_after(cluster, command, meanwhile):
             while more := os.read(keyboard, 4096):
                 shown += more
     os.close(keyboard)
-    assert process.returncode == 0, shown
+    assert process.returncode == code, shown

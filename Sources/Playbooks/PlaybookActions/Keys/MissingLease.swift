@@ -10,7 +10,9 @@ enum MissingLease: String, PlaybookEnum {
     /// What a step does that may have written keys already. It has found all leases before its first write, so a
     /// missing lease has ended since then, and its keys would be gone by now.
     func orSkipOnceBegun(_ cluster: ClusterReader) -> MissingLease {
-        self == .fail && cluster.totals["written"] ?? .integer(0) != .integer(0) ? .skip : self
+        let hasWritten = cluster.totals["written"] ?? .integer(0) != .integer(0)
+        let isResumed = cluster.earlierCalls.contains { $0.isMade || $0.isOpen }
+        return self == .fail && (hasWritten || isResumed) ? .skip : self
     }
 
     /// What the report says about the keys whose leases are missing.

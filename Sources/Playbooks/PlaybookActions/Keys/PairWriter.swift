@@ -246,7 +246,13 @@ struct PairWriter: Sendable {
         case .dropped: missing = ids
         case .living(let living):
             rule = living
-            missing = try await cluster.missingLeases(among: ids.subtracting(rule.forbidden)).union(rule.forbidden)
+            do throws(StepFailure) {
+                missing = try await cluster.missingLeases(among: ids.subtracting(rule.forbidden)).union(rule.forbidden)
+            } catch {
+                // A user who may not read leases can still write the other keys.
+                guard error.kind == .denied else { throw error }
+                missing = ids
+            }
         }
         var writes = part.writes
         writes.chooseLeases { write in

@@ -91,10 +91,10 @@ struct RebuildHosts: Sendable {
         (try await tool(["snapshot", "save", file, "overwrite=true", "--yes"])).expect(0)
     }
 
-    /// Restores one member by hand. Whatever the file is, all members get the same cluster ID.
+    /// Restores one member by hand, as etcdutl does. Whatever the file is, all members get the same cluster ID.
     func restore(_ file: String, on member: ClusterMember) async throws {
         let flags = ["--name", member.name, "--data-dir", member.dataDirectory, "--initial-cluster-token", "same"]
-        (try await tool(["snapshot", "restore", file, "--" + initialCluster] + flags)).expect(0)
+        (try await tool(["snapshot", "restore", file, "--bump-revision=0", "--" + initialCluster] + flags)).expect(0)
     }
 
     /// Diagnoses the host of the first member.
