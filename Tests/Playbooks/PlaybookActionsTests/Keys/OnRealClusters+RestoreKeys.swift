@@ -1,6 +1,7 @@
 import EtcdClient
 import EtcdSandbox
 import Foundation
+import PlaybookLanguage
 import PlaybookRecord
 import TestSupport
 import Testing
