@@ -26,7 +26,8 @@ extension Command {
                     "- keys that start with new/: 1 key"
                 ),
                 (
-                    "put, with: {key: new/a, value: x}", "mirror, with: {prefix: none/, to-prefix: new/, prune: true}",
+                    "put, with: {key: new/a, value: x}",
+                    "mirror, with: {prefix: none/, to-prefix: new/, prune: true, allow-empty: true}",
                     "- keys that start with new/: 1 key"
                 ),
                 ("put, with: {key: new/a, value: x}", "compact, with: {keep-revisions: 42}", "the last 42 revisions"),

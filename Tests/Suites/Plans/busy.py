@@ -71,7 +71,7 @@ class Playbook(invent.Playbook):
         choices = [
             [{"for-each": "members", **step("put", key=first + "${{ member.name }}", value=self.value())}],
             [step("compact", revision="REVISION", physical=False)],
-            [step("mirror", prefix=first, to_prefix=second, prune=True)],
+            [step("mirror", prefix=first, to_prefix=second, prune=True, allow_empty=True)],
             [step("restore-keys", **{"from": "../old.db"}, prefix=first, existing="overwrite")],
             [step("user-add", user="cy", password={"env": "PASSWORD"}),
              step("user-passwd", user="cy", password={"env": "PASSWORD"})],

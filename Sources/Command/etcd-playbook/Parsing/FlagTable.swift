@@ -58,7 +58,8 @@ enum FlagTable {
         "kubernetes": .value, "members": .value, "etcd": .path, "fill": .value, "quota": .value, "tls": .toggle,
         // Backups
         "from": .path, "to": .path, "snapshot": .path, "decrypt-with": .path, "at": .value, "revision": .value,
-        "incident": .value, "overwrite": .toggle, "leases": .toggle, "deletions": .toggle, "down": .values,
+        "incident": .value, "overwrite": .toggle, "leases": .toggle, "permanent": .toggle, "deletions": .toggle,
+        "down": .values,
         "interval": .value, "encrypt-for": .values, "moments": .value, "keep-daily": .value, "keep-weekly": .value,
         "keep-monthly": .value, "allow-mass-deletion": .toggle,
         // Restores
