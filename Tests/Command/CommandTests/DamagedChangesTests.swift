@@ -60,6 +60,8 @@ extension Command {
                 (try await folder.run(["undelete", "d/before", "--from", "place", "--dry-run"] + reach))
                     .expect(0, "its changes are left out", "d/before")
                 (try await folder.run(["undelete", "--prefix", "d/", "--from", "place", "--yes"] + reach))
+                    .expect(3, "its changes are left out", "d/before", "d/after", "several incidents")
+                (try await folder.run(["undelete", "--prefix", "d/a", "--from", "place", "--yes"] + reach))
                     .expect(0, "its changes are left out")
                 #expect(try await client.get(prefix: "d/").keyValues.map(\.keyText) == ["d/after"])
             }

@@ -97,7 +97,7 @@ struct KeyFileTests {
             (#"{"key":"a","value":{"hex":"62"}}"#, "b"), (#"{"value":"b","key":"a"}"#, "b"),
             (#"{"key":"a","value":"b"},"#, "b"), (#"{"key":"a","value":"b"}{"key":"c","value":"d"}"#, nil),
             ("{\"key\":\"a\",\"value\":\"b\"}\n{\"key\":\"c\",\"value\":\"d\"}", nil), (#"{"key":"a","value":"b"#, nil),
-            (#"{"key":"a"}"#, nil), (#"{"key":"","value":"b"}"#, nil), (#"{"key":"a","value":"b","lease":1}"#, nil),
+            (#"{"key":"a"}"#, nil), (#"{"key":"","value":"b"}"#, nil), (#"{"key":"a","value":"b","lease":"x"}"#, nil),
         ] as [(String, String?)])
     func nearlyExported(text: String, value: String?) {
         let pairs = try? KeyFile.read(Array("[\n\(text)\n]\n".utf8), name: "x")
@@ -117,7 +117,8 @@ struct KeyFileTests {
         let output =
             #"{\#(header),"kvs":[{"key":"YQ==","version":1,"value":"AP8="},{"key":"Yg==","lease":7}],"count":2}"#
         let pairs = try KeyFile.read(Array(output.utf8), name: "x")
-        #expect(pairs == [.init(key: Array("a".utf8), value: [0, 0xFF]), .init(key: Array("b".utf8), value: [])])
+        #expect(
+            pairs == [.init(key: Array("a".utf8), value: [0, 0xFF]), .init(key: Array("b".utf8), value: [], lease: 7)])
         #expect(try KeyFile.read(Array("{\(header)}".utf8), name: "x") == [])
     }
 
