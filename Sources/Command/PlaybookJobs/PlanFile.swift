@@ -31,7 +31,7 @@ package struct PlanFile: Sendable {
         guard inputs.haveSecret(of: output.redactor) else { return }
         throw SessionFailure(
             .configuration, "an input holds a secret, which cannot be stored in a saved plan",
-            help: "run the playbook without saving its plan")
+            help: "declare it under secrets in place of inputs, or run the playbook without saving its plan")
     }
 
     /// Saves a plan, and shows how to run it.

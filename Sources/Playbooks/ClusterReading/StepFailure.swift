@@ -254,6 +254,8 @@ extension StepFailure {
     /// `explain`.
     package init(_ findings: [Diagnostic]) {
         let message = findings.first.map { "\($0.message) [\($0.code)]" }
-        self.init(.failed, message ?? "its arguments are invalid", help: findings.first?.help)
+        // A resumed run would get the same empty value.
+        let next: FailureRecord.Next? = findings.first?.code == .widenedRange ? .newRun : nil
+        self.init(.failed, message ?? "its arguments are invalid", help: findings.first?.help, next: next)
     }
 }

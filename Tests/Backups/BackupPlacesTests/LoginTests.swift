@@ -68,9 +68,8 @@ struct LoginTests {
     @Test("A setting in the credentials file wins over the one in the config file")
     func bothFiles() async throws {
         let setting = try LoginSetting(
-            config: "[default]\nendpoint_url = http://127.0.0.1:1\n",
-            credentials: "[default]\nendpoint_url = http://127.0.0.1:2\n" + Self.ownKeys)
-        #expect("\(try await setting.settings().origin)" == "http://127.0.0.1:2")
+            config: "[default]\nregion = config-1\n", credentials: "[default]\nregion = credentials-1\n" + Self.ownKeys)
+        #expect(try await setting.settings(["AWS_DEFAULT_REGION": ""]).region == "credentials-1")
     }
 
     @Test("Settings for other hosts of Amazon get a warning, unless an endpoint is set")
@@ -207,13 +206,12 @@ struct LoginTests {
     }
 
     @Test(
-        "A profile with keys keeps working if its other login does not",
+        "The keys of a profile do not stand in for a login that fails",
         arguments: ["role_arn = r", "role_arn = r\nsource_profile = default", "sso_account_id = 1"])
-    func keysRemain(profile: String) async throws {
+    func noFallback(profile: String) async throws {
         let setting = try LoginSetting(config: "[default]\n\(profile)", credentials: "[default]\n\(Self.ownKeys)")
         setting.refuse("403 Forbidden")
-        #expect(try await setting.settings().keys.id == "own")
-        #expect(setting.warnings.count == 1)
+        await #expect(throws: StoreError.self) { try await setting.settings() }
     }
 
     @Test("The keys of a profile yield to its role, but not to the web identity of a pod")

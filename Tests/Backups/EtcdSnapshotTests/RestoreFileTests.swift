@@ -218,24 +218,13 @@ struct RestoreRequestsOnClusters {
         let young = try EtcdDatabase(path: try #require(restored.data))
         let later = try (0..<2).map { _ in try young.restore(request { $0.rise = .automatic }).revision }
         #expect(later[0] > second.revision && later[1] > later[0])
-        // A token of 0.3.0 keeps its revision, and neither that data nor an older backup of its cluster goes back.
+        // A token in microseconds keeps its revision, and neither that data nor an older backup of its cluster goes back.
         let bumped = request { ($0.rise, $0.token) = (.automatic, "restored-1750000000000000") }
         let old = try file.database.restore(bumped).revision
         #expect(old == 1_750_000_000_000_000)
         #expect(
             try EtcdDatabase(path: try #require(bumped.data)).restore(request { $0.rise = .automatic }).revision > old)
         #expect(try file.database.restore(request { ($0.rise, $0.seenRevision) = (.automatic, old) }).revision > old)
-        // Members that are behind the backup do not show what clients have seen.
-        let written = try await withEtcdCluster(.one) { cluster in
-            try await withEtcdClient(cluster.clientConfiguration) { client in
-                try await client.put("a", "x")
-                return try await SnapshotFile(of: client)
-            }
-        }
-        for seen: Int64 in [1, 2] {
-            let notes = try written.database.restore(request { ($0.rise, $0.seenRevision) = (.automatic, seen) }).notes
-            #expect(notes.contains { $0.contains("16 digits") } == (seen == 1))
-        }
         // One of several members cannot choose it alone.
         let error = #expect(throws: SnapshotError.self) {
             try file.database.restore(

@@ -35,7 +35,7 @@ extension Command {
             environment["ETCDCTL_ENDPOINTS"] = try TestCluster.current.endpoints.joined(separator: ",")
             let plan = try await folder.run(
                 ["snapshot", "save", "s3://backups/a.db", "--dry-run"], environment: environment)
-            plan.expect(78, "credential_process")
+            plan.expect(77, "credential_process")
             #expect(server.requests.isEmpty)
         }
 

@@ -52,17 +52,17 @@ extension Command {
             #expect(try await revision(endpoints) == before + 1 + lockWrites)
         }
 
-        @Test("What cannot be undone, and shows only during the run, is not done unless it was confirmed")
+        @Test("What an earlier step leaves to delete must be confirmed before the run")
         func unforeseen() async throws {
             let key = "{key: unforeseen/\(try await revision(endpoints)), value: x}"
             try folder.playbook(
                 "both", "  - action: put\n    with: \(key)\n  - action: delete\n    with: {prefix: unforeseen/}")
             let before = try await revision(endpoints)
             (try await folder.run(["run", "both.yaml", "--yes"] + flags)).expect(
-                4, "this change is irreversible, was not in the plan", "--confirm both")
-            #expect(try await revision(endpoints) == before + 1 + lockWrites)
+                3, "unforeseen/: 1 key", "--confirm both")
+            #expect(try await revision(endpoints) == before)
             (try await folder.run(["run", "both.yaml", "--confirm", "both"] + flags)).expect(0)
-            #expect(try await revision(endpoints) == before + 2 + 2 * lockWrites)
+            #expect(try await revision(endpoints) == before + 2 + lockWrites)
         }
 
         @Test("A check that only the run can make asks for no confirmation, and a step out of time blames nobody")

@@ -73,7 +73,7 @@ extension Command {
                     atPath: folder.file("link"), withDestinationPath: "elsewhere")
                 (try await folder.run(["run", "look.yaml", "--events", path] + flags)).expect(73)
             }
-            #expect(try folder.read("look.yaml").hasPrefix("version: 1"))
+            #expect(try folder.read("look.yaml").hasPrefix("version: 2"))
             let same = ["run", "look.yaml", "--events", "a", "--report", "json=a"]
             (try await folder.run(same + (try flags))).expect(64, "the same path")
             try folder.write("version: 1\n", to: "bad.yaml")

@@ -94,7 +94,7 @@ extension Command {
             }
             (try await snapshot(to: "places.yaml", overwrite: true, ["run", "--yes"])).expect(
                 73, "replace the playbook")
-            #expect(try folder.read("places.yaml").hasPrefix("version: 1"))
+            #expect(try folder.read("places.yaml").hasPrefix("version: 2"))
             #expect(try await revision([address]) == before)
         }
 

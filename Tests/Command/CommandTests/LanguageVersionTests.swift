@@ -106,7 +106,7 @@ extension Command {
             for (own, other) in [(1, 2), (2, 1)] {
                 try folder.playbook(
                     "part", version: other, "  - {action: put, with: {key: part/a, value: written-here}}")
-                try folder.playbook("whole", version: own, "  - include: part.yaml\n  - include: built-in:health-check")
+                try folder.playbook("whole", version: own, "  - include: part.yaml\n  - include: built-in:backup")
                 let planned = try await run("plan", "whole.yaml")
                 planned.expect(0)
                 #expect(planned.output.contains("written-here") == (own == 2), "\(planned)")

@@ -33,7 +33,7 @@ extension Command {
             try folder.playbook("auth", steps)
             let own = try #require(clients[user])
             return try await folder.run(
-                "run", "auth.yaml", "--yes", "--endpoints", own.endpoints[0], "--cacert",
+                "run", "auth.yaml", "--confirm", "auth", "--endpoints", own.endpoints[0], "--cacert",
                 try TestCluster.certificates.authority.authority, "--cert", own.certFile ?? "", "--key",
                 own.keyFile ?? "")
         }

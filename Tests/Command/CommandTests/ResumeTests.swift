@@ -311,7 +311,7 @@ extension Command {
             #expect(keys.map(\.keyText) == ["foreseen/1", "foreseen/2"])
         }
 
-        @Test("What always comes and finds nothing left to do when it comes again is told as what the run changed")
+        @Test("After always has cleaned up, resume repeats nothing, and tells what the run changed")
         func alwaysAgain() async throws {
             try folder.playbook(
                 "again",
@@ -329,7 +329,8 @@ extension Command {
                 """)
             (try await folder.run(["run", "again.yaml", "--confirm", "again"] + (try flags))).expect(1)
             _ = try await client { try await $0.put(PutRequest(key: "again/go", value: "x")) }
-            (try await folder.run(["resume", "--report", "json=again.json"] + (try flags))).expect(0)
+            (try await folder.run(["resume", "--report", "json=again.json"] + (try flags))).expect(
+                1, "already cleaned up")
             let written = try await client { try await $0.get(GetRequest(key: "again/always")).keyValues }
             #expect(written.map(\.version) == [1])
             let report = try JSONSerialization.jsonObject(with: Data(try folder.read("again.json").utf8))

@@ -115,18 +115,18 @@ extension Command {
             try folder.playbook("put", "  - " + step.replacing("P", with: prefix))
             try await withEtcdClient(TestCluster.of(.lane).clientConfiguration) { client in
                 try await client.put("\(prefix)-source/a", "db-2")
-                try await client.put("\(prefix)/a", "db-1")
+                try await client.put("\(prefix)/a", "seen")
                 (try await plan()).expect(0)
-                #expect(try !LeakSearch.finds("db-1", in: folder.read("reviewed.plan")))
+                #expect(try !LeakSearch.finds("seen", in: folder.read("reviewed.plan")))
 
                 try await client.put("\(prefix)/a", "db-3")
                 (try await run("--confirm", "put")).expect(3, "out of date: key \(prefix)/a was changed")
                 #expect(try await client.get(prefix: prefix + "/").keyValues.map(\.valueText) == ["db-3"])
 
                 // The reviewed value was written again, so nothing unreviewed is lost.
-                try await client.put("\(prefix)/a", "db-1")
+                try await client.put("\(prefix)/a", "seen")
                 (try await run("--confirm", "put")).expect(0)
-                #expect(try await client.get("\(prefix)/a")?.valueText != "db-1")
+                #expect(try await client.get("\(prefix)/a")?.valueText != "seen")
             }
         }
 

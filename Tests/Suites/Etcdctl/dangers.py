@@ -182,7 +182,7 @@ def files(cluster):
     advice = "write the file again without --limit"
     yield Danger(
         "{action: import, with: {from: cut.json}}", 3, "is incomplete", has(cluster, "/cut/a"),
-        {"do import from=cut.json": advice}, advice, reset=lambda: cluster.ctl("del", "/cut/", "--prefix"))
+        {"do import from=cut.json": advice, "diff cut.json": advice}, advice, reset=lambda: cluster.ctl("del", "/cut/", "--prefix"))
 
     cluster.env |= {
         "AWS_ENDPOINT_URL": f"http://127.0.0.1:{free_port()}", "AWS_ACCESS_KEY_ID": "an-id",
@@ -272,14 +272,27 @@ def several_clusters(cluster):
         run="rehearse FILE --snapshot stopped --members 1")
 
 
-def follow_until(cluster, value):
-    follower, _ = cluster.follow(TOOL, "follow", "--to", "place", "--interval", "1s")
-    eventually("the follower has a snapshot", lambda: list(cluster.folder.glob("place/*/snapshots/*.db*")))
-    cluster.ctl("put", "/mode", value)
+def follow_until(cluster, value, place="place"):
+    """Runs a follower until it has stored a new value of /mode, or its deletion."""
+    follower, _ = cluster.follow(TOOL, "follow", "--to", place, "--interval", "1s")
+    eventually("the follower has a snapshot", lambda: list(cluster.folder.glob(f"{place}/*/snapshots/*.db*")))
+    cluster.ctl(*(("put", "/mode", value) if value else ("del", "/mode")))
     revision = cluster.revision()
-    eventually("the change is stored", lambda: not tool(cluster, f"snapshot status place --revision {revision}").returncode)
+    status = f"snapshot status {place} --revision {revision}"
+    eventually("the change is stored", lambda: not tool(cluster, status).returncode)
     follower.send_signal(signal.SIGTERM)
     assert follower.wait() == 0
+    return revision
+
+
+def lose_change(cluster, value, later, place):
+    """Stores two changes, and deletes the files of the first. Returns its revision."""
+    before = set(cluster.folder.glob(f"{place}/*/log/*"))
+    revision = follow_until(cluster, value, place)
+    lost = set(cluster.folder.glob(f"{place}/*/log/*")) - before
+    follow_until(cluster, later, place)
+    for file in lost:
+        file.unlink(missing_ok=True)
     return revision
 
 
@@ -312,24 +325,28 @@ def continuous_backup(cluster):
             f"diff whole --at {moment}": f"--revision {first}",
         }, f"revision: {first}", reset=forget)
 
-    before = set(cluster.folder.glob("place/*/log/*"))
-    last = follow_until(cluster, "third")
-    lost = set(cluster.folder.glob("place/*/log/*")) - before
-    follow_until(cluster, "fourth")
-    for file in lost:
-        file.unlink(missing_ok=True)
+    last = lose_change(cluster, "third", "fourth", "place")
     usable = f"the last usable revision, {last - 2}"
     yield Danger(
         "{action: check-health}", 1, "these later changes cannot be restored", exported.exists,
         {"snapshot export place --to keys.json --quiet": usable, "diff place --quiet": usable}, "snapshot list",
         run="rehearse FILE --snapshot place --members 1")
+    # The change file of the key's last value is missing, and the cluster's own history is compacted.
+    follow_until(cluster, "stored", "gap")
+    lose_change(cluster, "unstored", None, "gap")
+    cluster.ctl("put", "/other", "x")
+    cluster.ctl("compaction", str(cluster.revision()))
+    yield Danger(
+        "{action: restore-keys, with: {from: gap, keys: [/mode]}}", 3, "", is_taken,
+        {"do restore-keys from=gap keys=/mode": "revision=", "undelete /mode --from gap --yes": "--revision"},
+        "revision: ", reset=forget)
     # What does not need the missing file is still given.
     cluster.tool("snapshot", "export", "place", "--revision", str(first), "--to", "keys.json")
     assert json.loads(exported.read_text()) == [{"key": "/mode", "value": "first"}]
 
 
 def damaged_snapshot():
-    """`snapshot export` and `diff` give neither a changed value, nor an older backup in its place."""
+    """The commands that read keys give neither a changed value, nor an older backup in its place."""
     with Cluster() as cluster:
         for name, value in ("older", "DE0000"), ("newer", "DE0212"):
             cluster.ctl("put", "/account", value)
@@ -340,6 +357,15 @@ def damaged_snapshot():
             for line in f"snapshot export {source} --to keys.json", f"diff {source}", f"diff backups/older.db {source}":
                 assert not cluster.tool(*line.split(), "--quiet", code=1, says="snapshot restore --salvage")
         assert not (cluster.folder / "keys.json").exists()
+        cluster.ctl("del", "/account")
+        cluster.ctl("put", "/other", "x")
+        cluster.ctl("compaction", str(cluster.revision()))
+        for keys in "/account", "--prefix=/account":
+            cluster.tool("undelete", keys, "--from", "backups", "--yes", code=3, says="--from backups/older.db")
+        cluster.tool("do", "restore-keys", "from=backups", "key=/account", code=3, says="from=backups/older.db")
+        assert not cluster.ctl("get", "/account")
+        cluster.tool("undelete", "/account", "--from", "backups/older.db", "--yes")
+        assert cluster.ctl("get", "/account") == b"/account\nDE0000\n"
 
 
 SCENES = deletions, access_rules, members, files, secrets, resumption, many_keys, several_clusters, continuous_backup

@@ -123,11 +123,7 @@ class EmptyValue(Flow):
             self.values["token"] = "orders" if self.case == "set" else ""
         origin = self.random.choice([self.in_item, self.in_item, self.in_record, self.in_call, self.in_entry])
         composed, written = origin(self.route(Cargo("string", self.uses(), False)), text)
-        # In a call, release 0.8.0 refused an empty default, too. Elsewhere it deletes what the text then says.
-        self.is_refused = self.case == "empty" or self.case == "default" and origin == self.in_call
-        if self.case == "default" and not self.is_refused:
-            text = "/tenants/"
-            self.must_print = "the empty value is a default"
+        self.is_refused = self.case in ("empty", "default")
         stop = [put("first", "1"), put("stop", LOST)]
         written = json.loads(json.dumps(written).replace(inserted("PREFIX"), text))
         self.add(stop + composed, stop + written)

@@ -104,7 +104,7 @@ def empty_value_on_each_way(scene):
             scene.expect(1, "run", "main.yaml", "--set", "space=", "--confirm", "main", says=[SLASH])
             scene.expect(0, "plan", "main.yaml", "--set", "space=/trial", omits=[SLASH])
             scene.write("main", steps, version, inputs={"space": {"type": "string", "default": ""}})
-            scene.expect(0, "plan", "main.yaml", says=[SLASH, "is a default"])
+            scene.expect(1, "run", "main.yaml", "--confirm", "main", says=[SLASH])
     assert scene.etcd.keys() == {"/orders/1": "open"} and scene.etcd.access() == set()
 
 
@@ -137,20 +137,24 @@ def empty_defaults(scene):
     loop = [each("${{ inputs.tenants }}", deletion("${{ item.prefix }}/"))]
     optional = {"tenants": {"type": "list", "of": {"name": "string", "prefix": {"type": "string", "default": ""}}}}
     scene.write("called", loop, inputs=optional)
-    scene.expect(0, "plan", "called.yaml", "--set", "tenants=[{name: a}]", says=["is a default"])
+    scene.expect(1, "plan", "called.yaml", "--set", "tenants=[{name: a}]", says=[SLASH])
     passing = [call("called", tenants="${{ inputs.tenants }}")]
     scene.write("main", passing, inputs={"tenants": {"type": "list", "of": {"name": "string"}}})
-    scene.expect(0, "plan", "main.yaml", "--set", "tenants=[{name: a}]", says=["is a default"])
+    scene.expect(1, "plan", "main.yaml", "--set", "tenants=[{name: a}]", says=[SLASH])
     scene.write("main", passing, inputs={"tenants": {"type": "list", "of": {"name": "string", "prefix": "string"}}})
     scene.expect(1, "plan", "main.yaml", "--set", "tenants=[{name: a, prefix: ''}]", says=[SLASH])
     both = {"space": {"type": "string"}, "rest": {"type": "string", "default": ""}}
     scene.write("main", [deletion("${{ inputs.space }}/${{ inputs.rest }}")], 1, inputs=both)
-    scene.expect(1, "plan", "main.yaml", "--set", "space=", says=[SLASH])
+    scene.expect(1, "plan", "main.yaml", "--set", "space=", says=["has no text"])
     scene.write("main", [deletion("${{ inputs.space }}/")], inputs={"space": {"type": "string", "default": ""}})
     scene.etcd.put("/orders/1", "open")
-    scene.expect(0, "plan", "main.yaml", "--set", "space=", says=[SLASH, "is a default"])
-    scene.expect(0, "run", "main.yaml", "--confirm", "main", says=["is a default"])
-    assert scene.etcd.keys() == {}
+    scene.expect(1, "plan", "main.yaml", "--set", "space=", says=[SLASH])
+    scene.expect(1, "run", "main.yaml", "--confirm", "main", says=[SLASH])
+    assert scene.etcd.keys() == {"/orders/1": "open"}
+    # A step that only reads takes an empty default.
+    reading = [each(["/orders/${{ inputs.space }}"], step("get", prefix="${{ item }}"))]
+    scene.write("main", reading, inputs={"space": {"type": "string", "default": ""}})
+    scene.expect(0, "run", "main.yaml")
     # An empty list of deletions deletes less, also in a transaction that cannot be predicted.
     log = {"put": {"key": "/log/${{ steps.mark.outputs.revision }}", "value": "done"}}
     retire = each("${{ inputs.retired }}", {"delete": {"prefix": "/t/${{ item }}/"}})

@@ -25,11 +25,20 @@ extension CommandOutput: WorkDisplay {
 
     /// Opens a backup for a command whose result would be wrong with any other: it takes no older one in place of a
     /// damaged one, and refuses an ambiguous choice.
-    package func openExactly(_ source: BackupSource) async throws(SessionFailure) -> OpenedBackup {
+    ///
+    /// - Parameter takesRevision: whether `--revision` applies to this backup, and not to an earlier operand.
+    package func openExactly(_ source: BackupSource, takesRevision: Bool = true) async throws(SessionFailure)
+        -> OpenedBackup
+    {
         let backup = try await SessionFailure.wrapping { () async throws(BackupProblem) in
             try await OpenedBackup.open(source, skipsDamaged: false, self)
         }
-        if let objection = backup.choice?.objection() { throw SessionFailure(objection) }
+        if var objection = backup.choice?.objection() {
+            if !takesRevision, backup.choice?.moment != nil {
+                objection.advice += ". Make it the first backup of the command, because --revision applies to that one"
+            }
+            throw SessionFailure(objection)
+        }
         if let choice = backup.choice { tell(choice) }
         return backup
     }

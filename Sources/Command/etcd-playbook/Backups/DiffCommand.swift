@@ -26,7 +26,7 @@ struct DiffCommand: ReportingCommand, ClusterCommand {
             backup. Values are shown only with --show-values.
 
             Exit codes: 0 shown, 1 a snapshot is corrupt or a change file is missing, 3 the choice of the backup is \
-            ambiguous, 66 a file cannot be read, 69 no member responds, 73 no space for temporary files, 77 access denied, 78 invalid configuration.
+            ambiguous or a file of keys is truncated, 66 a file cannot be read, 69 no member responds, 73 no space for temporary files, 77 access denied, 78 invalid configuration.
             """
     )
 
@@ -70,7 +70,7 @@ struct DiffCommand: ReportingCommand, ClusterCommand {
         let source = try backups.source(from, output)
         let first = try await output.openExactly(source)
         let other =
-            if let to { try await output.openExactly(BackupSource(to, source.reader)) } else {
+            if let to { try await output.openExactly(BackupSource(to, source.reader), takesRevision: false) } else {
                 try await typed.connection.database(output)
             }
         let sides = await concurrently([first, other]) { backup -> Result<KeySource, SessionFailure> in
@@ -93,13 +93,16 @@ struct DiffCommand: ReportingCommand, ClusterCommand {
                 KeySource(try await ExtractedKeys(selection, of: backup, keepsValues: values))
             }
         }
+        let keys: ExtractedKeys
         do throws(StepFailure) {
             let file = KeySource(try await KeyFileSource(backup.file, name: backup.name))
-            return KeySource(try await ExtractedKeys([file], where: selection, keepsValues: values))
+            keys = try await ExtractedKeys([file], where: selection, keepsValues: values)
         } catch {
             throw SessionFailure(
                 .inputMissing, "\(backup.name) is neither a snapshot nor a file of exported keys: \(error.message)",
                 help: "specify a snapshot, or a file written by export")
         }
+        guard !keys.isCut else { throw SessionFailure(StepFailure.cut(backup.name)) }
+        return KeySource(keys)
     }
 }

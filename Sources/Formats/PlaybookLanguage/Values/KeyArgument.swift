@@ -67,7 +67,7 @@ extension KeyArgument {
         guard isEmpty, hasEmptyEnd else { return nil }
         return FieldProblem(
             field, "\"\(field)\" is empty, because its expression has no text: that would select every key",
-            help: "set the value; if every key is meant, write \(everything)")
+            help: "\(setTheValue); if every key is meant, write \(everything)", code: .widenedRange)
     }
 
     /// The problem with the start of a range to change that is shorter because an expression at its end has no text;
@@ -76,7 +76,8 @@ extension KeyArgument {
         guard !isEmpty, hasEmptyEnd else { return nil }
         return FieldProblem(
             field, "\"\(field)\" ends with an expression that has no text, so it would select more keys than intended",
-            help: "set the value; if all these keys are meant, write their start without that expression")
+            help: "\(setTheValue); if all these keys are meant, write their start without that expression",
+            code: .widenedRange)
     }
 
     /// The problem with the start of a range to delete, overwrite or grant, if an empty value has left nothing but `/` of
@@ -87,7 +88,7 @@ extension KeyArgument {
         guard isReducedToSlashes, isPath || bytes.count == 1 else { return nil }
         return FieldProblem(
             field, "an empty value leaves only \"/\" of \"\(field)\", which selects every key under /",
-            help: "set the value; if all these keys are meant, write / without an empty value")
+            help: "\(setTheValue); if all these keys are meant, write / without an empty value", code: .widenedRange)
     }
 }
 
@@ -139,7 +140,11 @@ package struct KeyRangeArgument: ArgumentSet {
             return key.isEmpty ? [FieldProblem("key", with: ["range-end"], "the key must not be empty")] : []
         }
         if rangeEnd.isEmpty, rangeEnd.hasEmptyEnd {
-            return [FieldProblem("range-end", "\"range-end\" is empty, because its expression has no text")]
+            return [
+                FieldProblem(
+                    "range-end", "\"range-end\" is empty, because its expression has no text",
+                    help: "\(setTheValue); for a single key, leave range-end out", code: .widenedRange)
+            ]
         }
         guard !rangeEnd.isEmpty, rangeEnd.bytes != [0], !key.bytes.lexicographicallyPrecedes(rangeEnd.bytes) else {
             return []
@@ -168,3 +173,5 @@ package struct KeyRangeArgument: ArgumentSet {
         return ("key", key)
     }
 }
+
+private let setTheValue = "set the value of that expression, and plan or run the playbook anew"

@@ -35,6 +35,9 @@ package struct ExtractedKeys: Sendable {
         digests = keepsValues ? nil : Digester()
     }
 
+    /// Whether a file among the sources says that it lacks keys.
+    package private(set) var isCut = false
+
     /// Reads the chosen keys of a backup, without the run lock.
     package init(
         _ selection: KeySelection, of backup: OpenedBackup, keepsValues: Bool = true
@@ -66,6 +69,7 @@ package struct ExtractedKeys: Sendable {
                 while let pair = try await source.next() {
                     if pair.key.withUnsafeBytes(isChosen) { try append(pair) }
                 }
+                isCut = isCut || source.isCut
             }
             try finish()
         } catch let problem as FileProblem { throw StepFailure(problem) } catch { throw StepFailure(changing: error) }

@@ -208,3 +208,12 @@ extension KeyPairs {
         indices.dropFirst().allSatisfy { key(at: $0 - 1).lexicographicallyPrecedes(key(at: $0)) }
     }
 }
+
+extension StepFailure {
+    /// Why a file of keys is incomplete.
+    package static func cut(_ file: String) -> StepFailure {
+        StepFailure(
+            .refused, "\(file) is incomplete: it says \"more\": true, so --limit has truncated the etcdctl output",
+            help: "write the file again without --limit")
+    }
+}

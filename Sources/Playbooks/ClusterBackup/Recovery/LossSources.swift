@@ -277,7 +277,9 @@ extension StepFailure {
     /// The refusal to guess among the backups of clusters of which none is the connected one.
     fileprivate static func severalClusters(in folder: String, _ one: String, _ other: String) -> StepFailure {
         StepFailure(
-            .refused, "\(folder) has backups from several clusters, and none from the connected cluster",
+            .refused,
+            "\(folder) has backups from several clusters, or from before and after a restore, and none from the "
+                + "connected cluster",
             help: "name the backup that you mean: --from \(CommandWords.quoted(one)), or --from "
                 + CommandWords.quoted(other))
     }

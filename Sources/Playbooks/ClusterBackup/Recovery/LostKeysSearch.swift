@@ -47,6 +47,8 @@ package struct LostKeysSearch: Sendable {
         var own: ClosedRange<Int64>?
         var candidates: [LostKeys.Candidate] = []
         var doubts: [String] = []
+        /// What is wrong with a backup that the search needed, and had to skip.
+        var skipped: String?
         var incidents: [LostKeys.Row] = []
         /// Why the proposal is only a guess.
         var guess: String?
@@ -243,6 +245,7 @@ package struct LostKeysSearch: Sendable {
         } else {
             do throws(BackupProblem) { (keys, opened) = try await read(state) } catch {
                 guard !isOnly, [.damaged, .database(.damaged)].contains(error.kind) else { throw StepFailure(error) }
+                if !found.isComplete { found.skipped = found.skipped ?? error.message }
                 return display.warn("\(error.message); this source is skipped")
             }
         }
@@ -269,6 +272,7 @@ package struct LostKeysSearch: Sendable {
                 if entry.loss.isDeletion || entry.leftOut == nil { found.known.insert(entry.loss.key) }
             }
         }
+        try found.expectNoNewerValue(than: origin)
         candidate.keys = lost.count
         found.candidates.append((origin, candidate))
         if !isOnly, !namesKeys, since == nil, !lost.isEmpty {
@@ -329,5 +333,20 @@ package struct LostKeysSearch: Sendable {
             display.tell(choice)
         }
         return (try await ExtractedKeys(selection, of: backup), state)
+    }
+}
+
+extension LostKeysSearch.Findings {
+    /// Refuses to propose the values of a state in place of newer ones that a damaged or missing file had.
+    fileprivate func expectNoNewerValue(than state: LostKey.Origin) throws(StepFailure) {
+        let proposed = Set(entries.filter { $0.origin == state && $0.leftOut == nil }.map(\.loss.key))
+        let unstored = entries.first { $0.leftOut == .notStored && proposed.contains($0.loss.key) }
+        let cause =
+            skipped.map { "a newer backup cannot be read: \($0)" }
+            ?? unstored.map { "the changes before the loss of \($0.name) are not stored, so its last value is unknown" }
+        guard let cause, let backup = state.backup, !proposed.isEmpty else { return }
+        let words = ["--from", backup] + (state.revision.map { ["--revision", "\($0)"] } ?? [])
+        throw StepFailure(
+            .refused, cause, help: "to restore older values, specify only \(CommandWords.line(words)) as the backup")
     }
 }

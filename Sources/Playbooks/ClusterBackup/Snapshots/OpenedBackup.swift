@@ -193,7 +193,7 @@ extension SnapshotError {
             .damaged, "\(name) does not match the checksum at its end: it was changed or corrupted after it was saved",
             advice: """
                 use another snapshot, or take a new snapshot. If this is the only snapshot, restore the readable part \
-                of this file with etcd-playbook snapshot restore --salvage
+                of this file with \(Remedy.line(["snapshot", "restore", "--salvage", name]))
                 """)
     }
 }

@@ -327,7 +327,7 @@ struct PermissionFields: ArgumentSet {
     func validate() -> [FieldProblem] {
         let ranges = [("read", read), ("write", write), ("readwrite", readwrite)]
         return ranges.compactMap { field, range in
-            range?.widened.map { FieldProblem(field, $0.message, help: $0.help) }
+            range?.widened.map { FieldProblem(field, $0.message, help: $0.help, code: $0.code) }
         }
     }
 

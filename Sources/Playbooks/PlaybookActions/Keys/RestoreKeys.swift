@@ -88,7 +88,8 @@ struct RestoreKeys: Action, ReadsFiles {
 
     func validate() -> [FieldProblem] {
         if from == nil, revision == nil {
-            return [FieldProblem("revision", "revision is missing", help: "set revision, or pass a backup with from")]
+            let help = "set revision, or pass a backup with from"
+            return [FieldProblem("revision", with: ["from"], "revision is missing", help: help)]
         }
         if from?.isEmpty == true { return [FieldProblem("from", "the file name is empty", code: .invalidText)] }
         if let at, Timestamp(reading: at) == nil {

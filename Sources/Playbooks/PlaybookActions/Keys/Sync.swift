@@ -230,13 +230,6 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
 }
 
 extension StepFailure {
-    /// Why a file of keys is incomplete.
-    static func cut(_ file: String) -> StepFailure {
-        StepFailure(
-            .refused, "\(file) is incomplete: it says \"more\": true, so --limit has truncated the etcdctl output",
-            help: "write the file again without --limit")
-    }
-
     fileprivate static func empty(_ source: String, _ range: String, isList: Bool = false) -> StepFailure {
         let check = isList ? "check the inputs and the conditions of its entries" : "check the file"
         return StepFailure(

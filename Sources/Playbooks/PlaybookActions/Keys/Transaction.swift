@@ -339,7 +339,7 @@ struct OperationFields: ArgumentSet {
 
     func validate() -> [FieldProblem] {
         guard let problem = delete?.widened else { return [] }
-        return [FieldProblem("delete", problem.message, help: problem.help)]
+        return [FieldProblem("delete", problem.message, help: problem.help, code: problem.code)]
     }
 
     /// The operation for the client; nil before binding.

@@ -94,7 +94,10 @@ struct OldBackupArguments: ArgumentSet {
             try await OpenedBackup.open(source)
         }
         guard let choice = backup.choice, let doubt = choice.doubts.first else { return backup }
-        throw .ambiguous(doubt, choice, wasTime: moment?.isTime == true)
+        let arguments = [("from", choice.path)] + (choice.moment.map { [("revision", "\($0.revision)")] } ?? [])
+        let removal = moment?.isTime == true ? "remove the argument at, and " : ""
+        throw StepFailure(
+            .refused, doubt.text, help: "to use \(choice.record.words), \(removal)set \(cluster.written(arguments))")
     }
 
     /// What a backup on this host has, in words.
@@ -136,18 +139,6 @@ extension OpenedBackup {
         guard let choice else { return [] }
         let source = "uses \(choice.path)" + (choice.revision.map { ", revision \($0)" } ?? "") + ", of \(choice.time)"
         return ([source] + (choice.moment?.notes ?? [])).asNotes
-    }
-}
-
-extension StepFailure {
-    /// The refusal of an ambiguous choice, with the arguments that name the chosen backup.
-    fileprivate static func ambiguous(_ doubt: Doubt, _ choice: OpenedBackup.Choice, wasTime: Bool) -> StepFailure {
-        let arguments = ["from": choice.path, "revision": choice.moment.map { "\($0.revision)" }]
-        let purpose = "use \(choice.record.words)" + (wasTime ? " without the argument at" : "")
-        let offer = Remedy.Override(arguments.compactMapValues(\.self), to: purpose)
-        var failure = StepFailure(.refused, doubt.text, help: "to \(purpose), set \(offer.yaml)")
-        failure.remedy = Remedy(help: "name the backup that you mean", override: offer)
-        return failure
     }
 }
 

@@ -108,6 +108,13 @@ package final class ClusterReader: KeyReader {
         return name
     }
 
+    /// Arguments of the step as the operator writes them: on the command line, or in a playbook.
+    package func written(_ arguments: [(name: String, value: String)]) -> String {
+        context.configuration.consent.isOfCommand
+            ? CommandWords.line(arguments.map { "\($0.name)=\($0.value)" })
+            : arguments.map { "\($0.name): \($0.value)" }.joined(separator: " and ")
+    }
+
     /// Whether the saved plan of the run has this effect; nil if there is none, or if it could not predict the step.
     package func isInSavedPlan(_ effect: Effect) -> Bool? {
         context.review.approval?.includes(effect, step: context.step)

@@ -52,7 +52,7 @@ extension Command {
 
         @Test("A playbook of version 1 may be rendered with a password, so only the flag shows its values")
         func renderedPlaybook() async throws {
-            try folder.playbook("old", "  - {action: put, with: {key: rendered, value: made-up-4711}}")
+            try folder.playbook("old", version: 1, "  - {action: put, with: {key: rendered, value: made-up-4711}}")
             for format in ["text", "markdown", "html", "json"] {
                 let plan = try await run("plan old.yaml -w \(format)")
                 #expect(plan.code == 0 && !LeakSearch.finds("made-up-4711", in: "\(plan)"), "\(plan)")

@@ -28,8 +28,7 @@ struct LoopTests {
             """)
         #expect(record.verdict == .done, "\(record.problems)")
         #expect(record.steps.map(\.iteration) == [1, 2, nil])
-        // A playbook of version 1 shows no value of a key, so the port is in no label.
-        #expect(record.steps.map(\.item) == ["name=a", "name=b", nil])
+        #expect(record.steps.map(\.item) == ["name=a port=1", "name=b port=2", nil])
         #expect(record.steps.map(\.itemTitle) == ["a", "b", nil])
         #expect(record.steps[0].changed && record.steps[1].changed)
     }

@@ -4,7 +4,7 @@ extension DiagnosticCode {
     static let ofValues = [
         wrongType, badBoolean, badNumber, missingUnit, badUnit, unknownChoice, outOfRange, quotedValue, unquotedText,
         invalidText, invalidArguments, unreadableContent, shellSyntax, foreignSyntax,
-        largeRequest,
+        largeRequest, widenedRange,
     ]
 
     package static let wrongType = error(
@@ -138,6 +138,16 @@ extension DiagnosticCode {
         """,
         wrong: .steps("- action: get\n  with: {key: /config/*}"),
         right: .steps("- action: get\n  with: {prefix: /config/}"))
+
+    package static let widenedRange = error(
+        "EP0216", "an empty value that would select other keys",
+        """
+        An expression at the end of a prefix has no text, or empty values leave only / of it. The step would then \
+        change more keys than intended, such as those of all tenants. The usual cause is an input that is not set, \
+        or that has an empty default.
+        """,
+        wrong: .steps("- action: delete\n  with: {prefix: \"/tenants/${{ '' }}\"}"),
+        right: .steps("- action: delete\n  with: {prefix: \"/tenants/${{ 'orders' }}\"}"))
 
     package static let largeRequest = warning(
         "EP0215", "a request that is larger than servers accept by default",
