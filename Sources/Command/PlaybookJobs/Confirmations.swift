@@ -16,12 +16,17 @@ package struct Confirmations: Sendable {
     ///
     /// - Parameter terminal: where to ask the operator; nil if there is no terminal.
     func objection(to plan: Plan, of playbook: PlaybookIdentity, at terminal: Console?) -> FailureRecord? {
-        if let name, name != playbook.name { return .wrongName(name, playbook.name) }
+        if let wrong = wrongName(for: playbook) { return wrong }
         if let terminal, asks(about: plan) {
             return plan.mayDestroy ? askName(playbook.name, plan, terminal) : ask(terminal)
         }
         let isMissing = plan.blocker == nil && plan.hasChanges && plan.mayDestroy && name == nil
         return isMissing ? .unconfirmed(playbook.name, plan) : nil
+    }
+
+    /// Why `--confirm` is not meant for this playbook; nil if it is, or if it was not given.
+    func wrongName(for playbook: PlaybookIdentity) -> FailureRecord? {
+        name.flatMap { $0 == playbook.name ? nil : .wrongName($0, playbook.name) }
     }
 
     /// Whether the plan needs a confirmation that no flag gives.

@@ -7,24 +7,24 @@ import SystemTools
 package struct Fleet: Sendable {
     private let contexts: [String]
     private let parallel: Int
-    private let keepsGoing: Bool
 
-    /// - Parameter keepsGoing: whether further clusters are begun after one has failed.
-    package init(_ contexts: [String], parallel: Int, keepsGoing: Bool) {
-        (self.contexts, self.parallel, self.keepsGoing) = (contexts, parallel, keepsGoing)
+    package init(_ contexts: [String], parallel: Int) {
+        self.contexts = contexts
+        self.parallel = parallel
     }
 
-    /// Calls `work` for each context. After a cancellation, no further cluster is begun.
-    package func run(_ work: @escaping @Sendable (String) async -> ClustersRecord.Cluster) async -> ClustersRecord {
+    /// Calls `work` for each context, with the clusters that have failed so far. After a cancellation, no further
+    /// cluster is begun.
+    package func run(
+        _ work: @escaping @Sendable (String, _ failed: [ClustersRecord.Cluster]) async -> ClustersRecord.Cluster
+    ) async -> ClustersRecord {
         await withTaskGroup(of: (Int, ClustersRecord.Cluster).self) { group in
             var clusters = contexts.map { ClustersRecord.Cluster(context: $0) }
-            var hasFailed = false
             for (index, context) in contexts.enumerated() {
-                if index >= parallel, let (place, cluster) = await group.next() {
-                    (clusters[place], hasFailed) = (cluster, hasFailed || cluster.hasFailed)
-                }
-                guard !Task.isCancelled, keepsGoing || !hasFailed else { break }
-                group.addTask { (index, await work(context)) }
+                if index >= parallel, let (place, cluster) = await group.next() { clusters[place] = cluster }
+                guard !Task.isCancelled else { break }
+                let failed = clusters.filter(\.hasFailed)
+                group.addTask { (index, await work(context, failed)) }
             }
             for await (place, cluster) in group { clusters[place] = cluster }
             return ClustersRecord(clusters)
@@ -59,6 +59,12 @@ extension Fleet {
             .usage, "several clusters cannot write the same file \(path)",
             help: "write {context} in the path, to insert the name of each context")
     }
+
+    /// Notes in the folder that the runs share that the operator has declined one of them.
+    static func noteDeclined(in folder: String) { mkdir("\(folder)/declined", 0o700) }
+
+    /// Whether the operator has declined one of the runs that share this folder.
+    static func wasDeclined(in folder: String) -> Bool { access("\(folder)/declined", F_OK) == 0 }
 
     /// Reserves the files that the run on one cluster will write, before it changes anything.
     ///

@@ -139,6 +139,9 @@ package struct FolderPlan: Sendable {
 
     /// Each playbook takes the names that it has, so a misspelt one would go unnoticed.
     private func checkNames(in playbooks: [Playbook], _ inputs: InputFiles) throws(SessionFailure) {
+        for stray in StrayVariable.all(in: output.environment, beside: playbooks.flatMap(\.inputs)) {
+            output.warn(stray.warning)
+        }
         let declared = Set(playbooks.flatMap(\.inputs).map(\.name))
         let given = request.inputs.settings.map(\.name) + inputs.names
         if let name = given.first(where: { !declared.contains($0) }) {

@@ -44,7 +44,7 @@ package struct JobState: Sendable {
     }
 
     /// The unit sets it to the file of its variables.
-    private static let unitVariable = "ETCD_PLAYBOOK_UNIT_ENV"
+    static let unitVariable = "ETCD_PLAYBOOK_UNIT_ENV"
 
     /// Creates the journal of a run that may start; an unused one is deleted.
     func begin(_ run: String, _ output: CommandOutput) async -> Result<JournalFile, SessionFailure> {

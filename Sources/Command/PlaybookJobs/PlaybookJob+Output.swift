@@ -47,15 +47,10 @@ extension PlaybookJob {
     func perform(
         _ kind: RunRecord.Kind, _ body: @escaping @Sendable (PreparedPlaybook) async throws(SessionFailure) -> Outcome
     ) async -> Int32 {
-        let reports: OpenReports
-        let events: EventStream?
-        do throws(SessionFailure) {
-            for target in options.reports { try target.checkPrevious() }
-            reports = try await OpenReports.open(options.reports, playbooks: [request.source.path])
-            events = try EventStream.open(options.events, playbook: request.source.path, output.redactor)
-        } catch {
-            return output.fail(error)
-        }
+        let opened: OpenOutputs
+        do throws(SessionFailure) { opened = try await openOutputs(kind) } catch { return output.fail(error) }
+        let reports = opened.reports
+        let events = opened.events
         // Close it explicitly, because the process may end before the last reference is released.
         defer { reports.discard() }
         if kind == .run { Signals.outliveTheTerminal() }
@@ -74,7 +69,7 @@ extension PlaybookJob {
                 Signals.wait(within: lastWait) { [journal] in await journal.lock.abandon(within: lastWait) }
                 if let resume = journal.resume { output.console.say("To resume: \(resume)") }
             },
-            { await attempt(kind, events, body) })
+            { await attempt(kind, opened, body) })
         var record = outcome.record.ended(by: signal)
         if await isTakenOver?(record) == true {
             collect?(record)
@@ -94,6 +89,7 @@ extension PlaybookJob {
         let missingEvents = await events?.finish()
         var kept = reports
         var code = record.exitCode
+        var told = record
         let dropped = kept.giveWay(to: outcome.keeps + (record.kind == .run ? record.filesOfSteps : []))
         do throws(SessionFailure) {
             if let failure = outcome.failure { output.show(failure) }
@@ -129,13 +125,48 @@ extension PlaybookJob {
         } catch {
             output.show(error)
             code = Self.exitCode(of: record, unwritten: error)
+            if record.verdict == .done {
+                told.verdict = code == error.verdict.exitCode ? error.verdict : .failed
+                told.error = error.failure
+            }
         }
         if kind == .run {
-            await outcome.notice?.tell(record, output)
-            await HeartbeatRelay(request, output).pass(outcome.notice, after: record, exitCode: code)
+            let delivery = await outcome.notice?.tell(told, output) ?? .notDue
+            await HeartbeatRelay(request, output).pass(outcome.notice, after: record, delivery, exitCode: code)
         }
         collect?(record)
         return code
+    }
+
+    /// The files that a job writes beside its result.
+    private struct OpenOutputs: Sendable {
+        let reports: OpenReports
+        var events: EventStream?
+        /// Why others cannot be written.
+        var failures: [SessionFailure]
+    }
+
+    /// Opens the reports and the events.
+    ///
+    /// - Throws: if one cannot be written, unless the job is a new run that may have snapshots to take or a webhook to
+    ///   tell.
+    private func openOutputs(_ kind: RunRecord.Kind) async throws(SessionFailure) -> OpenOutputs {
+        let paths = options.reports.map(\.path) + [options.events].compactMap(\.self)
+        if let path = paths.first(where: { FileIdentity.isSame($0, request.source.path) }) {
+            throw .replacesPlaybook(path)
+        }
+        let mayBeBackup = output.origin.map { Catalog.all.presentation(of: $0.name).has(.savesSnapshot) } ?? true
+        let goesOn = kind == .run && request.history == nil && copied == nil && mayBeBackup
+        let (reports, failures) = await OpenReports.openEach(options.reports)
+        var opened = OpenOutputs(reports: reports, failures: failures)
+        if goesOn || failures.isEmpty {
+            do throws(SessionFailure) { opened.events = try EventStream.open(options.events, output.redactor) } catch {
+                opened.failures.append(error)
+            }
+        }
+        guard !goesOn, let failure = opened.failures.first else { return opened }
+        reports.discard()
+        throw failure
     }
 
     /// Writes a journal for a run that has none, so that `resume` does not take an earlier run for it.
@@ -179,10 +210,12 @@ extension PlaybookJob {
     }
 
     private func attempt(
-        _ kind: RunRecord.Kind, _ events: EventStream?,
+        _ kind: RunRecord.Kind, _ opened: OpenOutputs,
         _ body: @Sendable (PreparedPlaybook) async throws(SessionFailure) -> Outcome
     ) async -> Outcome {
+        let events = opened.events
         var request = request
+        request.hindrances += opened.failures.map { Hindrance($0.failure) }
         request.isOnlyPlanned = kind == .plan
         if request.saved != nil || request.history != nil { request.source.shipped = Starter.shipped.map(\.text) }
         guard let copied else { return await attemptWithFreeStamp(kind, request, events, body) }
@@ -207,6 +240,7 @@ extension PlaybookJob {
         _ body: @Sendable (PreparedPlaybook) async throws(SessionFailure) -> Outcome
     ) async -> Outcome {
         var notice: RunNotice?
+        var context = request.connection.context.flatMap { $0.isFixed ? $0.name : nil }
         do throws(SessionFailure) {
             let isAlone = output.origin != nil && options.progress == .auto
             let log = RunLog { [progress, output] event in
@@ -218,7 +252,7 @@ extension PlaybookJob {
             var request = request
             if kind == .run { request.otherRuns.journals = try? state.folder(output) }
             var session = try await PreparedPlaybook.open(
-                request, Catalog.all, output.environment, output.redactor, log: log)
+                request, Catalog.all, output.environment, output.redactor, log: log, warn: warn(of:))
             defer { session.close() }
             session.setting.reporting.reportsAllOutputs =
                 output.origin != nil && !output.isQuiet || options.events != nil
@@ -230,6 +264,7 @@ extension PlaybookJob {
                 session.setting.reporting.shownValues = .none
             }
             notice = session.notice
+            context = session.setting.cluster.context
             completeInvocation(session)
             output.announce(session.connection?.announcement)
             if let warning = session.changeWarning { output.warn(warning) }
@@ -244,6 +279,7 @@ extension PlaybookJob {
             if outcome.record.verdict == .refused, outcome.record.needsNewRun, let remedy = request.saved?.replanning {
                 outcome.record.error?.remedy = remedy
             }
+            outcome.record.context = context
             outcome.notice = notice
             outcome.claims = session.claims
             outcome.needsOtherStamp =
@@ -252,8 +288,21 @@ extension PlaybookJob {
         } catch {
             // A playbook or a journal may have named the cluster, so the typed flags could lead to another one.
             if error.verdict == .unreachable, output.origin == nil { output.invocation.connection = nil }
-            return Outcome(
-                record: Self.record(of: error, kind, request), failure: error, notice: notice ?? error.notice)
+            for hindrance in request.hindrances where hindrance.isFault && hindrance.failure != error.failure {
+                output.warnEvenIfQuiet(hindrance.failure.message)
+            }
+            var record = Self.record(of: error, kind, request)
+            record.context = error.context ?? context
+            return Outcome(record: record, failure: error, notice: notice ?? error.notice)
+        }
+    }
+
+    /// Several playbooks may share one file of variables, so a quiet job only hears of a name that looks misspelt.
+    private func warn(of stray: StrayVariable) {
+        // A single command has no inputs.
+        guard output.origin == nil else { return }
+        if !output.isQuiet || stray.isMisspelt(besidePlaybook: request.source.path, builtIn: Catalog.all.playbooks) {
+            output.warnEvenIfQuiet(stray.warning)
         }
     }
 

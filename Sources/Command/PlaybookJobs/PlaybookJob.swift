@@ -172,7 +172,9 @@ package struct PlaybookJob: Sendable {
             copied != nil ? Confirmations(yes: true, name: prepared.setting.identity.name) : confirmations
         let terminal = operatorTerminal()
         if terminal != nil, !confirmations.yes { plan.postponeOnlyDoubtfulConfirmations() }
-        let isShown = terminal != nil && confirmations.asks(about: plan)
+        // A hindered run changes nothing, so it has nothing to confirm.
+        let isHindered = !prepared.setting.hindrances.isEmpty
+        let isShown = terminal != nil && !isHindered && confirmations.asks(about: plan)
         if isShown {
             let record = output.forText(Runner.record(of: plan, prepared.setting))
             let render = { try ReportFormat.text.render(record, output.redactor, style: output.messageStyle) }
@@ -182,7 +184,10 @@ package struct PlaybookJob: Sendable {
             }
             terminal?.show(text)
         }
-        let objection = confirmations.objection(to: plan, of: prepared.setting.identity, at: terminal)
+        let objection =
+            isHindered
+            ? confirmations.wrongName(for: prepared.setting.identity)
+            : confirmations.objection(to: plan, of: prepared.setting.identity, at: terminal)
         let isUnconfirmed = objection != nil && terminal == nil && confirmations.name == nil
         if let objection, isUnconfirmed, plan.beginsWithFiles {
             // A new run would find the backups of this one, and may not be allowed to replace them.
@@ -193,6 +198,7 @@ package struct PlaybookJob: Sendable {
             plan.refusal = plan.refusal ?? StepFailure(.refused, objection.message, help: help, next: .confirm)
         } else if let objection {
             let record = Runner.refuse(plan, prepared.setting, because: objection)
+            if isShown, let folder = request.otherRuns.sharedFolder { Fleet.noteDeclined(in: folder) }
             // The operator has just seen the plan.
             return Outcome(record: record, failure: isShown ? SessionFailure(.refused, objection.message) : nil)
         }
@@ -203,14 +209,18 @@ package struct PlaybookJob: Sendable {
         setting.reporting.origin = RunOrigin(
             request, prepared.inputs, output.environment, by: await start.value().person,
             isConfirmed: setting.consent.isConfirmed,
-            mayDestroy: plan.mayDestroy && !isUnconfirmed || confirmations.name != nil)
+            mayDestroy: plan.mayDestroy && !isUnconfirmed && !isHindered || confirmations.name != nil)
         if isUnconfirmed {
             setting.reporting.origin.lacksConfirmation = true
             // The run may take another course than its plan.
             setting.consent.approval = Approval(unconfirmed: setting.identity.name)
         }
         let planned = isShown || prepared.rehearsal != nil ? Runner.record(of: plan, prepared.setting) : nil
-        let journal = try await start.value().journal.get()
+        let journal: JournalFile
+        do throws(SessionFailure) { journal = try await start.value().journal.get() } catch {
+            guard plan.hasLeadingSnapshots else { throw error }
+            return await run(plan, setting, withoutJournal: error)
+        }
         journal.hide(prepared.inputs.webhooks)
         keepPlaybook(of: prepared)
         var outcome = await journalled(setting, journal) { [plan] setting in
@@ -226,6 +236,16 @@ package struct PlaybookJob: Sendable {
         }
         outcome.shownPlan = isShown ? planned : nil
         return outcome
+    }
+
+    /// Takes the leading snapshots of a run whose journal cannot be created.
+    private func run(_ plan: Plan, _ setting: RunSetting, withoutJournal failure: SessionFailure) async -> Outcome {
+        var setting = setting
+        setting.host.end = end
+        if !setting.hindrances.contains(where: { $0.failure == failure.failure }) {
+            setting.hindrances.append(Hindrance(failure.failure))
+        }
+        return Outcome(record: await progress.during { [setting] in await Runner.run(plan, setting) })
     }
 
     /// Resumes an interrupted run.

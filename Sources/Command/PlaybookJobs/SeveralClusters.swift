@@ -6,6 +6,7 @@ import PlaybookEngine
 package import PlaybookHost
 import PlaybookRecord
 import PlaybookReports
+import Synchronization
 import SystemTools
 
 /// One playbook on several clusters: a process for each, and one report of all.
@@ -16,8 +17,19 @@ package struct SeveralClusters: Sendable {
         package var keepGoing = false
         /// The directory in which the processes claim their stamps and files.
         package var stamps: String?
+        /// Set in the process for one context, if this other context has failed before it.
+        package var failedContext: String?
+        /// Nil if the command only plans.
+        var runs: Runs?
 
         package init() {}
+    }
+
+    /// What only a command needs that runs its playbook.
+    struct Runs: Sendable {
+        /// See ``TypedRun/hasSnapshot``.
+        let hasSnapshot: @Sendable (_ context: String) async -> Bool
+        let retry: ScheduledRetry
     }
 
     private let contexts: [ContextChoice]
@@ -26,6 +38,11 @@ package struct SeveralClusters: Sendable {
     private let arguments: [String]
     private let output: CommandOutput
     private let commands: OwnCommand
+    private let isLimitTold = Flag()
+
+    private final class Flag: Sendable {
+        let value = Atomic(false)
+    }
 
     /// The context of a command for one cluster; nil if it does not use one. For several contexts, this runs the command
     /// for each of them, and throws its exit code.
@@ -92,21 +109,40 @@ package struct SeveralClusters: Sendable {
             output.show(error)
             return record.exitCode == 0 ? error.verdict.exitCode : record.exitCode
         }
-        return record.exitCode == 0 ? signal.map { 128 + $0 } ?? 0 : record.exitCode
+        guard record.exitCode != 0 else { return signal.map { 128 + $0 } ?? 0 }
+        let reports = record.clusters.compactMap(\.report)
+        return options.runs?.retry.exitCode(record.exitCode, after: reports, output) ?? record.exitCode
     }
 
     private func runAll() async -> ClustersRecord {
         let stamps = try? TemporaryFolder()
         defer { stamps?.remove() }
-        let fleet = Fleet(contexts.map(\.name), parallel: options.parallel, keepsGoing: options.keepGoing)
-        let record = await fleet.run { await run($0, stamps: stamps?.path) }
+        let record = await Fleet(contexts.map(\.name), parallel: options.parallel).run { context, failed in
+            await run(context, after: options.keepGoing ? [] : failed, stamps: stamps?.path)
+        }
         if let stamps { await HeartbeatRelay.finish(record, from: stamps.path, output) }
         return record
     }
 
-    private func run(_ context: String, stamps: String?) async -> ClustersRecord.Cluster {
+    /// After a failure, a context only takes its leading snapshots, unless the operator has stopped the earlier run.
+    private func run(
+        _ context: String, after failed: [ClustersRecord.Cluster], stamps: String?
+    ) async -> ClustersRecord.Cluster {
+        guard let first = failed.first?.context else { return await run(context, flags: [], stamps: stamps) }
+        let isStopped = failed.contains(where: \.wasInterrupted) || stamps.map(Fleet.wasDeclined) == true
+        guard !isStopped else { return ClustersRecord.Cluster(context: context) }
+        let hasSnapshot = await options.runs?.hasSnapshot(context) == true
+        if !isLimitTold.value.exchange(true, ordering: .relaxed) {
+            let limit = hasSnapshot ? "only take their leading snapshots" : "are skipped"
+            output.warnEvenIfQuiet("the context \(first) has failed, so the remaining contexts \(limit); \(keepGoing)")
+        }
+        guard hasSnapshot else { return ClustersRecord.Cluster(context: context) }
+        return await run(context, flags: ["--failed-context", first], stamps: stamps)
+    }
+
+    private func run(_ context: String, flags: [String], stamps: String?) async -> ClustersRecord.Cluster {
         var command = arguments
-        let own = ["--single-context", context] + (stamps.map { ["--stamps", $0] } ?? [])
+        let own = ["--single-context", context] + flags + (stamps.map { ["--stamps", $0] } ?? [])
         command.insert(contentsOf: own, at: command.firstIndex(of: "--") ?? command.count)
         var line: (@Sendable (String) -> Void)?
         if options.parallel > 1 {
@@ -133,6 +169,22 @@ package struct SeveralClusters: Sendable {
             return ClustersRecord.Cluster(context: context, exitCode: Verdict.configuration.exitCode)
         }
     }
+}
+
+private let keepGoing = "to run all steps on them after a failure, add --keep-going"
+
+extension Hindrance {
+    /// Why a context does nothing but take its leading snapshots.
+    static func failure(ofContext failed: String) -> Hindrance {
+        let refusal = SessionFailure(
+            .refused, "the context \(failed) has failed, so this context runs no steps except its leading snapshots",
+            help: "repair \(failed) and run the playbook again; to run all steps after a failure, add --keep-going")
+        return Hindrance(refusal.failure, isFault: false)
+    }
+}
+
+extension ClustersRecord.Cluster {
+    fileprivate var wasInterrupted: Bool { [Verdict.interrupted, .terminated].contains { $0.exitCode == exitCode } }
 }
 
 extension CommandOutput {

@@ -63,6 +63,7 @@ package enum ReportFormat: String, Sendable, Hashable, CaseIterable {
         var clean = try redactor.redact(record)
         // The redactor copies only the fields that JSON has.
         clean.resolvesConditions = record.resolvesConditions
+        clean.context = record.context.map { redactor.redact($0) }
         return switch self {
         case .text:
             redactor.redact(TextReport.render(clean, style: style, after: try plan.map { try redactor.redact($0) }))

@@ -31,6 +31,9 @@ package struct RunRecord: Sendable, Codable {
     package var attention: [Attention]?
     /// Whether a condition that ``attention`` lacks counts as resolved. Only the metrics need this, so no file has it.
     package var resolvesConditions = false
+    /// The context that the operator chose, also if its cluster was not reached. Only messages and metrics need this,
+    /// so no file has it.
+    package var context: String?
     /// Why the run did not succeed; nil if it did.
     package var error: FailureRecord?
     /// What `health` would report after a run that has worked on members or their storage; nil if it would say "OK".
@@ -254,6 +257,11 @@ package struct FailureRecord: Sendable, Hashable, Codable, Error {
 }
 
 extension RunRecord {
+    /// Whether the run has saved a snapshot, whatever its verdict. Its steps need their presentations.
+    package var hasSavedSnapshot: Bool {
+        steps.contains { $0.presentation.has(.savesSnapshot) && !$0.savedFiles.isEmpty }
+    }
+
     /// The same record if a signal stopped the run. A step that has failed as well keeps its error.
     package func ended(by signal: Int32?) -> RunRecord {
         guard let signal, verdict != .done else { return self }

@@ -26,6 +26,9 @@ package struct StepFailure: Error, Sendable, Hashable {
     /// Whether a write has failed because that store or disk has no space left.
     package var isFull = false
 
+    /// Whether the leading snapshots after the failed step are still taken.
+    package var sparesSnapshots = false
+
     /// Whether every endpoint listens, and a certificate prevents the connection.
     package var isOfCertificates = false
     /// Whether members respond, and only the login does not complete.
@@ -112,6 +115,10 @@ package struct StepFailure: Error, Sendable, Hashable {
         case locked
         /// The journal cannot be written, so changes are not allowed.
         case journal
+        /// A report, the events or the state directory cannot be written.
+        case unwritable = "output-unwritable"
+        /// An input cannot be used.
+        case invalid
         /// The run was told to stop.
         case cancelled
     }

@@ -11,7 +11,7 @@ struct Notify: Action, AcceptsStandIns {
     static let summary = "Send a message about the run to a webhook."
     static let discussion = """
         The step sends a POST request with a JSON object: text (the message, or a summary), playbook, run, \
-        cluster, failed, and the steps that have ended, each with number, title, action, status, changed and \
+        cluster, context, failed, and the steps that have ended, each with number, title, action, status, changed and \
         error. Outputs of steps are not included, and known secrets are removed. What you write in message, and its inputs, \
         are sent as they are. In other values, &, < and > are escaped and mentions such as @channel are broken, \
         because they can come from the cluster. body: replaces the whole object; if it is JSON, \
@@ -53,6 +53,9 @@ struct Notify: Action, AcceptsStandIns {
     var secretReferences: [SecretReference] { webhook.secretReferences }
 
     func validate() -> [FieldProblem] {
+        guard webhook.url?.isUsable != false else {
+            return [FieldProblem("url", "the value of url is not \(WebhookURL.expected)", code: .invalidText)]
+        }
         let isPlain = !contentType.isEmpty && contentType.utf8.allSatisfy { (0x20...0x7E).contains($0) }
         return isPlain ? [] : [FieldProblem("content-type", "this is not valid in an HTTP header")]
     }
@@ -84,7 +87,8 @@ package struct Notification {
     private var end: (verdict: Verdict, error: FailureRecord?)?
     private var isRehearsal = false
     private var alerts: [Attention] = []
-    private var context: String?
+
+    private var context: String? { report.context }
 
     init(report: ReportSoFar, message: ChatMessage?) {
         self.report = report
@@ -94,13 +98,12 @@ package struct Notification {
     /// - Parameter redact: removes known secrets from text.
     package init(_ record: RunRecord, redact: @escaping @Sendable (String) -> String) {
         report = ReportSoFar(
-            playbook: record.playbook, run: record.run.id, cluster: record.cluster?.id, steps: record.steps,
-            redact: redact)
+            playbook: record.playbook, run: record.run.id, cluster: record.cluster?.id,
+            context: record.context ?? record.cluster?.context, steps: record.steps, redact: redact)
         message = nil
         end = (record.verdict, record.error)
         isRehearsal = record.rehearsal != nil
         alerts = record.alerts
-        context = record.cluster?.context
     }
 
     /// One JSON object. `text` is what chat servers show; it contains no outputs of steps.
@@ -154,7 +157,7 @@ package struct Notification {
 
     private var summary: String {
         let name = report.playbook.name.isEmpty ? report.playbook.path : report.playbook.name
-        let playbook = isRehearsal ? "rehearsal of \(name)" : name
+        let playbook = (isRehearsal ? "rehearsal of \(name)" : name) + (context.map { " (\($0))" } ?? "")
         if let end, let error = end.error { return "\(playbook): \(end.verdict.rawValue): \(error.message)" }
         let failed = steps.filter { [.failed, .refused, .unknown].contains($0.status) }
         let changed = steps.count(where: \.changed)

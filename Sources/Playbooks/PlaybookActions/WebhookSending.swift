@@ -17,10 +17,11 @@ package struct Webhook: Sendable, Hashable, Codable {
         var target = fields.url
         if let secret = fields.secretUrl {
             target = WebhookURL(text: try await Self.text(of: secret, secrets))
-            guard target != nil else {
+            guard target?.host.isEmpty == false else {
                 throw StepFailure(.configuration, "the secret at secret-url is not \(WebhookURL.expected)")
             }
         }
+        guard target?.isUsable != false else { throw .unusableURL }
         guard let target, !target.host.isEmpty else { return nil }
         url = target.text
         token = if let reference = fields.bearerToken { try await Self.text(of: reference, secrets) } else { nil }
@@ -52,9 +53,7 @@ package struct Webhook: Sendable, Hashable, Codable {
     private func request(
         _ method: HTTPMethod, _ fields: [HTTPField], _ body: [UInt8]
     ) async throws(StepFailure) -> Int64 {
-        guard let target = WebhookURL(text: url) else {
-            throw StepFailure(.configuration, "the URL is not \(WebhookURL.expected)")
-        }
+        guard let target = WebhookURL(text: url) else { throw .unusableURL }
         let headers = fields + (token.map { [HTTPField("authorization", "Bearer \($0)")] } ?? [])
         let origin = HTTPOrigin(usesTLS: target.usesTLS, host: target.host, port: target.port)
         let request = HTTPRequest(
@@ -83,6 +82,8 @@ package struct Webhook: Sendable, Hashable, Codable {
 }
 
 extension StepFailure {
+    fileprivate static let unusableURL = StepFailure(.configuration, "the URL is not \(WebhookURL.expected)")
+
     fileprivate init(telling host: String, _ error: HTTPError) {
         let kind: Kind =
             switch error.code {

@@ -36,7 +36,7 @@ struct InputBinding {
         if request.inputs.areShared {
             given.settings.removeAll { set in !playbook.inputs.contains { $0.name == set.name } }
         }
-        var resolution = InputResolver(playbook.inputs).resolve(
+        var resolution = InputResolver(declarations(of: playbook, given)).resolve(
             playbook: checked.source.name, settings: given.settings.map { ($0.name, $0.text) }, file: file,
             environment: given.environment, withoutText: isNew ? environment.namesWithoutText : [])
         // A saved plan of an earlier release has the whole file of inputs, also those of other playbooks.
@@ -54,6 +54,20 @@ struct InputBinding {
         given.webhooks = GivenInputs.webhooks(of: playbook, scope, besides: names(of: playbook))
         return Bound(
             scope: scope, findings: resolution.findings, sources: sources, given: given, emptied: resolution.emptied)
+    }
+
+    /// The playbook's inputs. An input of the type `url` for a webhook accepts any text from the command line or a
+    /// variable, so that an unusable URL fails only what needs that URL.
+    private func declarations(of playbook: Playbook, _ given: GivenInputs) -> [InputDeclaration] {
+        playbook.inputs.map { input in
+            let text = given.settings.last { $0.name == input.name }?.text ?? given.environment[input.variable]
+            guard input.type == .single(.url), let text, WebhookURL(text: text) == nil,
+                playbook.allUses.contains(where: { $0.isInWebhookURL && $0.origin.input == input.name })
+            else { return input }
+            var asText = input
+            asText.type = .single(.string)
+            return asText
+        }
     }
 
     /// The names by which a journal finds the playbook and its cluster again.

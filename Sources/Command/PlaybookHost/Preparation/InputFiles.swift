@@ -51,7 +51,7 @@ package struct InputFiles: Sendable {
     }
 
     /// The inputs that the playbooks in the directory of a playbook declare.
-    private static func declared(beside path: String) -> Set<String> {
+    static func declared(beside path: String) -> Set<String> {
         guard isRegularFile(path) else { return [] }
         let folder = parentFolder(of: path)
         let files = ((try? namesInFolder(folder)) ?? []).filter { name in

@@ -35,8 +35,12 @@ final class PlaybookPreparation {
             environment, redactor, allowsCommands: permissions.allowsCommands, version: checked.scope.version)
     }
 
-    func prepare(_ log: RunLog) async throws(SessionFailure) -> PreparedPlaybook {
+    func prepare(_ log: RunLog, _ warn: (StrayVariable) -> Void) async throws(SessionFailure) -> PreparedPlaybook {
         var playbook = try usablePlaybook()
+        // A saved plan and a resumed run have their inputs already, and a folder is checked as a whole.
+        if request.earlierPlaybook == nil, !request.inputs.areShared {
+            StrayVariable.all(in: environment, beside: playbook.inputs).forEach(warn)
+        }
         let identity = identity(bytesWithIncludes, name: playbook.name)
         let (started, stamp) = await start(of: playbook)
         let id = NameClaim.runID(at: started, in: request.otherRuns.journals)
@@ -54,6 +58,7 @@ final class PlaybookPreparation {
             }
             notice = try RunNotice(playbook, inputs.scope, checked.source, secrets)
             try expectNoErrors(in: expansion)
+            let hindrances = try hindrances(of: playbook)
             let connection = try await connection(for: playbook, inputs.scope)
             try request.steps.checkNames(in: playbook)
             let resumed = request.history?.header.run
@@ -61,6 +66,7 @@ final class PlaybookPreparation {
                 playbook: playbook, identity: identity, catalog: catalog,
                 scope: inputs.scope.knowing(request.rehearsal), client: connection?.client, secrets: secrets,
                 runID: resumed?.id ?? id.name, started: resumed?.started ?? started, log: log)
+            setting.hindrances = hindrances
             setting.reporting.composedSecrets = expansion.secrets
             setting.reporting.accepted = try acceptedCodes(of: playbook, inputs.scope)
             complete(&setting, connection)
@@ -68,6 +74,7 @@ final class PlaybookPreparation {
         } catch {
             var failure = error
             failure.playbook = identity
+            failure.context = context(of: playbook)
             // Report unknown inputs even if another one is missing.
             failure.notice = notice ?? (try? RunNotice(playbook, checked.scope, checked.source, secrets))
             throw failure
@@ -148,6 +155,19 @@ final class PlaybookPreparation {
         guard !errors.isEmpty else { return }
         throw SessionFailure(
             .invalid, "the inputs do not match the playbook", findings: errors, sources: checked.sources)
+    }
+
+    /// Why the run may only take its leading snapshots.
+    ///
+    /// - Throws: the first fault, if there can be no such snapshot.
+    private func hindrances(of playbook: Playbook) throws(SessionFailure) -> [Hindrance] {
+        let all = request.hindrances + (notice?.hindrances(in: playbook) ?? [])
+        guard let fault = all.first(where: \.isFault) else { return all }
+        let isNewRun = !request.isOnlyPlanned && request.history == nil
+        guard isNewRun, catalog.hasSnapshot(playbook, besides: request.steps.leftOut(of: playbook)) else {
+            throw SessionFailure(fault)
+        }
+        return all
     }
 
     // MARK: The cluster

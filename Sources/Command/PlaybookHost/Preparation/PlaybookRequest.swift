@@ -1,4 +1,5 @@
 package import PlaybookEngine
+import PlaybookLanguage
 package import PlaybookRecord
 
 /// What to plan or run, and how to reach the cluster.
@@ -15,6 +16,8 @@ package struct PlaybookRequest: Sendable {
     @Indirect package var history: ParsedJournal?
     /// What the command has found out before the run, for its plan and its report.
     package var warnings: [String] = []
+    /// Why the run may only take its leading snapshots, as far as the command knows.
+    package var hindrances: [Hindrance] = []
     /// Whether the plan is only shown or saved, and not run.
     package var isOnlyPlanned = false
     /// Whether neither a cluster nor secrets may be used.
@@ -76,6 +79,15 @@ package struct PlaybookRequest: Sendable {
         source.path = saved.plan.playbook.path
         steps = StepFilter(only: saved.inputs.only, skip: saved.inputs.skip)
         self.saved = saved
+    }
+
+    /// Whether the playbook is valid, and has a snapshot step that is not left out. It reads nothing but the playbook.
+    package func hasSnapshot(_ catalog: Catalog) async -> Bool {
+        var request = self
+        request.useStoredCopy()
+        guard let bytes = try? await request.source.read() else { return false }
+        let checked = request.source.check(bytes, catalog, allowsLiteralSecrets: permissions.allowsLiteralSecrets)
+        return checked.playbook.map { catalog.hasSnapshot($0, besides: steps.leftOut(of: $0)) } ?? false
     }
 
     /// The playbook of the resumed run or of the saved plan; nil if there is neither.

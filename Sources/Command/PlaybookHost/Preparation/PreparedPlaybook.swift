@@ -43,16 +43,18 @@ package struct PreparedPlaybook: Sendable {
     }
 
     /// Prepares a playbook; changes nothing and does not connect to the cluster yet.
+    ///
+    /// - Parameter warn: gets each variable that matches no input, also if the preparation fails afterwards.
     package static func open(
         _ request: PlaybookRequest, _ catalog: Catalog, _ environment: HostEnvironment, _ redactor: Redactor,
-        log: RunLog = RunLog()
+        log: RunLog = RunLog(), warn: (StrayVariable) -> Void = { _ in }
     ) async throws(SessionFailure) -> PreparedPlaybook {
         var request = request
         request.useStoredCopy()
         let bytes = try await request.source.read()
         request.warnings += ConnectionVariables.warnings(in: environment, for: request)
         let environment = ConnectionVariables.restored(in: environment, for: request)
-        return try await PlaybookPreparation(request, bytes, catalog, environment, redactor).prepare(log)
+        return try await PlaybookPreparation(request, bytes, catalog, environment, redactor).prepare(log, warn)
     }
 
     /// The copy that a saved plan may carry; nil if the playbook has text that the plan hides.

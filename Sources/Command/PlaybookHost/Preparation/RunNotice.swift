@@ -24,4 +24,21 @@ package struct RunNotice: Sendable {
         }
         self.secrets = secrets
     }
+
+    /// One hindrance for each URL that an input has made unusable. None of them quotes the URL.
+    func hindrances(in playbook: Playbook) -> [Hindrance] {
+        let urls = [
+            ("url", "webhook", settings.webhook.url), ("heartbeat", "heartbeat", settings.heartbeat?.webhook.url),
+        ]
+        return urls.filter { $0.2?.isUsable == false }.map { key, receiver, _ in
+            let uses = playbook.usesOfSections.filter { $0.isInWebhookURL && $0.keys.starts(with: ["notify", key]) }
+            let inputs = Set(uses.compactMap(\.origin.input)).sorted().map { "the input \"\($0)\"" }
+            let failure = SessionFailure(
+                .invalid,
+                "the address of the \(receiver) is not \(WebhookURL.expected); it is not shown, because it may "
+                    + "contain a token",
+                help: "correct \(inputs.isEmpty ? "notify.\(key)" : inputs.joined(separator: " or "))")
+            return Hindrance(failure.failure)
+        }
+    }
 }

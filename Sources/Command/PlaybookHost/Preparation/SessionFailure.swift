@@ -1,5 +1,5 @@
 package import ClusterReading
-import PlaybookEngine
+package import PlaybookEngine
 package import PlaybookLanguage
 package import PlaybookRecord
 package import YAMLSyntax
@@ -12,6 +12,8 @@ package struct SessionFailure: Error, Sendable {
     /// The texts of the files with findings.
     package var sources: [SourceText]
     package var playbook: PlaybookIdentity?
+    /// The context that the operator chose for the cluster; nil if there is none, or if the playbook cannot be read.
+    package var context: String?
     /// The webhook that is notified.
     package var notice: RunNotice?
     /// What is known of the snapshot for a rehearsal.
@@ -32,6 +34,12 @@ package struct SessionFailure: Error, Sendable {
         let verdict = Verdict(failure, afterChange: false)
         self.init(verdict, failure.message, help: failure.help)
         self.failure = FailureRecord(failure)
+    }
+
+    /// The failure of a run that has no snapshot to take.
+    package init(_ hindrance: Hindrance) {
+        self.init(Verdict(rawValue: hindrance.failure.kind) ?? .failed, hindrance.failure.message)
+        failure = hindrance.failure
     }
 
     static func invalid(_ findings: [Diagnostic], _ sources: [SourceText]) -> SessionFailure {

@@ -64,12 +64,12 @@ package struct SourceSecrets {
 
     private mutating func hide(_ source: SourceText) -> SourceText {
         let text = source.text.lowercased()
-        guard text.contains("@") || Self.names.contains(where: text.contains) else { return source }
+        guard (Self.names + ["@", "url:", "heartbeat:"]).contains(where: text.contains) else { return source }
         var lines: [String] = []
         var value = OpenValue()
         for number in 1...max(source.lineCount, 1) {
             var line = Array((source.line(number) ?? "").unicodeScalars)
-            for range in value.secrets(in: line) {
+            for range in value.secrets(in: line) + Self.unusableURLs(in: line) {
                 let secret = String(String.UnicodeScalarView(line[range]))
                 pieces[Place(path: source.name, line: number), default: []].formUnion(Self.pieces(of: secret))
                 for index in range where line[index] != " " { line[index] = "*" }
@@ -77,6 +77,19 @@ package struct SourceSecrets {
             lines.append(String(String.UnicodeScalarView(line)))
         }
         return SourceText(name: source.name, text: lines.joined(separator: "\n"))
+    }
+
+    /// The places of the URLs of webhooks that are rejected. The finding would show their line, with the token.
+    private static func unusableURLs(in line: [Unicode.Scalar]) -> [Range<Int>] {
+        let text = String(String.UnicodeScalarView(line))
+        let pattern = /(?:^|[ {,])(?:url|heartbeat): +(?:"([^"]*)"|'([^']*)'|([^{ "'][^,}]*?)(?= +#|[,}]|$))/
+        return text.matches(of: pattern).compactMap { match in
+            guard let url = match.1 ?? match.2 ?? match.3, url.contains("/"), !url.contains("${{"),
+                WebhookURL(text: String(url)) == nil
+            else { return nil }
+            let start = text[..<url.startIndex].unicodeScalars.count
+            return start..<(start + url.unicodeScalars.count)
+        }
     }
 
     /// What a message can quote of a secret: its words without the characters that mean something in YAML.

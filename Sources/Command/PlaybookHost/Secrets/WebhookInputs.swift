@@ -20,6 +20,9 @@ extension GivenInputs {
         let hidden = texts.filter { origin, text in
             guard inURLs.contains(where: { $0.root == origin.root }) else { return false }
             if WebhookURL(text: text)?.host.isEmpty == false { return true }
+            if text.contains("://"), WebhookURL(text: text) == nil, inURLs.contains(where: origin.overlaps) {
+                return true
+            }
             guard text.count >= 8, inURLs.contains(where: origin.overlaps) else { return false }
             // A mark whose text is lost becomes empty, which must not change any other step. Marks replace text, and
             // the fields of a record often repeat each other.
@@ -27,7 +30,9 @@ extension GivenInputs {
             return !elsewhere.contains(where: origin.overlaps) && !others.contains { $0.contains(text) }
         }
         // One can be the beginning of another.
-        return Set(hidden.map(\.text)).sorted { ($0.count, $0) > ($1.count, $1) }
+        return Set(hidden.map { WebhookURL.trimmed($0.text) }).subtracting([""]).sorted {
+            ($0.count, $0) > ($1.count, $1)
+        }
     }
 
     /// The same with a mark in place of each of ``webhooks``.

@@ -14,6 +14,7 @@ package struct RunFlags: Sendable {
     /// Nil unless the command is one of etcdctl.
     package var lockWait: LockWait?
     package var several = SeveralClusters.Flags()
+    package var noRetryAfterSnapshot = false
     package var stateDirectory: String?
 
     package init() {}
@@ -29,6 +30,8 @@ package struct TypedRun {
     private let flags: RunFlags
     /// The files that the command reads.
     package var inputs: [String] = []
+    /// Whether the run on a context has a snapshot step. Other runs are not even started after a context has failed.
+    package var hasSnapshot: @Sendable (_ context: String) async -> Bool = { _ in false }
     /// The files that it writes, of which each cluster needs its own.
     var files: [String] = []
     /// Nil unless the command writes the playbook itself.
@@ -49,8 +52,11 @@ package struct TypedRun {
     @discardableResult
     package func run(_ prepare: Preparation) async throws -> RunRecord? {
         let asks = !flags.onlyPlans && !flags.confirmations.yes && flags.confirmations.name == nil
+        let retry = ScheduledRetry(isRequested: flags.noRetryAfterSnapshot, typed.environment)
+        var several = flags.several
+        if !flags.onlyPlans { several.runs = SeveralClusters.Runs(hasSnapshot: hasSnapshot, retry: retry) }
         let context = try await SeveralClusters.endCommand(
-            typed, flags.several, writing: files, reading: inputs, asks: asks, readsOnly: flags.onlyPlans)
+            typed, several, writing: files, reading: inputs, asks: asks, readsOnly: flags.onlyPlans)
         let output = CommandOutput(typed, origin: origin)
         let connection = ConnectionRequest(
             flags: typed.connection.settings(output), clusterFile: typed.connection.flags.clusterFile, context: context)
@@ -61,6 +67,7 @@ package struct TypedRun {
         }
         request.connection = connection
         request.otherRuns.sharedFolder = flags.several.stamps
+        if let failed = flags.several.failedContext { request.hindrances.append(.failure(ofContext: failed)) }
         let result = Mutex<RunRecord?>(nil)
         var job = PlaybookJob(
             request, typed.output.ofRun, output, state: isJournalled ? JobState(flags.stateDirectory) : .none,
@@ -70,7 +77,8 @@ package struct TypedRun {
         job.lockWait = flags.lockWait
         let code = flags.onlyPlans ? await job.plan(detailed: false) : await job.run(flags.confirmations)
         finish(code)
-        if code != 0 { throw CommandExit(code) }
-        return flags.onlyPlans ? nil : result.withLock { $0 }
+        let record = flags.onlyPlans ? nil : result.withLock { $0 }
+        if code != 0 { throw CommandExit(retry.exitCode(code, after: [record].compactMap(\.self), output)) }
+        return record
     }
 }

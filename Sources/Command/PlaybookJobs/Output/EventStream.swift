@@ -18,9 +18,8 @@ final class EventStream: Sendable {
     private let start = ContinuousClock.now
 
     /// Nil without a path.
-    static func open(_ path: String?, playbook: String, _ redactor: Redactor) throws(SessionFailure) -> EventStream? {
+    static func open(_ path: String?, _ redactor: Redactor) throws(SessionFailure) -> EventStream? {
         guard let path else { return nil }
-        guard !FileIdentity.isSame(path, playbook) else { throw .replacesPlaybook(path) }
         do throws(FileProblem) { return EventStream(try EventFile.open(path), redactor) } catch {
             throw SessionFailure(.outputUnwritable, "\(error)", help: "set another path with --events")
         }

@@ -1,16 +1,24 @@
 import ClusterReading
 import FoundationEssentials
 import PlaybookActions
+import PlaybookEngine
 import PlaybookHost
 import PlaybookLanguage
 import PlaybookRecord
 import SystemTools
 
-/// Calls the heartbeat after a successful run.
+/// Calls the heartbeat after a successful run, unless that run has news which nobody has received. The monitor then
+/// raises the alarm instead.
 ///
 /// With several contexts, each process leaves its heartbeat in their private, shared directory instead. The parent then
-/// calls a URL once, if every context that uses it has succeeded.
+/// calls a URL once, if it is due for every context that uses it.
 struct HeartbeatRelay {
+    /// What a process leaves for the parent.
+    private struct Note: Codable {
+        var heartbeat: Webhook?
+        var isWithheld = false
+    }
+
     private let output: CommandOutput
     private let context: String?
     /// The file for the parent; nil for a single run.
@@ -25,24 +33,31 @@ struct HeartbeatRelay {
     }
 
     /// - Parameter notice: nil if the playbook has no `notify`, or could not be read.
-    func pass(_ notice: RunNotice?, after record: RunRecord, exitCode: Int32) async {
+    func pass(_ notice: RunNotice?, after record: RunRecord, _ delivery: RunNotice.Delivery, exitCode: Int32) async {
         guard record.isScheduledWork, exitCode == 0 || output.isOneOfSeveral else { return }
         do throws(StepFailure) {
-            var heartbeat: Webhook?
+            var note = Note()
             if let notice, let fields = notice.settings.heartbeat?.webhook {
-                heartbeat = try await Webhook(fields, notice.secrets)?.changingURL { Fleet.path($0, of: context) }
+                note.heartbeat = try await Webhook(fields, notice.secrets)?.changingURL { Fleet.path($0, of: context) }
             }
-            guard output.isOneOfSeveral else { return try await heartbeat?.ping() ?? () }
+            if note.heartbeat != nil, exitCode == 0, let reason = record.untoldNews(delivery) {
+                note.isWithheld = true
+                output.console.say("warning: heartbeat: it is not sent, because \(reason)")
+            }
+            guard output.isOneOfSeveral else {
+                if !note.isWithheld { try await note.heartbeat?.ping() }
+                return
+            }
             // Without a file, the parent must assume that this context has failed with any of the heartbeats.
             guard notice != nil || exitCode == 0 else { return }
-            guard !leave(heartbeat), heartbeat != nil else { return }
+            guard !leave(note), note.heartbeat != nil else { return }
             throw StepFailure(.file, "it is not called, because the temporary directory cannot be written")
         } catch { Self.warn(of: error, output) }
     }
 
     /// - Returns: whether the file for the parent was written.
-    private func leave(_ heartbeat: Webhook?) -> Bool {
-        guard let file, let data = try? JSONEncoder().encode([heartbeat].compactMap(\.self)) else { return false }
+    private func leave(_ note: Note) -> Bool {
+        guard let file, let data = try? JSONEncoder().encode(note) else { return false }
         return (try? writeFile(file, Array(data))) != nil
     }
 
@@ -52,9 +67,10 @@ struct HeartbeatRelay {
         var missed: [Webhook] = []
         for cluster in record.clusters {
             guard let text = readFile(path(of: cluster.context, in: folder), limit: 1 << 20),
-                let heartbeats = try? JSONDecoder().decode([Webhook].self, from: Data(text.utf8))
+                let note = try? JSONDecoder().decode(Note.self, from: Data(text.utf8))
             else { return }
-            if cluster.exitCode == 0 { due += heartbeats } else { missed += heartbeats }
+            guard let heartbeat = note.heartbeat else { continue }
+            if cluster.exitCode == 0, !note.isWithheld { due.append(heartbeat) } else { missed.append(heartbeat) }
         }
         var called: [Webhook] = []
         for heartbeat in due where !(missed + called).contains(where: heartbeat.hasURL) {
@@ -73,6 +89,16 @@ struct HeartbeatRelay {
 }
 
 extension RunRecord {
+    /// What somebody should have heard of this run, and has not; nil if there is nothing.
+    fileprivate func untoldNews(_ delivery: RunNotice.Delivery) -> String? {
+        let hasLostMessage = steps.contains {
+            [.failed, .unknown].contains($0.status) && Catalog.all.action(named: $0.action)?.sendsMessage == true
+        }
+        if delivery == .failed || hasLostMessage { return "a message could not be delivered" }
+        guard delivery != .received, let loss = alerts.first(where: \.code.isLoss) else { return nil }
+        return "the run has found a loss of data (\(loss.code.rawValue)), and no webhook has received it"
+    }
+
     /// False for a rehearsal that only tries a playbook, which must not stand in for the real job. The rehearsal of a
     /// stored backup is a job itself.
     fileprivate var isScheduledWork: Bool {

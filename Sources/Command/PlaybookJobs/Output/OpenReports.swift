@@ -38,6 +38,21 @@ package struct OpenReports: Sendable {
         return OpenReports(files: files)
     }
 
+    /// Opens those reports that can be written.
+    ///
+    /// - Returns: the reports, and why each of the others cannot be written.
+    static func openEach(_ targets: [ReportTarget]) async -> (reports: Self, failures: [SessionFailure]) {
+        var reports = OpenReports(files: [])
+        var failures: [SessionFailure] = []
+        for target in targets {
+            do throws(SessionFailure) {
+                try target.checkPrevious()
+                reports.files += try await open([target], playbooks: []).files
+            } catch { failures.append(error) }
+        }
+        return (reports, failures)
+    }
+
     private init(files: [(ReportTarget, AtomicFile)]) { self.files = files }
 
     /// Drops reports that would replace a protected file.

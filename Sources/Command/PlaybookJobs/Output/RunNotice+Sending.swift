@@ -5,13 +5,26 @@ import PlaybookLanguage
 import PlaybookRecord
 
 extension RunNotice {
+    /// What has become of the message about a run.
+    enum Delivery {
+        /// The playbook has no webhook, or asks for no message after such a run.
+        case notDue
+        case received
+        case failed
+    }
+
     /// Sends the result of a run to the webhook, if the playbook requests it for this result. A failure does not change
     /// the result.
-    func tell(_ record: RunRecord, _ output: CommandOutput) async {
-        guard !record.endings.isDisjoint(with: settings.on) else { return }
+    func tell(_ record: RunRecord, _ output: CommandOutput) async -> Delivery {
+        guard !record.endings.isDisjoint(with: settings.on) else { return .notDue }
         let notification = Notification(record) { [redactor = output.redactor] in redactor.redact($0) }
-        do throws(StepFailure) { _ = try await Webhook(settings.webhook, secrets)?.send(notification.json) } catch {
+        do throws(StepFailure) {
+            guard let webhook = try await Webhook(settings.webhook, secrets) else { return .notDue }
+            _ = try await webhook.send(notification.json)
+            return .received
+        } catch {
             output.console.say("warning: notify: \(error.message)")
+            return .failed
         }
     }
 }

@@ -45,6 +45,8 @@ package struct SingleStep {
 
     private var hasCommand: Bool { has("command") }
 
+    private var savesSnapshot: Bool { Catalog.all.presentation(of: action).has(.savesSnapshot) }
+
     package func has(_ name: String) -> Bool { arguments.contains { $0.name == name } }
 
     package mutating func add(_ name: String, _ value: Node) { arguments.append((name, value)) }
@@ -160,6 +162,7 @@ package struct SingleStep {
         run.origin = PlaybookOrigin(name: action, playbook: playbook)
         run.isJournalled = isJournalled
         run.isTakenOver = isTakenOver
+        run.hasSnapshot = { [savesSnapshot] _ in savesSnapshot }
         return try await run.run { output, connection async throws(SessionFailure) in
             if let emptyArgument { throw emptyArgument }
             var step = self
@@ -177,15 +180,17 @@ package struct SingleStep {
     private func request(
         keptIn state: JobState, _ output: CommandOutput
     ) throws(SessionFailure) -> (PlaybookRequest, (Int32) -> Void) {
-        guard isJournalled else {
-            var request = PlaybookRequest(path: action)
-            request.source.text = Array(text.utf8)
-            return (request, { _ in })
-        }
-        let file = try KeptPlaybook(name: action, value: largeValue, in: state.folder(output)) { path in
-            var step = self
-            if largeValue != nil { step.add("value", .mapping([("file", .literal(path))])) }
-            return step.text
+        guard isJournalled else { return (requestWithoutFile(), { _ in }) }
+        let file: KeptPlaybook
+        do throws(SessionFailure) {
+            file = try KeptPlaybook(name: action, value: largeValue, in: state.folder(output)) { path in
+                var step = self
+                if largeValue != nil { step.add("value", .mapping([("file", .literal(path))])) }
+                return step.text
+            }
+        } catch {
+            guard savesSnapshot else { throw error }
+            return (requestWithoutFile(hindrances: [Hindrance(error.failure)]), { _ in })
         }
         var request = PlaybookRequest(path: file.path)
         request.onlyKey = onlyKey
@@ -193,5 +198,12 @@ package struct SingleStep {
         request.permissions.hasTypedCommand = hasCommand || action == "rebuild"
         request.permissions.allowsCommands = allowsCommands
         return (request, { file.remove(after: $0) })
+    }
+
+    private func requestWithoutFile(hindrances: [Hindrance] = []) -> PlaybookRequest {
+        var request = PlaybookRequest(path: action)
+        request.source.text = Array(text.utf8)
+        request.hindrances = hindrances
+        return request
     }
 }

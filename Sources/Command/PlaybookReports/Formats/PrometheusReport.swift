@@ -9,7 +9,7 @@ package import PlaybookRecord
 ///
 /// Series are identified by playbook and cluster. If another file in the folder already has such series, for example
 /// because a playbook is scheduled twice with different inputs, they also get the label `file`: node_exporter drops one
-/// of two equal series.
+/// of two equal series. The series `cluster_info` adds the name of the context to these labels.
 package struct PrometheusReport {
     static let prefix = "etcd_playbook_"
 
@@ -20,6 +20,8 @@ package struct PrometheusReport {
     private let old: [PrometheusSample]
     private let playbook: String
     private let cluster: String
+    /// Nil if the run has none.
+    private let context: String?
     /// The label `file`; nil if the series are unique without it.
     private let file: String?
 
@@ -48,7 +50,8 @@ package struct PrometheusReport {
         playbook = name.isEmpty ? Self.only("playbook", old) ?? "" : name
         let own = old.filter { [playbook] in $0["playbook"] == playbook }
         let isRehearsal = record.rehearsal != nil
-        cluster = isRehearsal ? Self.copy : record.cluster?.id ?? Self.only("cluster", own) ?? ""
+        context = record.context ?? record.cluster?.context
+        cluster = isRehearsal ? Self.copy : record.cluster?.id ?? Self.earlierCluster(of: context, own) ?? ""
         file = folder.flatMap { [playbook, cluster] in $0.hasSeries(of: playbook, cluster) ? $0.file : nil }
     }
 
@@ -57,6 +60,14 @@ package struct PrometheusReport {
     private static func only(_ label: String, _ samples: [PrometheusSample]) -> String? {
         let values = Set(samples.compactMap { $0[label] })
         return values.count == 1 ? values.first : nil
+    }
+
+    private static func earlierCluster(of context: String?, _ samples: [PrometheusSample]) -> String? {
+        guard let context else { return only("cluster", samples) }
+        let named = samples.filter { $0["context"] != nil }
+        if let cluster = only("cluster", named.filter { $0["context"] == context }) { return cluster }
+        let others = Set(named.map { $0["cluster"] })
+        return only("cluster", samples.filter { !others.contains($0["cluster"]) })
     }
 
     // If the cluster was unknown before, the series have no cluster label. A playbook that was invalid had no name, until
@@ -82,6 +93,7 @@ package struct PrometheusReport {
         case backupTime = "backup_timestamp_seconds"
         case backupKeys = "backup_keys"
         case attention
+        case clusterInfo = "cluster_info"
 
         /// Do not change this text: node_exporter skips a metric whose help differs between two files.
         var help: String {
@@ -97,6 +109,7 @@ package struct PrometheusReport {
             case .backupTime: "When the backup was taken that the last rehearsal used."
             case .backupKeys: "How many keys that backup has."
             case .attention: "Whether the last run found this trouble, and the playbook does not accept it."
+            case .clusterInfo: "The context through which the last run addressed the cluster; always 1."
             }
         }
     }
@@ -119,6 +132,9 @@ package struct PrometheusReport {
             return record.rehearsal?.written.map { [sample(metric, "\($0.milliseconds / 1000)")] } ?? []
         case .backupKeys: return record.rehearsal?.keys.map { [sample(metric, "\($0)")] } ?? []
         case .attention: return attention
+        case .clusterInfo:
+            return context.map { [PrometheusSample(Self.prefix + metric.rawValue, labels + [("context", $0)], "1")] }
+                ?? []
         }
     }
 

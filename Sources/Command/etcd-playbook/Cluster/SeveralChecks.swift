@@ -28,14 +28,14 @@ struct SeveralChecks: ParsableArguments {
         guard contexts.count > 1 else { return output }
         let own = output.reports.targets.filter { $0.path.contains(Fleet.placeholder) }
         let whole = output.reporting(output.reports.targets.filter { !$0.path.contains(Fleet.placeholder) }, of: nil)
-        let fleet = Fleet(contexts.map(\.name), parallel: parallel, keepsGoing: true)
+        let fleet = Fleet(contexts.map(\.name), parallel: parallel)
         let record: ClustersRecord
         do throws(SessionFailure) {
             try ContextFile(output.environment).expect(contexts.map(\.name))
             let flags = typed.connection.settings(output)
             record = try await output.untilStopped { () async throws(SessionFailure) in
                 let record = await output.showing("Checking \(contexts.count) clusters") {
-                    await fleet.run { await Self.one($0, typed, flags, own, check) }
+                    await fleet.run { context, _ in await Self.one(context, typed, flags, own, check) }
                 }
                 guard record.clusters.allSatisfy({ $0.exitCode != nil }) else {
                     throw SessionFailure(.interrupted, "stopped before all clusters were checked")

@@ -22,11 +22,14 @@ struct SeveralOptions: ParsableArguments {
     @Option(help: .rare("Work on this many clusters at the same time.", valueName: "number"))
     var parallel = 1
 
-    @Flag(help: .rare("Continue with the next cluster after a failure."))
+    @Flag(help: "After one context has failed, run all steps on the others, and not only their leading snapshots.")
     var keepGoing = false
 
     @Option(help: .private)
     var stamps: String?
+
+    @Option(help: .private)
+    var failedContext: String?
 
     func validate() throws {
         guard (1...100).contains(parallel) else { throw ValidationError("--parallel takes 1 to 100") }
@@ -37,14 +40,24 @@ struct SeveralOptions: ParsableArguments {
         flags.parallel = parallel
         flags.keepGoing = keepGoing
         flags.stamps = stamps
+        flags.failedContext = failedContext
         return flags
     }
+}
+
+/// The flag for a scheduler that repeats a run after some exit codes.
+struct RetryOptions: ParsableArguments {
+    @Flag(help: .rare("Exit with 1 instead of 69 or 75 if a snapshot was saved, so that a scheduler does not retry."))
+    var noRetryAfterSnapshot = false
 }
 
 /// What every run needs beside its playbook.
 struct RunSurroundings: ParsableArguments {
     @OptionGroup(title: "Limits")
     var limits: LimitOptions
+
+    @OptionGroup(title: "Limits")
+    var retry: RetryOptions
 
     @OptionGroup(title: "Connection")
     var connection: ConnectionOptions
@@ -64,6 +77,7 @@ struct RunSurroundings: ParsableArguments {
         flags.confirmations = Confirmations(yes: confirmation.yes, name: confirmation.confirm)
         flags.maxDuration = limits.maxDuration
         flags.lockTimeout = limits.lockTimeout
+        flags.noRetryAfterSnapshot = retry.noRetryAfterSnapshot
         flags.several = several.flags
         flags.stateDirectory = state.stateDir
         return flags

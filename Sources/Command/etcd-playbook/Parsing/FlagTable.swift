@@ -42,7 +42,7 @@ enum FlagTable {
         "dry-run": .toggle, "yes": .toggle, "confirm": .value, "max-duration": .value, "lock-timeout": .value,
         "parallel": .value, "keep-going": .toggle, "stamps": .value, "state-dir": .path, "format": .value,
         "verbose": .toggle, "quiet": .toggle, "color": .value, "report": .paths, "events": .path, "ci": .value,
-        "progress": .value,
+        "progress": .value, "failed-context": .value, "no-retry-after-snapshot": .toggle,
     ]
 
     /// The flags that only the tool's own commands have.

@@ -1,4 +1,6 @@
 import ArgumentParser
+import PlaybookActions
+import PlaybookEngine
 import PlaybookHost
 import PlaybookJobs
 import PlaybookRecord
@@ -46,6 +48,13 @@ struct RunCommand: RunningCommand {
     func run(_ typed: TypedLine) async throws {
         var run = TypedRun(typed, surroundings.flags(confirmation))
         run.inputs = [file] + playbook.inputs
+        run.hasSnapshot = { [request = playbook.request(file, typed)] context in
+            var request = request
+            request.source.path = Fleet.path(request.source.path, of: context)
+            request.source.findBuiltIn(nil)
+            if let saved = try? SavedPlanFile.read(request.source.path) { request.take(saved) }
+            return await request.hasSnapshot(Catalog.all)
+        }
         try await run.run { output, _ throws(SessionFailure) in
             var request = playbook.request(file, typed)
             request.source.findBuiltIn(output)

@@ -82,6 +82,7 @@ struct ValidateCommand: Subcommand {
         var validation = Validation(playbook, output.environment)
         await validation.readInputs()
         for path in files { await validation.add(path) }
+        for stray in validation.strayVariables { output.warn(stray.warning) }
         let record = try output.redactor.redact(validation.record(strict: strict))
         do throws(SessionFailure) {
             try output.show(text: { () throws in try text(format, record, validation, output.style) }, as: format.form)
@@ -130,6 +131,8 @@ private struct Validation {
     private var others: [String] = []
     private var included: Set<String> = []
     private(set) var sources: [SourceText] = []
+    /// The inputs of all playbooks.
+    private var declared: [InputDeclaration] = []
 
     init(_ options: PlaybookOptions, _ environment: HostEnvironment) {
         self.options = options
@@ -184,6 +187,7 @@ private struct Validation {
 
     /// - Parameter isNested: whether it is in a subfolder, for which `--set` and `--inputs` are not meant.
     private mutating func add(_ checked: CheckedPlaybook, isNested: Bool) {
+        declared += checked.playbook?.inputs ?? []
         var found = checked.findings + (isNested ? [] : inputFindings(checked))
         if !found.isEmpty {
             let secrets = SourceSecrets(checked.sources + inputs.documents.map(\.source))
@@ -218,6 +222,11 @@ private struct Validation {
             environment: environment.variables, withoutText: environment.namesWithoutText)
         return resolution.findings.filter { given || $0.code != .missingInput }
             + PlaybookChecker(actions: actions).errors(in: checked, with: resolution)
+    }
+
+    /// The variables that match no input of any playbook. They say nothing about the files, so they are no findings.
+    var strayVariables: [StrayVariable] {
+        files.allSatisfy { $0.name != nil } ? StrayVariable.all(in: environment, beside: declared) : []
     }
 
     func record(strict: Bool) -> ValidationRecord {

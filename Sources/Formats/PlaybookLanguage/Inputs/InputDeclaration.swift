@@ -22,7 +22,10 @@ package struct InputDeclaration: Sendable, Hashable {
     }
 
     /// The environment variable for it.
-    package var variable: String { "ETCD_PLAYBOOK_INPUT_" + name.uppercased() }
+    package var variable: String { Self.variablePrefix + name.uppercased() }
+
+    /// The beginning of every environment variable that sets an input.
+    package static let variablePrefix = "ETCD_PLAYBOOK_INPUT_"
 }
 
 /// The keys of an input.

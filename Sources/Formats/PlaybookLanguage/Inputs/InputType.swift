@@ -153,7 +153,16 @@ private struct URLText: TextArgument {
 
     private init(unchecked text: String) { self.text = text }
 
+    /// The message does not quote the text, which may contain a token.
+    static func parse(_ scalar: Scalar) throws(ScalarProblem) -> URLText {
+        guard let url = URLText(text: try String.parse(scalar)) else {
+            throw ScalarProblem(.invalidText, "this is not \(expected)")
+        }
+        return url
+    }
+
     init?(text: String) {
+        let text = WebhookURL.trimmed(text)
         guard let scheme = text.firstRange(of: "://")?.lowerBound, scheme != text.startIndex,
             text[..<scheme].allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "+") }),
             !text.hasSuffix("://"), !text.contains(where: \.isWhitespace)

@@ -41,6 +41,9 @@ package enum AttentionCode: String, Sendable, Hashable, Codable, CaseIterable {
         }
     }
 
+    /// Whether it says that the cluster has lost data. Only one run finds that, so somebody must hear of it then.
+    package var isLoss: Bool { [.massDeletion, .revisionFell].contains(self) }
+
     /// Whether it is a condition in which members or the whole cluster do not serve.
     package var isOutage: Bool {
         [.memberDown, .noQuorum, .noSpaceAlarm, .corruptAlarm, .healthUnknown].contains(self)

@@ -3,7 +3,7 @@ package import YAMLSyntax
 /// `notify:`: the webhook that receives the result of a run, even of one that never started.
 package struct NotifySettings: ArgumentSet {
     @Argument("The run outcomes that trigger a notification.") package var on: [Ending] = [
-        .failed, .refused, .unreachable, .locked,
+        .failed, .refused, .unreachable, .locked, .attention,
     ]
     @ArgumentGroup package var webhook: WebhookFields
     @Argument("A URL that is called after each successful run, so that a monitor notices if the runs stop.")
@@ -83,7 +83,9 @@ package struct WebhookFields: ArgumentSet {
 }
 
 /// The URL of a webhook: `http://` or `https://`, a host, and an optional port and path. Empty text disables the
-/// notification.
+/// notification. White space around it is dropped, because the value of a Kubernetes Secret often ends with a newline.
+///
+/// A URL usually contains a token, so no message quotes one.
 package struct WebhookURL: TextArgument, Hashable {
     package var text: String
     package let usesTLS: Bool
@@ -92,12 +94,37 @@ package struct WebhookURL: TextArgument, Hashable {
     package let port: Int
     /// Including its query.
     package let path: String
+    /// False if an expression has given text that is no URL. That text is not kept.
+    package private(set) var isUsable = true
 
     package static let expected = "a URL such as https://hooks.example.com/etcd"
-    package static let pattern: String? = "^(https?://[^/?#@\\s]+(/[^#\\s]*)?)?$"
+    package static let pattern: String? = "^\\s*(https?://[^/?#@\\s]+(/[^#\\s]*)?)?\\s*$"
     package static let placeholder = WebhookURL(usesTLS: true, host: "", port: 443, path: "/", text: "")
 
+    /// The text without the white space around it.
+    package static func trimmed(_ text: String) -> String {
+        var rest = text.drop(while: \.isWhitespace)
+        while rest.last?.isWhitespace == true { rest.removeLast() }
+        return String(rest)
+    }
+
+    /// Accepts any text, so that an unusable URL fails only what needs that URL.
+    package init?(_ value: Value) {
+        guard case .string(let text) = value else { return nil }
+        let url = WebhookURL(text: text)
+        self = url ?? .placeholder
+        isUsable = url != nil
+    }
+
+    package static func parse(_ scalar: Scalar) throws(ScalarProblem) -> WebhookURL {
+        guard let url = WebhookURL(text: try String.parse(scalar)) else {
+            throw ScalarProblem(.invalidText, "this is not \(expected)")
+        }
+        return url
+    }
+
     package init?(text: String) {
+        let text = Self.trimmed(text)
         guard !text.isEmpty else {
             self = .placeholder
             return

@@ -37,9 +37,10 @@ struct RunLocking {
     /// Acquires the lock if the plan changes the cluster. Otherwise the run acquires it only before an unexpected
     /// change.
     ///
-    /// A run that starts with backups starts even without the lock, and tries again before its first change.
+    /// If the lock may be available soon, a run that begins with files writes those meanwhile, and tries again before
+    /// its first change.
     ///
-    /// - Returns: why the run must not start; nil if it may.
+    /// - Returns: why the run must not change the cluster; nil if it may.
     mutating func take() async -> StepFailure? {
         guard let options = configuration.locking.lock, let client = configuration.client else { return nil }
         guard !leavesWork else { return nil }
@@ -62,7 +63,9 @@ struct RunLocking {
                 leaveWork(because: error.message)
                 return nil
             }
-            guard plan.beginsWithFiles, [.locked, .unreachable, .timedOut].contains(error.kind) else { return error }
+            let hasWaitedEnough = error.kind == .locked && options.timeout != nil
+            let mayPass = [.locked, .unreachable, .timedOut].contains(error.kind) && !hasWaitedEnough
+            guard mayPass, plan.beginsWithFiles else { return error }
             self.lock = self.lock(client, options)
             return nil
         }
@@ -101,7 +104,7 @@ struct RunLocking {
 
     /// Skips every step after the backups with which the run begins.
     private mutating func leaveWork(because reason: String) {
-        handover = (reason, plan.firstFiles.last?.step.number ?? 0)
+        handover = (reason, max(plan.firstFiles.last?.step.number ?? 0, LeadingSnapshots(plan.steps).last ?? 0))
     }
 
     private func lock(_ client: EtcdClient, _ options: RunLockOptions) -> RunLock {

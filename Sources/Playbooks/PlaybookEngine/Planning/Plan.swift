@@ -29,12 +29,14 @@ package struct Plan: Sendable {
     /// before.
     package var blocker: StepFailure? { failure ?? (beginsWithFiles ? nil : badEnd) }
 
-    /// Why the run would make no changes: a guard refuses a step, or a step will fail. Backups before the first change
-    /// are still written.
+    /// Why the run would make no changes: a guard refuses a step, or a step will fail.
     var badEnd: StepFailure? { refusal ?? steps.lazy.compactMap(\.certainFailure).first }
 
     /// Whether the run writes files, such as a backup, before it changes the cluster or fails.
-    package var beginsWithFiles: Bool { !firstFiles.isEmpty }
+    package var beginsWithFiles: Bool { !firstFiles.isEmpty || hasLeadingSnapshots }
+
+    /// Whether the run may save a snapshot before its first change.
+    package var hasLeadingSnapshots: Bool { view != nil && LeadingSnapshots(steps).mayBeTaken }
 
     /// The steps that write files before the run changes the cluster or fails.
     var firstFiles: [PlannedStep] {
@@ -86,6 +88,7 @@ package struct PlannedStep: Sendable {
     package var record: StepRecord
     /// Nil if the step is skipped or cannot be planned.
     package var action: (any PlannedAction)?
+    var role = StepRole.change
     /// Whether the model has what the step does, for certain.
     var isInModel = false
     var review = SavedPlan.Review.Step()
@@ -190,6 +193,9 @@ package struct PlannedStep: Sendable {
         guard failure != nil || record.status == .refused else { return false }
         return step.onFailure == .stop && uncertainties?.isEmpty != false
     }
+
+    /// Whether no group around it lets the run continue after it has ended its list.
+    var endsRun: Bool { endsList && (failureEffect == .endsRun || record.status == .refused) }
 
     /// Whether its failure makes the run fail, even if the run continues.
     fileprivate var failsRun: Bool {

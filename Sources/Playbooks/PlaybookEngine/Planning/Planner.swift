@@ -109,6 +109,11 @@ package struct Planner: PlaybookWalk {
         return true
     }
 
+    func leadsToSnapshot(_ step: PlaybookStep, at path: StepPath) -> Bool {
+        step.withInner.contains { configuration.catalog.role(of: $0) == .snapshot }
+            && !planned.contains(where: \.changesCluster)
+    }
+
     mutating func addUnreached(_ step: PlaybookStep, _ place: Placement) {
         planned += step.placed(place).map { PlannedStep($0.step, $0.place) }
     }
@@ -130,7 +135,9 @@ package struct Planner: PlaybookWalk {
     /// The reason why the rest of a list does not run: the step at `index` will fail or be refused.
     func end(at index: Int) -> StepFailure? {
         guard index < planned.count, !planned[index].isConditional, planned[index].endsList else { return nil }
-        return StepFailure(.failed, "step \"\(planned[index].step.title)\" fails before this step is reached")
+        var failure = StepFailure(.failed, "step \"\(planned[index].step.title)\" fails before this step is reached")
+        failure.sparesSnapshots = planned[index].sparesSnapshots
+        return failure
     }
 
     private mutating func seeCluster() async throws(StepFailure) -> ClusterView? {
@@ -292,6 +299,7 @@ package struct Planner: PlaybookWalk {
         }
         if planned.record.status == .skipped { scope.record(step, status: .skipped, outputs: [:]) }
         var planned = planned
+        planned.role = configuration.catalog.role(of: step)
         if planned.record.status != .skipped { planned.password = scope.password(of: step) }
         planned.secretsOfOpenValues = secretsOfOpenValues(of: planned)
         self.planned.append(planned)

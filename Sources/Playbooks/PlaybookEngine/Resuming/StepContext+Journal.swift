@@ -8,7 +8,7 @@ import SystemTools
 extension Performer {
     /// Writes the intent before a call.
     ///
-    /// - Throws: `journal` if it cannot be written; the call must not be made then.
+    /// - Throws: `journal` if it cannot be written; the call must not be made then. A leading snapshot needs no journal.
     func writeIntent(
         _ effects: [Effect], _ verdicts: [GuardVerdict], _ margin: QuorumMargin?, seen: Int64?, keys: [KeyText]?
     ) async throws(StepFailure) {
@@ -27,9 +27,13 @@ extension Performer {
         do throws(FileProblem) {
             let durably = !isIdempotent || effects.needSync
             try await step.journal?.write(.intent(intent), durably: durably)
-            step.calls?.add(intent)
-            predictedOutputs.areWritten = true
-        } catch { throw .noJournal(error) }
+        } catch {
+            let isSnapshot = context.run.catalog.presentation(of: step.action).has(.savesSnapshot)
+            guard isSnapshot, !context.log.hasChanged else { throw .noJournal(error) }
+            context.log.lostJournal = .noJournal(error)
+        }
+        step.calls?.add(intent)
+        predictedOutputs.areWritten = true
     }
 
     /// Writes the outcome after a call. If that fails, the next intent reports it, and `resume` checks the cluster.

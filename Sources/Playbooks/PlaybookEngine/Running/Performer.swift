@@ -29,7 +29,7 @@ package final class Performer: Sendable {
     package var report: ReportSoFar {
         ReportSoFar(
             playbook: context.run.identity, run: context.run.runID,
-            cluster: context.clusterID.map { String($0, radix: 16) },
+            cluster: context.clusterID.map { String($0, radix: 16) }, context: context.run.cluster.context,
             steps: reader.stepsSoFar, redact: context.run.host.redact)
     }
 

@@ -84,6 +84,8 @@ extension Verdict {
             case .stopped: .stopped
             case .locked: changed ? .failed : .locked
             case .journal: changed ? .stopped : .outputUnwritable
+            case .unwritable: changed ? .failed : .outputUnwritable
+            case .invalid: changed ? .failed : .invalid
             case .failed, .timedOut, .file, .conflict: .failed
             }
     }

@@ -6,18 +6,21 @@ package struct ReportSoFar: Sendable {
     package var run: String
     /// Lower-case hexadecimal; nil if no cluster was reached.
     package var cluster: String?
+    /// The context that the operator chose for the cluster; nil if there is none.
+    package var context: String?
     /// The steps so far, in order. Groups that are in progress have the status "not reached".
     package var steps: [StepRecord]
     /// Removes known secrets from text that leaves this host.
     package var redact: @Sendable (String) -> String
 
     package init(
-        playbook: PlaybookIdentity, run: String, cluster: String? = nil, steps: [StepRecord] = [],
-        redact: @escaping @Sendable (String) -> String = { $0 }
+        playbook: PlaybookIdentity, run: String, cluster: String? = nil, context: String? = nil,
+        steps: [StepRecord] = [], redact: @escaping @Sendable (String) -> String = { $0 }
     ) {
         self.playbook = playbook
         self.run = run
         self.cluster = cluster
+        self.context = context
         self.steps = steps
         self.redact = redact
     }

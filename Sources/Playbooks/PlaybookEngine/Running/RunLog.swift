@@ -1,4 +1,5 @@
 import ClusterObservation
+import ClusterReading
 package import PlaybookLanguage
 package import PlaybookRecord
 import Synchronization
@@ -24,6 +25,7 @@ package final class RunLog: Sendable {
         var lastView: ClusterView?
         var closingAdvice: Remedy?
         var leaseSeenByPlan: Int64?
+        var lostJournal: StepFailure?
         var leadership = LeaderStability()
     }
     private let state = Mutex(State())
@@ -189,6 +191,12 @@ package final class RunLog: Sendable {
     var leaseSeenByPlan: Int64? {
         get { state.withLock { $0.leaseSeenByPlan } }
         set { state.withLock { $0.leaseSeenByPlan = newValue } }
+    }
+
+    /// Why the journal lacks a leading snapshot; nil if it does not.
+    var lostJournal: StepFailure? {
+        get { state.withLock { $0.lostJournal } }
+        set { state.withLock { $0.lostJournal = newValue } }
     }
 
     /// The lowest quorum margin of the changes so far; nil before the first change of a member.

@@ -78,7 +78,7 @@ extension Runner {
         guard configuration.history == nil, !configuration.log.hasChanged,
             let failure = outcome.plannedFailure,
             let planned = plan.steps.first(where: { $0.path == path }),
-            planned.changesCluster || planned.certainFailure?.kind == .unreachable
+            planned.changesCluster || planned.certainFailure?.kind == .unreachable && !planned.sparesSnapshots
         else { return nil }
         return failure
     }

@@ -10,13 +10,14 @@ extension Runner {
         var record = start(step, place)
         let start = ContinuousClock.now
         records.begin(record, at: path, hasAttempts: step.retry != nil)
+        var inner: StepFailure?
         do throws(StepFailure) {
             if let reason = try await reasonToSkip(step, record, place) {
                 skip(step, because: reason, in: &record)
                 skipAll(inside: step, place, because: "its group is skipped")
             } else {
-                let failure = await runKept(step, group, place, &record)
-                recordEnd(failure, of: step, in: &record, since: index)
+                inner = await runKept(step, group, place, &record)
+                recordEnd(inner, of: step, place, in: &record, since: index)
             }
         } catch {
             fail(step, error, in: &record)
@@ -32,7 +33,9 @@ extension Runner {
             cursor.correct(line(of: step, at: path, record, [:]))
         }
         records.put(ended, at: path)
-        return judge(step, ended)
+        var failure = judge(step, ended)
+        failure?.sparesSnapshots = inner?.sparesSnapshots == true
+        return failure
     }
 
     /// Why a group does not run, as decided when it started.
@@ -147,11 +150,15 @@ extension Runner {
     }
 
     private mutating func recordEnd(
-        _ failure: StepFailure?, of step: PlaybookStep, in record: inout StepRecord, since index: Int
+        _ failure: StepFailure?, of step: PlaybookStep, _ place: Placement, in record: inout StepRecord,
+        since index: Int
     ) {
         record.changed = records.all[index...].contains(where: \.changed)
         record.error = failure.map { FailureRecord($0) }
         if record.status != .rescued { record.status = failure.map { StepRecord.Status($0) } ?? .succeeded }
+        // A group of which only the snapshots have run has not succeeded.
+        let hasLeftSteps = records.all[(index + 1)...].contains { $0.status == .notReached }
+        if record.status == .succeeded, place.hindrance != nil, hasLeftSteps { record.status = .notReached }
         scope.record(step, status: record.status, outputs: [:])
     }
 
@@ -183,7 +190,9 @@ extension StepFailure {
         let kind = second.kind.isLast ? second.kind : self.kind
         // Even if the block cannot be continued, resume finishes this section.
         let advice = next == .newRun || help == nil ? second : self
-        return StepFailure(kind, "\(message); then, in \(section), \(second.message)", advisedAs: advice)
+        var both = StepFailure(kind, "\(message); then, in \(section), \(second.message)", advisedAs: advice)
+        both.sparesSnapshots = sparesSnapshots && second.sparesSnapshots
+        return both
     }
 }
 
@@ -227,6 +236,7 @@ extension Runner {
         inside.retry.isAnotherAttempt = place.retry.isAnotherAttempt || attempt > 1
         if let retry = step.retry {
             inside.iterations.append(Int(attempt))
+            if attempt < retry.attempts.value { inside.retry.classes.formUnion(retry.classes) }
             if retry.classes.contains(.unknown), attempt < retry.attempts.value { inside.retry.ofUnknown = retry }
         }
         do throws(StepFailure) {

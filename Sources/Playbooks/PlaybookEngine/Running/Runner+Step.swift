@@ -20,19 +20,24 @@ extension Runner {
                 rememberCheck(step, done.record, place, isRecalled: true)
                 if done.record.status == .succeeded { savedPlan.recall(done.record) }
                 savedPlan.acceptAnswer(to: step, done.outputs.compactMapValues(\.value), place, scope)
-                return await recall(done, of: step, place)
+                return sparing(await recall(done, of: step, place), of: step, place)
             }
         } catch {
             return lose(step, place, error)
         }
-        let record = if let done = finished(step, place) { done } else { await carryOut(step, place) }
+        var hasActed = false
+        let record = if let done = finished(step, place) { done } else { await carryOut(step, place, &hasActed) }
         rememberCheck(step, record, place, isRecalled: false)
         savedPlan.acceptAnswer(to: step, outputs, place, scope)
         records.put(record, at: path)
-        return conclude(step, record, place)
+        let failure = conclude(step, record, place)
+        return hasActed ? sparing(failure, of: step, place) : failure
     }
 
-    private mutating func carryOut(_ step: PlaybookStep, _ place: Placement) async -> StepRecord {
+    /// - Parameter hasActed: set once the step has passed its conditions and its prompt.
+    private mutating func carryOut(
+        _ step: PlaybookStep, _ place: Placement, _ hasActed: inout Bool
+    ) async -> StepRecord {
         var record = start(step, place)
         let start = ContinuousClock.now
         let before = cursor.earlierAttempt(at: place.path(of: step))
@@ -40,11 +45,14 @@ extension Runner {
         if !before.calls.isEmpty { savedPlan.recall(record) }
         do throws(StepFailure) {
             // Inside a loop, later iterations still come to the earlier steps of its block.
-            if !place.comesAlways { try await expectResults(before: place.outerLoop ?? step.number) }
+            if !place.comesAlways, place.hindrance == nil {
+                try await expectResults(before: place.outerLoop ?? step.number)
+            }
             // A step in which the run was interrupted has passed its conditions.
             if before.calls.isEmpty, let reason = try await reasonToSkip(step, place) {
                 skip(step, because: reason, in: &record)
             } else {
+                hasActed = true
                 let result = await result(of: step, place)
                 let changes =
                     configuration.catalog.action(named: step.action)?.changesCluster == true

@@ -13,6 +13,7 @@ import YAMLSyntax
 package struct Runner: PlaybookWalk {
     let configuration: RunConfiguration
     @Indirect private(set) var plan: Plan
+    private(set) var leading: LeadingSnapshots
     var predictions: PlanPredictions
     var locking: RunLocking
     /// The deadline of the run; nil if there is none.
@@ -35,6 +36,7 @@ package struct Runner: PlaybookWalk {
     init(_ plan: Plan, _ configuration: RunConfiguration) {
         self.configuration = configuration
         self.plan = plan
+        leading = LeadingSnapshots(plan.steps)
         predictions = PlanPredictions(plan, configuration)
         locking = RunLocking(plan, configuration)
         cursor =
@@ -46,6 +48,7 @@ package struct Runner: PlaybookWalk {
         if let view = plan.view { scope.update(view) }
         savedPlan = SavedPlanProgress(configuration)
         outcome.plannedFailure = plan.badEnd
+        outcome.hindrances = configuration.hindrances
     }
 
     /// The record of a plan that is not run.
@@ -105,6 +108,7 @@ package struct Runner: PlaybookWalk {
         var setting = setting
         if plan.failure == nil { setting.reporting.warnings += changed.differences.asNotes }
         runner = Runner(plan, RunConfiguration(setting))
+        runner.leading = LeadingSnapshots(left.steps)
         return await runner.run()
     }
 
@@ -139,7 +143,7 @@ package struct Runner: PlaybookWalk {
 
     /// Checks everything that can stop a run before it changes anything, and then begins.
     ///
-    /// - Returns: why the run must not start; nil if it has the lock and its journal.
+    /// - Returns: why the run must not start; nil if it has the lock and its journal, or only takes snapshots.
     private mutating func admit() async -> StepFailure? {
         await locking.leaveWorkIfLocked()
         if locking.leavesWork { outcome.plannedFailure = nil }
@@ -149,14 +153,21 @@ package struct Runner: PlaybookWalk {
             guard plan.writesFileBeforePrompt else { return unanswered }
             outcome.plannedFailure = outcome.plannedFailure ?? unanswered
         }
-        if let secret = await missingSecret() { return secret }
+        if let hindrance {
+            guard mayStartForSnapshots else { return hindrance }
+        } else if let secret = hinder(by: await missingSecret()) {
+            return secret
+        }
         return await begin()
     }
 
     /// - Returns: why the run has not done all that it should; nil if it has.
     private mutating func runSteps() async -> StepFailure? {
-        if let failure = await walkSteps(configuration.playbook.steps, .top) { return failure }
-        if let failure = outcome.leftBehind { return failure }
+        var top = Placement.top
+        top.hindrance = hindrance
+        let failure = await walkSteps(configuration.playbook.steps, top)
+        if let lost = configuration.log.lostJournal { outcome.hindrances.append(Hindrance(FailureRecord(lost))) }
+        if let failure = failure ?? outcome.leftBehind ?? unmetHindrance { return failure }
         do throws(StepFailure) { try await expectResults(before: .max) } catch { return error }
         return nil
     }
@@ -169,11 +180,14 @@ package struct Runner: PlaybookWalk {
         let journal = cursor.journal
         let first: JournalRecord? = configuration.history == nil ? .begun(header) : nil
         let hadLeftWork = locking.leavesWork
-        let (problem, lockFailure) = await both({ await Self.write(first, to: journal) }, { await locking.take() })
+        let needsLock = outcome.hindrances.isEmpty
+        let (problem, lockFailure): (StepFailure?, StepFailure?) = await both(
+            { await Self.write(first, to: journal) }, { needsLock ? await locking.take() : nil })
         // The run that holds the lock does the steps that would fail here.
         if locking.leavesWork, !hadLeftWork { outcome.plannedFailure = nil }
         predictions.areOutdated = locking.hasWaited
-        if let failure = lockFailure ?? problem { return failure }
+        if let failure = hinder(by: lockFailure) ?? hinder(by: problem) { return failure }
+        if problem != nil { await cursor.withdraw() }
         // Written only now: a run that did not get the lock has not been resumed.
         return await Self.write(configuration.history == nil ? nil : .resumed(resumption), to: journal)
     }
@@ -213,7 +227,8 @@ package struct Runner: PlaybookWalk {
             run: RunIdentity(
                 id: configuration.runID, started: configuration.started, ended: .now(), seconds: seconds,
                 person: configuration.reporting.origin.person),
-            quorum: quorum, steps: records.all, warnings: plan.warnings(configuration, adding: locking.warnings))
+            quorum: quorum, steps: records.all,
+            warnings: plan.warnings(configuration, adding: locking.warnings + hindranceWarnings))
         record.error = outcome.failure.map { FailureRecord($0) }
         return configuration.catalog.addingPresentations(to: record)
     }
@@ -247,13 +262,15 @@ struct RunOutcome {
     var worst = Verdict.done
     /// Whether a `rescue` has made up for a failure.
     var wasRescued = false
-    /// Why the run must stop before its first change, after its backups.
+    /// Why the run only takes its leading snapshots.
+    var hindrances: [Hindrance] = []
+    /// The failure that the plan predicts. The run follows the plan up to its first change, and stops there.
     @Indirect var plannedFailure: StepFailure?
     /// Why the run fails although it continues to its end: it has left out work because a response was lost.
     @Indirect var leftBehind: StepFailure?
 
     /// Whether no failure has taken the run off the course of its plan.
-    var isOnCourse: Bool { worst == .done && !wasRescued }
+    var isOnCourse: Bool { worst == .done && !wasRescued && hindrances.isEmpty }
 
     fileprivate func verdict(afterChange changed: Bool) -> Verdict {
         guard worst != .unknown, let failure else { return worst }

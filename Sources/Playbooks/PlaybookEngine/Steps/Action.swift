@@ -79,7 +79,7 @@ extension Action {
     package static var presentation: ActionPresentation { .standard }
     package static func has(_ trait: ActionTrait) -> Bool { traits.contains(trait) }
     /// Whether it calls others without waiting for what they do.
-    static var sendsMessage: Bool { has(.letsOthersAct) && !has(.waitsForOthers) }
+    package static var sendsMessage: Bool { has(.letsOthersAct) && !has(.waitsForOthers) }
     var filesRead: [String] { (self as? any ReadsFiles)?.sourceFiles ?? [] }
     package static var needs: ClusterNeed { .members }
     package static func mayWaitForever(_ arguments: Node) -> Bool { has(.waitsForOthers) }

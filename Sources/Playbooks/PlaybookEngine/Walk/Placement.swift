@@ -36,6 +36,9 @@ struct Placement: Sendable {
     /// the plan.
     var isConditional = false
 
+    /// Why only the leading snapshots among the steps here run; nil if all steps do.
+    @Indirect var hindrance: StepFailure?
+
     var retry = GroupRetry()
     /// Whether the `always` section of a group around the steps has cleaned up before the run was resumed.
     var isCleanedUp = false

@@ -5,7 +5,8 @@ import PlaybookRecord
 /// Walks through the steps of a playbook: lists, loops and groups.
 ///
 /// The planner and the runner take the same walk, and differ in what they do with each step. A run ends a list at the
-/// first failure. A plan continues, and treats the remaining steps as ones that may not run.
+/// first failure. A plan continues, and treats the remaining steps as ones that may not run. Both make an exception
+/// for the ``LeadingSnapshots``.
 protocol PlaybookWalk: Sendable {
     /// Why a loop cannot start or continue.
     associatedtype LoopProblem: Error
@@ -19,7 +20,9 @@ protocol PlaybookWalk: Sendable {
     mutating func prepare(_ steps: ArraySlice<PlaybookStep>) async
     /// Why no further step may start; nil if one may.
     mutating func stopReason(before path: StepPath, _ place: Placement) -> StepFailure?
-    /// Whether the walk continues after a failure. If it does, `place` is changed for the later steps.
+    /// Whether a step is a leading snapshot, or must run before one.
+    func leadsToSnapshot(_ step: PlaybookStep, at path: StepPath) -> Bool
+    /// Whether the walk visits any other step after a failure. If it does, `place` is changed for that step.
     func goesOn(after failure: StepFailure, _ place: inout Placement) -> Bool
     /// Adds a step that is not reached, with all steps inside it.
     mutating func addUnreached(_ step: PlaybookStep, _ place: Placement)
@@ -63,19 +66,36 @@ extension PlaybookWalk {
     ///
     /// - Returns: the failure that ends the list; nil if there was none.
     mutating func walkSteps(_ steps: [PlaybookStep], _ place: Placement) async -> StepFailure? {
-        var place = place
         var failure: StepFailure?
         for (index, step) in steps.enumerated() {
-            failure = failure ?? stopReason(before: place.path(of: step), place)
-            if let failure, !goesOn(after: failure, &place) {
+            guard let own = placement(of: step, at: place.path(of: step), in: place, after: &failure) else {
                 addUnreached(step, place)
                 continue
             }
             await prepare(steps[index...])
-            let end = await walkStep(step, place)
-            failure = failure ?? end
+            failure.add(await walkStep(step, own))
         }
         return failure
+    }
+
+    /// Decides whether the walk visits a step, or an iteration of its loop.
+    ///
+    /// - Parameter failure: the first failure of the list so far. It gets the reason if the run stops here.
+    /// - Returns: the placement for the visit; nil if the step is not reached.
+    private mutating func placement(
+        of step: PlaybookStep, at path: StepPath, in place: Placement, after failure: inout StepFailure?
+    ) -> Placement? {
+        var place = place
+        let earlier = failure ?? place.hindrance
+        if earlier == nil || earlier?.sparesSnapshots == true && leadsToSnapshot(step, at: path) {
+            guard let stop = stopReason(before: path, place) else {
+                place.hindrance = earlier
+                return place
+            }
+            failure = failure ?? stop
+        }
+        guard let cause = failure ?? earlier, goesOn(after: cause, &place) else { return nil }
+        return place
     }
 
     /// Walks through the block of a group. That of a call has its own names.
@@ -116,6 +136,7 @@ extension PlaybookWalk {
         var failure: StepFailure?
         var rest = LoopRest.items([])
         var iteration = 0
+        var isCutShort = false
         do throws(LoopProblem) {
             rest = try await begin(loop, of: step, &place)
             if case .members = rest { place.hasFixedItems = false }
@@ -123,14 +144,15 @@ extension PlaybookWalk {
             if rest.isEmpty { visitEmpty(step, place) }
             while !rest.isEmpty {
                 let path = StepPath(step.number, place.iterations + [iteration + 1])
-                failure = failure ?? stopReason(before: path, place)
-                if let failure, !goesOn(after: failure, &place) { break }
+                guard let own = placement(of: step, at: path, in: place, after: &failure) else {
+                    isCutShort = true
+                    break
+                }
                 guard let next = try await next(in: &rest, of: step, place, at: path) else { break }
                 iteration += 1
                 scope.enter(loop, next, from: outside)
                 for id in loop.outer.keys { statuses[id] = nil }
-                let end = await walkOnce(step, place.iterating(iteration, next.label))
-                failure = failure ?? end
+                failure.add(await walkOnce(step, own.iterating(iteration, next.label)))
                 for id in loop.outer.keys {
                     results.add(id, output: scope.output(of: id), status: statuses[id] ?? .notReached)
                 }
@@ -139,13 +161,24 @@ extension PlaybookWalk {
             let left = place.iterating(rest, after: iteration)
             return breakOff(loop, of: step, place, because: error, left: left, outside: outside)
         }
-        if failure != nil { for left in place.iterating(rest, after: iteration) { addUnreached(step, left) } }
+        if failure != nil || isCutShort {
+            for left in place.iterating(rest, after: iteration) { addUnreached(step, left) }
+        }
         for id in loop.outer.keys {
             // A loop without items succeeds.
-            statuses[id] = results.statuses[id] ?? (failure == nil ? .succeeded : .notReached)
+            statuses[id] = results.statuses[id] ?? (failure == nil && !isCutShort ? .succeeded : .notReached)
         }
         leave(loop, outside: outside, results)
         return failure
+    }
+}
+
+extension StepFailure? {
+    /// Keeps the first failure of a list. A later one, such as that of a check, can still prevent further snapshots.
+    fileprivate mutating func add(_ later: StepFailure?) {
+        guard let later else { return }
+        if self == nil { self = later }
+        if !later.sparesSnapshots { self?.sparesSnapshots = false }
     }
 }
 

@@ -21,6 +21,7 @@ final class RunConfiguration: Sendable {
     let selection: RunSetting.Selection
     let consent: RunSetting.Consent
     let locking: RunSetting.Locking
+    let hindrances: [Hindrance]
     let survey: PlaybookSurvey
     let logins: KnownLogins
     let comparisons = RunComparisons()
@@ -42,6 +43,7 @@ final class RunConfiguration: Sendable {
         selection = setting.selection
         consent = setting.consent
         locking = setting.locking
+        hindrances = setting.hindrances
         survey = setting.survey
         logins = setting.logins
     }

@@ -25,6 +25,8 @@ package struct RunSetting: Sendable {
     package var selection = Selection()
     @Indirect package var consent = Consent()
     package var locking = Locking()
+    /// Why the run may only take its leading snapshots, as far as the host knows.
+    package var hindrances: [Hindrance] = []
     let survey: PlaybookSurvey
     let logins = KnownLogins()
 

@@ -1,0 +1,42 @@
+package import PlaybookLanguage
+import YAMLSyntax
+
+/// An environment variable with the prefix for inputs that matches no input, so that its value is ignored.
+package struct StrayVariable: Sendable {
+    private let variable: String
+    /// The variable of the input with the most similar name; nil if no name is similar.
+    private let meant: String?
+    /// The names of the inputs.
+    private let inputs: [String]
+
+    /// The variables that match none of these inputs, in the order of their names.
+    package static func all(in environment: HostEnvironment, beside inputs: [InputDeclaration]) -> [StrayVariable] {
+        let prefix = InputDeclaration.variablePrefix
+        let known = Set(inputs.map(\.variable))
+        let names = Set(inputs.map(\.name)).sorted()
+        return environment.variables.keys.filter { $0.hasPrefix(prefix) && !known.contains($0) }.sorted().map { stray in
+            let near = NearMiss.of(String(stray.dropFirst(prefix.count)), among: names)
+            return StrayVariable(variable: stray, meant: inputs.first { $0.name == near }?.variable, inputs: names)
+        }
+    }
+
+    /// Names the variable, but never its value.
+    package var warning: String {
+        let choices = inputs.isEmpty ? "no inputs are declared" : "the inputs are \(inputs.joined(separator: ", "))"
+        let advice = meant.map { "did you mean \($0)?" } ?? choices
+        return "the environment variable \(variable) matches no input, so it is ignored; \(advice)"
+    }
+
+    /// Whether it is probably misspelt, and not meant for another playbook that shares the file of variables.
+    ///
+    /// - Parameters:
+    ///   - path: the path of the playbook, beside which the other playbooks are.
+    ///   - builtIn: the texts of the built-in playbooks.
+    package func isMisspelt(besidePlaybook path: String, builtIn: [String]) -> Bool {
+        guard meant != nil else { return false }
+        let ofBuiltIn = builtIn.flatMap { YAMLDocument.parse($0, name: "").root?["inputs"]?.entries?.map(\.key) ?? [] }
+        return !InputFiles.declared(beside: path).union(ofBuiltIn).contains {
+            InputDeclaration.variablePrefix + $0.uppercased() == variable
+        }
+    }
+}
