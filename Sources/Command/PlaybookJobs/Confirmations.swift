@@ -29,6 +29,11 @@ package struct Confirmations: Sendable {
         name.flatMap { $0 == playbook.name ? nil : .wrongName($0, playbook.name) }
     }
 
+    /// Whether the plan would not start at once, because a prompt or `--confirm` must come first.
+    func areMissing(for plan: Plan, at terminal: Console?) -> Bool {
+        asks(about: plan) && (terminal != nil || plan.mayDestroy)
+    }
+
     /// Whether the plan needs a confirmation that no flag gives.
     func asks(about plan: Plan) -> Bool {
         plan.blocker == nil && plan.hasChanges && name == nil && (!yes || plan.mayDestroy)

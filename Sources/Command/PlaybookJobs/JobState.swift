@@ -79,7 +79,10 @@ package struct JobState: Sendable {
                 try await journal.write(.step(JournalStep(StepPath(step.number, [index]), step)), durably: false)
             }
             try await journal.write(.ended(end), durably: true)
-        } catch { output.console.say("warning: the journal \(error)") }
+        } catch {
+            // That run has usually failed for the same reason.
+            if record.verdict != .outputUnwritable { output.console.say("warning: the journal \(error)") }
+        }
         _ = await journal.finish()
     }
 }

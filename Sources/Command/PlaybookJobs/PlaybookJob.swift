@@ -172,7 +172,7 @@ package struct PlaybookJob: Sendable {
             copied != nil ? Confirmations(yes: true, name: prepared.setting.identity.name) : confirmations
         let terminal = operatorTerminal()
         if terminal != nil, !confirmations.yes { plan.postponeOnlyDoubtfulConfirmations() }
-        // A hindered run changes nothing, so it has nothing to confirm.
+        // A hindered run changes nothing, so it asks nothing. Its resumption may need a confirmation.
         let isHindered = !prepared.setting.hindrances.isEmpty
         let isShown = terminal != nil && !isHindered && confirmations.asks(about: plan)
         if isShown {
@@ -188,7 +188,7 @@ package struct PlaybookJob: Sendable {
             isHindered
             ? confirmations.wrongName(for: prepared.setting.identity)
             : confirmations.objection(to: plan, of: prepared.setting.identity, at: terminal)
-        let isUnconfirmed = objection != nil && terminal == nil && confirmations.name == nil
+        let isUnconfirmed = !isShown && confirmations.areMissing(for: plan, at: terminal)
         if let objection, isUnconfirmed, plan.beginsWithFiles {
             // A new run would find the backups of this one, and may not be allowed to replace them.
             let resume = state.resumption(of: prepared.setting.runID)
@@ -209,7 +209,7 @@ package struct PlaybookJob: Sendable {
         setting.reporting.origin = RunOrigin(
             request, prepared.inputs, output.environment, by: await start.value().person,
             isConfirmed: setting.consent.isConfirmed,
-            mayDestroy: plan.mayDestroy && !isUnconfirmed && !isHindered || confirmations.name != nil)
+            mayDestroy: plan.mayDestroy && !isUnconfirmed || confirmations.name != nil)
         if isUnconfirmed {
             setting.reporting.origin.lacksConfirmation = true
             // The run may take another course than its plan.
@@ -303,7 +303,8 @@ package struct PlaybookJob: Sendable {
             { await prune(beside: id) },
             {
                 var record = await run(setting)
-                if let problem = await journal.finish() {
+                // A run that could not even begin its journal has said so already.
+                if let problem = await journal.finish(), access(journal.path, F_OK) == 0 {
                     let warning = RunWarning("the journal \(problem)").raising(
                         .journalIncomplete,
                         help: "check the free space and the permissions of the state directory; without the journal, "

@@ -82,7 +82,7 @@ package struct Webhook: Sendable, Hashable, Codable {
 }
 
 extension StepFailure {
-    fileprivate static let unusableURL = StepFailure(.configuration, "the URL is not \(WebhookURL.expected)")
+    fileprivate static let unusableURL = StepFailure(.configuration, "the address is not \(WebhookURL.expected)")
 
     fileprivate init(telling host: String, _ error: HTTPError) {
         let kind: Kind =

@@ -5,7 +5,7 @@ scripts/test/suite.sh etcdctl twins|scripts|wrappers|access|certificates|careles
 scripts/test/suite.sh etcdctl situations|matrix|calm_nights FIRST-SEED SEEDS
 scripts/test/suite.sh etcdctl revisions FIRST-SEED SEEDS RUNS
 scripts/test/suite.sh etcdctl positions SEED [LINES]
-scripts/test/suite.sh etcdctl year FIRST-SEED SEEDS [NIGHTS]
+scripts/test/suite.sh etcdctl year|side_faults FIRST-SEED SEEDS [NIGHTS]
 """
 
 import contextlib
@@ -56,6 +56,15 @@ from defragmentation import (
 from endings import living_leases, outlived_corruption, remaining_alarm
 from launcher import ETCDCTL, eventually, free_port, kill
 from leader_leases import application_leases, hidden_leases, only_leader, raft_snapshot
+from leading_snapshots import (
+    after_a_failed_context,
+    after_a_failed_snapshot,
+    shared_full_disk,
+    unasked_snapshots,
+    unit_attempts,
+    untold_news,
+    urls_and_variables,
+)
 from link import careless, handover, risks
 from link_waits import lock_waits, passwords
 from lost_writes import lost_writes, minority_ahead, revisions
@@ -63,6 +72,7 @@ from pasting import damaged_founder, pasting, situations
 from retention import overlaps, retention
 from room import room
 from script_form import lease_errors, scripts, single, unlocked
+from side_faults import side_faults
 from sides import (
     chosen_minority,
     jobs_on_sides,
@@ -306,6 +316,8 @@ TRIALS = {
         lost_writes, minority_ahead, revisions, situations, culprits, missing_user, damaged_founder, only_member,
         sides, chosen_minority, jobs_on_sides, other_hash, silent_authority, lost_log, long_history, no_new_client,
         mirror_within_a_side, moved_mirror,
+        side_faults, unasked_snapshots, after_a_failed_snapshot, after_a_failed_context, unit_attempts, untold_news,
+        urls_and_variables, shared_full_disk,
     )
 }
 for chosen in sys.argv[1:2] or TRIALS:

@@ -10,7 +10,7 @@ struct LeadingSnapshots: Sendable {
     private var numbers: Set<Int> = []
     /// The iterations of these steps that come after the first change.
     private var later: Set<StepPath> = []
-    /// The highest number of a snapshot; nil if there is none.
+    /// The highest number of a snapshot that is not skipped; nil if there is none.
     private(set) var last: Int?
     /// Whether one of them is neither skipped nor known to fail.
     private(set) var mayBeTaken = false
@@ -26,7 +26,7 @@ struct LeadingSnapshots: Sendable {
             if let group = planned.record.parent { numbers.insert(group) }
         }
         later = Set(steps[end...].lazy.filter { [numbers] in numbers.contains($0.step.number) }.map(\.path))
-        let snapshots = steps[...final].filter { $0.role == .snapshot }
+        let snapshots = steps[...final].filter { $0.role == .snapshot && $0.record.status != .skipped }
         last = snapshots.map(\.step.number).max()
         mayBeTaken = snapshots.contains { $0.writesFile || $0.record.status == .undetermined }
     }

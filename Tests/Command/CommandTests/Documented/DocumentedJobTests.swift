@@ -117,8 +117,8 @@ extension Command {
             // Nothing else is repeated: no other exit code, no signal, no time-out.
             #expect(units[0]["Restart"] == [])
             let repeated = units[0]["RestartForceExitStatus"].flatMap { $0.split(separator: " ").map { Int32($0) } }
-            #expect(repeated == [Verdict.unreachable.exitCode, Verdict.locked.exitCode])
-            #expect(Verdict.unreachable.promisesNoChange && Verdict.locked.promisesNoChange)
+            #expect(repeated == [Verdict.unreachable.exitCode])
+            #expect(Verdict.unreachable.promisesNoChange)
             try await expectVerified(units, machine)
         }
 

@@ -15,7 +15,7 @@ struct WebhookURLTests {
             ("HTTPS://x/", true), ("ftp://x/", false), ("https://", false), ("https:///x", false),
             ("https://user:secret@x/", false), ("https://x:0/", false), ("https://x:99999/", false),
             ("https://x/a b", false), ("https://x/#a", false), ("https://x/\r\nHost: y", false), ("x", false),
-            ("https://[::1/", false),
+            ("https://[::1/", false), (" https://x/a\r\n", true),
         ])
     func urls(text: String, isRight: Bool) { #expect((WebhookURL(text: text) != nil) == isRight) }
 }
