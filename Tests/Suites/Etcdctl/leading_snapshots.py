@@ -149,7 +149,8 @@ def after_a_failed_context():
         assert message["context"] == "down" and message["text"].startswith("backup (down): unreachable"), message
         for name in "down", "a":
             text = (site.folder / f"{name}.prom").read_text()
-            assert re.findall(r'^(\w+){.*context="(\w+)"} 1$', text, re.MULTILINE) == [("etcd_playbook_cluster_info", name)]
+            named = re.findall(r'^(\w+){.*context="(\w+)"} 1$', text, re.MULTILINE)
+            assert named == [("etcd_playbook_cluster_info", name)], text
 
         export = {"action": "export", "with": {"prefix": "a", "to": "keys-${{ run.context }}.json"}}
         site.write("job", [export, save("own"), PUT])

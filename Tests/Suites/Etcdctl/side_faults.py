@@ -208,7 +208,8 @@ def random_night(site, chance, number, keys):
 
     for (place, name), earlier in before.items():
         new = [path for path in site.backups(place, name) if path not in earlier]
-        assert len(new) == (name in contexts and place not in job.broken_places), f"{place} of {name} has {new}; {story}"
+        is_due = name in contexts and place not in job.broken_places
+        assert len(new) == is_due, f"{place} of {name} has {new}; {story}"
         assert all(path.read_bytes().startswith(b"age-encryption.org/") == bool(keys) for path in new), story
     assert TOKEN not in ended.output + ended.errors and TOKEN.encode() not in site.stored(), f"the token shows; {story}"
 
