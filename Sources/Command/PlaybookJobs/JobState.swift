@@ -44,7 +44,7 @@ package struct JobState: Sendable {
     }
 
     /// The unit sets it to the file of its variables.
-    private static let unitVariable = "ETCD_PLAYBOOK_UNIT_ENV"
+    static let unitVariable = "ETCD_PLAYBOOK_UNIT_ENV"
 
     /// Creates the journal of a run that may start; an unused one is deleted.
     func begin(_ run: String, _ output: CommandOutput) async -> Result<JournalFile, SessionFailure> {
@@ -79,7 +79,10 @@ package struct JobState: Sendable {
                 try await journal.write(.step(JournalStep(StepPath(step.number, [index]), step)), durably: false)
             }
             try await journal.write(.ended(end), durably: true)
-        } catch { output.console.say("warning: the journal \(error)") }
+        } catch {
+            // That run has usually failed for the same reason.
+            if record.verdict != .outputUnwritable { output.console.say("warning: the journal \(error)") }
+        }
         _ = await journal.finish()
     }
 }
