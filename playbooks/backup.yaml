@@ -8,14 +8,38 @@ inputs:
     type: path
     default: backups
     description: The directory that holds the snapshots, or s3://BUCKET/PREFIX.
+  second_folder:
+    type: string
+    default: ""
+    description: A second place, which gets its own snapshots even if the first place fails; none by default.
   keep:
     type: integer
     default: 8
     description: The number of snapshots to keep.
+  keep_daily:
+    type: integer
+    default: 0
+    description: Also keep the last snapshot of each of this many days.
+  keep_weekly:
+    type: integer
+    default: 0
+    description: Also keep the last snapshot of each of this many weeks.
+  keep_monthly:
+    type: integer
+    default: 0
+    description: Also keep the last snapshot of each of this many months.
+  keep_yearly:
+    type: integer
+    default: 0
+    description: Also keep the last snapshot of each of this many years.
   detect_mass_deletion:
     type: boolean
     default: true
     description: Also keep the last snapshot before a mass deletion of keys. Turn this off for a cluster that holds a queue.
+  compress:
+    type: boolean
+    default: false
+    description: Compress the snapshots with zstd. Their names still end in .db.
   encrypt_for:
     type: list
     of: string
@@ -49,6 +73,27 @@ steps:
     with:
       to: ${{ inputs.folder }}/etcd-${{ run.stamp }}.db
       keep: ${{ inputs.keep }}
+      keep-daily: ${{ inputs.keep_daily }}
+      keep-weekly: ${{ inputs.keep_weekly }}
+      keep-monthly: ${{ inputs.keep_monthly }}
+      keep-yearly: ${{ inputs.keep_yearly }}
       detect-mass-deletion: ${{ inputs.detect_mass_deletion }}
+      compress: ${{ inputs.compress }}
+      encrypt-for: ${{ inputs.encrypt_for }}
+    timeout: 10m
+
+  - id: second_snapshot
+    name: Take and verify a snapshot for the second place
+    action: snapshot
+    when: len(inputs.second_folder) > 0
+    with:
+      to: ${{ inputs.second_folder }}/etcd-${{ run.stamp }}.db
+      keep: ${{ inputs.keep }}
+      keep-daily: ${{ inputs.keep_daily }}
+      keep-weekly: ${{ inputs.keep_weekly }}
+      keep-monthly: ${{ inputs.keep_monthly }}
+      keep-yearly: ${{ inputs.keep_yearly }}
+      detect-mass-deletion: ${{ inputs.detect_mass_deletion }}
+      compress: ${{ inputs.compress }}
       encrypt-for: ${{ inputs.encrypt_for }}
     timeout: 10m

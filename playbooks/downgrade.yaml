@@ -20,6 +20,11 @@ inputs:
     type: path
     default: backups
     description: The directory for a snapshot before the first change.
+  encrypt_for:
+    type: list
+    of: string
+    default: []
+    description: The age public keys, such as age1…, that can decrypt the snapshot; none by default.
   rest:
     type: duration
     default: 0s
@@ -45,7 +50,9 @@ steps:
     name: Take and verify a snapshot
     action: snapshot
     needs: [check]
-    with: {to: "${{ inputs.backups }}/before-downgrade-${{ run.stamp }}.db"}
+    with:
+      to: ${{ inputs.backups }}/before-downgrade-${{ run.stamp }}.db
+      encrypt-for: ${{ inputs.encrypt_for }}
     timeout: 30m
 
   - id: prepare

@@ -26,12 +26,19 @@ inputs:
     type: path
     default: backups
     description: The directory for a snapshot before the first change.
+  encrypt_for:
+    type: list
+    of: string
+    default: []
+    description: The age public keys, such as age1…, that can decrypt the snapshot; none by default.
 
 steps:
   - id: backup
     name: Take a snapshot first
     action: snapshot
-    with: {to: "${{ inputs.backup }}/space-recovery-${{ run.stamp }}.db"}
+    with:
+      to: ${{ inputs.backup }}/space-recovery-${{ run.stamp }}.db
+      encrypt-for: ${{ inputs.encrypt_for }}
     timeout: 10m
 
   - id: compact

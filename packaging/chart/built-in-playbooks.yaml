@@ -8,7 +8,8 @@ backup:
   encrypt_for: true
   notify: true
   heartbeat: true
-  others: [keep, detect_mass_deletion, accept]
+  others: [second_folder, keep, keep_daily, keep_weekly, keep_monthly, keep_yearly, detect_mass_deletion, compress,
+    accept]
 check-control-plane:
   others: [prefix, wait]
 health-check:
@@ -26,4 +27,5 @@ rolling-defragmentation:
   others: [min_reclaim, min_reclaim_share, rest, order, member_timeout, allow_downtime, accept]
 space-recovery:
   folder: backup
+  encrypt_for: true
   others: [keep_revisions, allow_downtime, remove_learners, below]

@@ -20,6 +20,9 @@ package struct BackupFolder: Sendable {
     }
 }
 
+/// What a backup says about itself, and what its place knows of the file.
+typealias NotedBackup = (identity: BackupIdentity, facts: StoredFacts?)
+
 extension Places {
     /// Says what an address is, for every command and action. A slash at its end makes no difference.
     ///
@@ -152,10 +155,16 @@ extension Places {
 
     /// The same with the facts of each file, and without decompressing one that has notes. Its revision is then the one
     /// that it contains at least.
-    func notedIdentities(
-        of backups: [BackupAddress]
-    ) async throws(BackupProblem) -> [(identity: BackupIdentity, facts: StoredFacts?)] {
-        try await each(backups) { backup async throws(BackupProblem) in
+    ///
+    /// - Parameter files: from a listing, with their names below the folder.
+    func notedBackups(_ files: [StoredFile], in folder: BackupAddress) async throws(BackupProblem) -> [NotedBackup] {
+        let backups = files.map { folder.naming(folder.name + $0.name) }
+        if let place = of(folder) as? any BatchPlace, !files.isEmpty,
+            let all = try await place.facts(of: files, in: folder.name)
+        {
+            return zip(backups, all).map { (Self.identity(of: $0, $1, BackupNotes($1.metadata)), $1) }
+        }
+        return try await each(backups) { backup async throws(BackupProblem) in
             let facts = try await self.facts(of: backup)
             guard let path = self.path(of: backup) else {
                 return (Self.identity(of: backup, facts, BackupNotes(facts?.metadata ?? [:])), facts)
@@ -211,6 +220,7 @@ extension Places {
         var found: [Value] = []
         for start in stride(from: 0, to: files.count, by: 8) {
             do {
+                try Task.checkCancellation()
                 found += try await withThrowingTaskGroup(of: (Int, Value).self) { group in
                     for index in start..<min(start + 8, files.count) {
                         group.addTask { (index, try await look(files[index])) }

@@ -40,6 +40,9 @@ package enum ServerVersion {
     /// Whether learners can serve snapshots.
     package static func learnersSendSnapshots(_ version: String) -> Bool { has(["3.4.28", "3.5.0"], version) }
 
+    /// Whether a read of keys only still returns their leases. Later releases answer it from their index.
+    package static func listsLeasesWithoutValues(_ version: String) -> Bool { isOlder(version, "3.7.0") }
+
     /// Whether a learner remains one after a change of its peer URLs. Older releases then list it as a voter, although
     /// it has no vote and can never be promoted.
     package static func updatesLearners(_ version: String) -> Bool { has(["3.5.31", "3.6.12"], version) }

@@ -219,14 +219,38 @@ extension Starter {
                     type: path
                     default: backups
                     description: The directory that holds the snapshots, or s3://BUCKET/PREFIX.
+                  second_folder:
+                    type: string
+                    default: ""
+                    description: A second place, which gets its own snapshots even if the first place fails; none by default.
                   keep:
                     type: integer
                     default: 8
                     description: The number of snapshots to keep.
+                  keep_daily:
+                    type: integer
+                    default: 0
+                    description: Also keep the last snapshot of each of this many days.
+                  keep_weekly:
+                    type: integer
+                    default: 0
+                    description: Also keep the last snapshot of each of this many weeks.
+                  keep_monthly:
+                    type: integer
+                    default: 0
+                    description: Also keep the last snapshot of each of this many months.
+                  keep_yearly:
+                    type: integer
+                    default: 0
+                    description: Also keep the last snapshot of each of this many years.
                   detect_mass_deletion:
                     type: boolean
                     default: true
                     description: Also keep the last snapshot before a mass deletion of keys. Turn this off for a cluster that holds a queue.
+                  compress:
+                    type: boolean
+                    default: false
+                    description: Compress the snapshots with zstd. Their names still end in .db.
                   encrypt_for:
                     type: list
                     of: string
@@ -260,7 +284,28 @@ extension Starter {
                     with:
                       to: ${{ inputs.folder }}/etcd-${{ run.stamp }}.db
                       keep: ${{ inputs.keep }}
+                      keep-daily: ${{ inputs.keep_daily }}
+                      keep-weekly: ${{ inputs.keep_weekly }}
+                      keep-monthly: ${{ inputs.keep_monthly }}
+                      keep-yearly: ${{ inputs.keep_yearly }}
                       detect-mass-deletion: ${{ inputs.detect_mass_deletion }}
+                      compress: ${{ inputs.compress }}
+                      encrypt-for: ${{ inputs.encrypt_for }}
+                    timeout: 10m
+
+                  - id: second_snapshot
+                    name: Take and verify a snapshot for the second place
+                    action: snapshot
+                    when: len(inputs.second_folder) > 0
+                    with:
+                      to: ${{ inputs.second_folder }}/etcd-${{ run.stamp }}.db
+                      keep: ${{ inputs.keep }}
+                      keep-daily: ${{ inputs.keep_daily }}
+                      keep-weekly: ${{ inputs.keep_weekly }}
+                      keep-monthly: ${{ inputs.keep_monthly }}
+                      keep-yearly: ${{ inputs.keep_yearly }}
+                      detect-mass-deletion: ${{ inputs.detect_mass_deletion }}
+                      compress: ${{ inputs.compress }}
                       encrypt-for: ${{ inputs.encrypt_for }}
                     timeout: 10m
 
@@ -343,6 +388,11 @@ extension Starter {
                     type: path
                     default: backups
                     description: The directory for a snapshot before the first change.
+                  encrypt_for:
+                    type: list
+                    of: string
+                    default: []
+                    description: The age public keys, such as age1…, that can decrypt the snapshot; none by default.
                   rest:
                     type: duration
                     default: 0s
@@ -368,7 +418,9 @@ extension Starter {
                     name: Take and verify a snapshot
                     action: snapshot
                     needs: [check]
-                    with: {to: "${{ inputs.backups }}/before-downgrade-${{ run.stamp }}.db"}
+                    with:
+                      to: ${{ inputs.backups }}/before-downgrade-${{ run.stamp }}.db
+                      encrypt-for: ${{ inputs.encrypt_for }}
                     timeout: 30m
 
                   - id: prepare
@@ -1114,19 +1166,29 @@ extension Starter {
                     type: path
                     default: backups
                     description: The directory for a snapshot before the first change.
+                  encrypt_for:
+                    type: list
+                    of: string
+                    default: []
+                    description: The age public keys, such as age1…, that can decrypt the snapshots; none by default.
 
                 steps:
                   - id: backup
                     name: Take a snapshot first
                     action: snapshot
-                    with: {to: "${{ inputs.backups }}/replace-member-${{ run.stamp }}.db"}
+                    with:
+                      to: ${{ inputs.backups }}/replace-member-${{ run.stamp }}.db
+                      encrypt-for: ${{ inputs.encrypt_for }}
                     timeout: 10m
 
                   - name: Keep the data of a diverged member
                     action: snapshot
                     when: inputs.diverged and default(member(inputs.failed).healthy, false)
                     # This file is no backup, so it stays out of their directory.
-                    with: {to: "diverged-member-${{ run.stamp }}.db", from: "${{ inputs.failed }}"}
+                    with:
+                      to: diverged-member-${{ run.stamp }}.db
+                      from: ${{ inputs.failed }}
+                      encrypt-for: ${{ inputs.encrypt_for }}
                     timeout: 10m
 
                   # A new member copies the leader's data. This step changes nothing unless members hold different data.
@@ -1308,12 +1370,19 @@ extension Starter {
                     type: path
                     default: backups
                     description: The directory for a snapshot before the first change.
+                  encrypt_for:
+                    type: list
+                    of: string
+                    default: []
+                    description: The age public keys, such as age1…, that can decrypt the snapshot; none by default.
 
                 steps:
                   - id: backup
                     name: Take a snapshot first
                     action: snapshot
-                    with: {to: "${{ inputs.backup }}/space-recovery-${{ run.stamp }}.db"}
+                    with:
+                      to: ${{ inputs.backup }}/space-recovery-${{ run.stamp }}.db
+                      encrypt-for: ${{ inputs.encrypt_for }}
                     timeout: 10m
 
                   - id: compact
@@ -1383,6 +1452,11 @@ extension Starter {
                     type: path
                     default: backups
                     description: The directory for a snapshot before the first change.
+                  encrypt_for:
+                    type: list
+                    of: string
+                    default: []
+                    description: The age public keys, such as age1…, that can decrypt the snapshot; none by default.
                   rest:
                     type: duration
                     default: 0s
@@ -1403,7 +1477,9 @@ extension Starter {
                     name: Take and verify a snapshot
                     action: snapshot
                     needs: [check]
-                    with: {to: "${{ inputs.backups }}/before-upgrade-${{ run.stamp }}.db"}
+                    with:
+                      to: ${{ inputs.backups }}/before-upgrade-${{ run.stamp }}.db
+                      encrypt-for: ${{ inputs.encrypt_for }}
                     timeout: 30m
 
                   - id: members

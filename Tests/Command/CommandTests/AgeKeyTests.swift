@@ -59,11 +59,10 @@ extension Command {
 
         @Test("A misleading name and a readable key file cause warnings, and a command for a secret keeps its own key")
         func warnings() async throws {
-            for line in [
-                "snapshot save plain.db.age", "do export prefix=age/ to=keys.json.age",
-                "snapshot export plain.db.age --to old.json.age",
-            ] {
-                (try await run("do put key=age/key value=1")).expect(0)
+            (try await run("do put key=age/key value=1")).expect(0)
+            (try await run("snapshot save plain.db.age")).expect(3, "although its name ends in .age")
+            (try await run("snapshot save unencrypted.db")).expect(0)
+            for line in ["do export prefix=age/ to=keys.json.age", "snapshot export unencrypted.db --to old.json.age"] {
                 (try await run(line)).expect(0, "is not encrypted, although its name ends in .age")
             }
             let saved = try await run("do export prefix=age/ to=a.json.age encrypt-for=\(Self.recipient)")
@@ -72,7 +71,7 @@ extension Command {
             try folder.write(Self.secret, to: "age.key")
             for (mode, warns) in [("644", true), ("600", false)] {
                 _ = try await folder.shell("chmod \(mode) age.key")
-                let status = try await run("snapshot status plain.db.age --decrypt-with age.key")
+                let status = try await run("snapshot status unencrypted.db --decrypt-with age.key")
                 #expect(status.code == 0 && status.errors.contains("other users can read") == warns, "\(status)")
             }
             try folder.playbook(

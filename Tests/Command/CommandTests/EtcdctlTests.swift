@@ -107,6 +107,11 @@ struct EtcdctlTests {
     func endings(name: String) async throws { try await EtcdctlTrial.run(name) }
 
     @Test(
+        "A series of backups stays encrypted, and tells its losses", .needs(.v35),
+        arguments: ["encryption", "leases_hide_nothing", "late_losses", "reading", "built_in_backup", "newest_age"])
+    func series(name: String) async throws { try await EtcdctlTrial.run(name) }
+
+    @Test(
         "They work on real servers", .needs(.v35),
         arguments: ["keys", "empty", "watch", "members", "shortcuts", "single", "unlocked", "lease_errors"])
     func trials(name: String) async throws { try await EtcdctlTrial.run(name) }

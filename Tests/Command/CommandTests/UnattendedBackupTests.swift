@@ -19,4 +19,7 @@ struct UnattendedBackupTests {
 
     @Test("Backups give way to a new one as the rules of retention say", .needs(.v35))
     func room() async throws { try await EtcdctlTrial.run("room") }
+
+    @Test("A cluster with a new ID is told of the backups before it", .needs(.v35))
+    func newIdentity() async throws { try await EtcdctlTrial.run("new_identity") }
 }

@@ -63,6 +63,7 @@ from pasting import damaged_founder, pasting, situations
 from retention import overlaps, retention
 from room import room
 from script_form import lease_errors, scripts, single, unlocked
+from series import built_in_backup, encryption, late_losses, leases_hide_nothing, new_identity, newest_age, reading
 from sides import (
     chosen_minority,
     jobs_on_sides,
@@ -295,6 +296,7 @@ TRIALS = {
     for trial in (
         keys, empty, watch, members, shortcuts, single, unlocked, lease_errors, twins, scripts, access, certificates,
         room, year,
+        encryption, leases_hide_nothing, late_losses, new_identity, reading, built_in_backup, newest_age,
         matrix, calm_nights, closing_look, alerts_without_a_look, advice_under_corruption, silent_learner,
         command_after_deletion, heartbeat, long_leases,
         runs, backups, advice, pods, other_causes, positions, one_cluster, inputs, contexts, silence, handover, risks,

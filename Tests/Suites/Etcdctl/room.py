@@ -132,6 +132,19 @@ def periods(cluster, volume):
     assert series.days() == [1, 2, 3, 4, 5, 6]
 
 
+def room_for_periods(cluster, volume):
+    """The room that the manual and the refusal advise is enough beside a purge in two stages."""
+    series = Series(cluster, volume, "advised", "keep-daily=3")
+    volume.hold(32 << 20)
+    for day, keys in enumerate([120, 40, 5, 5, 5, 5, 5, 5], start=1):
+        cluster.ctl("del", "--prefix", "/jobs/")
+        fill(cluster, "/jobs/", keys)
+        series.save(day)
+        volume.hold(6.5 * space(series.path(day)))
+    volume.hold(5.5 * space(series.path(8)))
+    assert "Allow room for 6 backups" in series.save(9, code=3)["error"]["help"]
+
+
 def replaced_in_period(cluster, volume):
     """Last night's backup is that of its week until the new one exists."""
     series = Series(cluster, volume, "weekly", "keep-weekly=2")
@@ -190,13 +203,13 @@ def slow_decline(cluster, volume):
 
 
 def unmarked_loss(cluster, volume):
-    """The backup after the second purge has no retention. It tells the loss, and a later one marks it."""
+    """The backup after the second purge has no retention. It tells the loss, and so does the next, which marks it."""
     series = Series(cluster, volume, "hand", "keep=3")
     volume.hold(32 << 20)
     for day in range(1, 10):
         taker = Series(cluster, volume, "hand") if day == 6 else series
         told = taker.save(day, queue=day not in (2, 6))["told"]
-        assert list(told) == ["mass-deletion"] * (day in (2, 6)), (day, told)
+        assert list(told) == ["mass-deletion"] * (day in (2, 6, 7)), (day, told)
     for day in range(10, 15):
         series.leave(0.5, like=day - 1)
         series.save(day)
@@ -390,8 +403,8 @@ def room():
         in_order(Series(cluster, volume, "secret", "keep=2", f"encrypt-for={RECIPIENT}"), refusal=3)
         in_order(Series(cluster, volume, "small", "keep=2", "compress=true"), refusal=1)
         for scene in (
-            left_over, only_if_enough, after_kill, periods, replaced_in_period, only_one, slow_decline,
-            unmarked_loss, fullest, without_markers, undeletable, bucket, minio_quota, late_count,
+            left_over, only_if_enough, after_kill, periods, room_for_periods, replaced_in_period, only_one,
+            slow_decline, unmarked_loss, fullest, without_markers, undeletable, bucket, minio_quota, late_count,
             purge_while_waiting, turned_off, grown,
         ):
             for path in volume.path.iterdir():

@@ -1,8 +1,8 @@
 """A year without an operator: nightly backups, a writer and a check share a state directory and a small volume.
 
 The tool's clock is moved ahead, and most journals of a busy day are copies of real ones. The judge knows what happened
-to the cluster, and looks only at files, at what the kernel saw opened, at the list `attention`, and at the
-answer of `history`.
+to the cluster, and looks only at files, at what the kernel saw opened, at the list `attention`, at what a
+webhook and a monitor have received, and at the answer of `history`. The cluster has over 10,000 leases.
 """
 
 import ctypes
@@ -18,9 +18,11 @@ import time
 from pathlib import Path
 
 from launcher import kill
+from nights import Receiver
 from retention import RECIPIENT, fill
+from series import Unsynced, grant_leases, restore_with_new_id, start_empty
 from volume import Volume, add_ballast, mounting, space
-from world import TOOL, Cluster
+from world import TOOL
 
 DAY = 86_400
 CLOCK = """
@@ -40,6 +42,10 @@ PLAYBOOKS = {
     "check": "{action: check-health}",
     "compressed": '{action: snapshot, with: {to: "volume/b/etcd-${{ run.stamp }}.db.zst", compress: true, keep: KEEP}}',
 }
+# The list `on` is left at its default.
+NOTIFYING = """inputs: {notify: {type: string}, heartbeat: {type: string}}
+notify: {url: "${{ inputs.notify }}", heartbeat: "${{ inputs.heartbeat }}"}
+"""
 
 
 def stamp(moment):
@@ -125,7 +131,8 @@ class Host:
 
 
 class Year:
-    def __init__(self, cluster, volume, seed):
+    def __init__(self, cluster, volume, receiver, seed):
+        self.receiver = receiver
         self.cluster, self.volume, self.host = cluster, volume, Host(cluster)
         self.random = random.Random(seed)
         self.keep = self.random.choice([2, 3]) if seed % 4 < 3 else 1
@@ -135,7 +142,7 @@ class Year:
             ["backup", "--set", "folder=volume/b", "--set", f"keep={self.keep}", "--set", f"encrypt_for={RECIPIENT}"],
         ][seed % 3]
         for name, step in PLAYBOOKS.items():
-            text = f"version: 2\nname: {name}\nsteps: [{step}]\n"
+            text = f"version: 2\nname: {name}\nsteps: [{step}]\n{NOTIFYING if name == 'compressed' else ''}"
             (cluster.folder / f"{name}.yaml").write_text(text.replace("KEEP", str(self.keep)))
         self.folder = volume.path / "b"
         self.folder.mkdir()
@@ -146,10 +153,14 @@ class Year:
         self.untold, self.before_losses = None, {}
         # The revision of each backup, and whether it has the queue.
         self.contents = {}
+        # The backups from before the cluster's ID changed, and for how many more nights the operator leaves them there.
+        self.foreign, self.patience, self.is_restored = [], 0, False
+        self.accidents = []
 
     def begin(self):
         """The state directory is full from the start, as an earlier release has left it."""
         add_ballast(self.cluster)
+        grant_leases(self.cluster)
         self.host.job("check")
         self.host.job("writer")
         for _ in range(500):
@@ -163,20 +174,59 @@ class Year:
             fill(self.cluster, "/jobs/", 40)
             self.has_queue = True
         elif may_lose and self.random.random() < 0.7:
-            if self.revision > 10 and self.random.random() < 0.25:
-                kill(self.cluster.members[0])
-                shutil.rmtree(self.cluster.folder / "m0")
-                self.restart()
-                add_ballast(self.cluster)
-                self.untold = "revision-fell"
-            elif self.has_queue:
-                self.cluster.ctl("del", "--prefix", "/jobs/")
-                self.untold = "mass-deletion"
-            else:
-                return
-            self.precious, self.has_queue = self.last, False
-            self.before_losses[self.last] = self.untold
-            self.losses += 1
+            self.accidents = self.accidents or self.random.sample([self.purge] * 3 + [self.wipe, self.restore], 5)
+            self.accidents.pop()()
+
+    def purge(self):
+        if self.has_queue:
+            self.cluster.ctl("del", "--prefix", "/jobs/")
+            self.lose("mass-deletion")
+
+    def wipe(self):
+        if self.revision <= 10 or self.foreign:
+            return
+        start_empty(self.cluster)
+        add_ballast(self.cluster)
+        grant_leases(self.cluster)
+        if self.is_restored:
+            self.lose("mass-deletion" if self.has_queue else "other-cluster-backups")
+            self.change_id(is_restored=False)
+        else:
+            self.lose("revision-fell")
+
+    def restore(self):
+        """Every other restore loses the queue."""
+        if self.foreign:
+            return
+        restore_with_new_id(self.cluster)
+        self.untold = "other-cluster-backups"
+        if self.random.random() < 0.5:
+            self.purge()
+        self.change_id(is_restored=True)
+
+    def lose(self, code):
+        self.untold, self.precious, self.has_queue = code, self.last, False
+        self.before_losses[self.last] = code
+        self.losses += 1
+
+    def change_id(self, is_restored):
+        self.foreign, self.patience, self.is_restored = list(self.folder.glob("etcd-*")), 2, is_restored
+        self.contents, self.before_losses = {}, {}
+        self.size_volume()
+
+    def tidy_up(self):
+        """Does what the entry about the backups of the earlier ID says."""
+        self.host.expect("the backups of an earlier ID stay", all(map(Path.exists, self.foreign)), self.foreign)
+        self.patience -= 1
+        if self.patience == 0:
+            for path in self.foreign:
+                path.unlink(missing_ok=True)
+            self.precious, self.foreign = None if self.precious in self.foreign else self.precious, []
+
+    def size_volume(self):
+        # The manual advises room for keep plus one backups, and at least four.
+        foreign = sum(space(path) for path in self.foreign if path.exists())
+        self.volume.hold(self.largest * (max(self.keep + 1, 4) + 0.5) + foreign)
 
     def restart(self):
         self.cluster.start(0)
@@ -187,14 +237,17 @@ class Year:
         self.host.now = (self.host.now // DAY + 1) * DAY + 7200
         if is_down:
             kill(self.cluster.members[0])
-            ended, run = self.host.run(*self.backup)
+            ended, run = self.back_up(is_heard=True)
             assert ended.returncode == 69, ended
             self.restart()
             return run
         self.change_data(may_lose)
         files, free = set(self.folder.iterdir()), shutil.disk_usage(self.folder).free
-        ended, run = self.host.run(*self.backup, "--format", "json")
-        self.judge_attention(json.loads(ended.stdout)["attention"], files - set(self.folder.iterdir()), free)
+        is_heard = self.random.random() < 0.6
+        ended, run = self.back_up(is_heard)
+        entries = json.loads(ended.stdout)["attention"]
+        self.judge_attention(entries, files - set(self.folder.iterdir()), free)
+        self.judge_listeners(entries, is_heard)
         saved = list(self.folder.glob(f"etcd-{run[:16]}.*"))
         self.host.expect("every night with a cluster has its backup", saved and not ended.returncode, ended)
         if saved:
@@ -202,9 +255,25 @@ class Year:
             self.contents[self.last] = self.revision, self.has_queue
             self.pass_on_losses()
             self.largest = max(self.largest, space(self.last))
-            # The manual advises room for keep plus one backups, and at least four.
-            self.volume.hold(self.largest * (max(self.keep + 1, 4) + 0.5))
+            self.tidy_up()
+            self.size_volume()
         return run
+
+    def back_up(self, is_heard):
+        """The webhook rejects its messages unless `is_heard`."""
+        self.receiver.messages, self.receiver.beats = [], []
+        hook = f"notify={self.receiver.url}/{'hook' if is_heard else 'broken'}"
+        heartbeat = f"heartbeat={self.receiver.url}/beat"
+        return self.host.run(*self.backup, "--set", hook, "--set", heartbeat, "--format", "json")
+
+    def judge_listeners(self, entries, is_heard):
+        expect, messages, beats = self.host.expect, self.receiver.messages, self.receiver.beats
+        heard = [entry["code"] for message in messages if is_heard for entry in message.get("attention", [])]
+        if self.untold:
+            expect("each loss reaches the webhook or costs the heartbeat", self.untold in heard or not beats, messages)
+            expect("a webhook that works hears of each loss", self.untold in heard or not is_heard, messages)
+        elif not entries:
+            expect("a calm night sends only its heartbeat", len(beats) == 1 and not messages, (beats, messages))
 
     def pass_on_losses(self):
         """If the backup from before a loss has gone, an older one can be the last that has the lost data."""
@@ -241,7 +310,7 @@ class Year:
         expect = self.host.expect
         names = sorted(os.listdir(self.folder))
         expect("the backup from before the newest loss exists", not self.precious or self.precious.exists(), names)
-        expect("the files on the volume do not grow", len(names) <= 2 * (self.keep + 3), names)
+        expect("the files on the volume do not grow", len(names) <= 2 * (self.keep + 3 + len(self.foreign)), names)
         listed = self.host.tool("history", "--limit", str(later + 1), "--format", "json")
         expect("history finds last night's run", run in [one["run"] for one in json.loads(listed.stdout)], run)
         state = [path.stat().st_size for path in self.host.runs.parent.rglob("*") if path.is_file()]
@@ -252,8 +321,8 @@ class Year:
 def year(first=0, seeds=1, nights=365):
     """The seed also chooses the form of the backups: plain, compressed or encrypted."""
     for seed in range(first, first + seeds):
-        with Cluster(election=500) as cluster, Volume(cluster.folder / "volume") as volume:
-            world = Year(cluster, volume, seed)
+        with Unsynced(election=500) as cluster, Volume(cluster.folder / "volume") as volume, Receiver() as receiver:
+            world = Year(cluster, volume, receiver, seed)
             world.begin()
             down = {world.random.randrange(start + 1, start + 14) for start in range(0, nights, 14)}
             for night in range(nights):

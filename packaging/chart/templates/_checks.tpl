@@ -91,7 +91,7 @@
   {{- if $arguments.folder -}}
     {{- $with := $step.with | default dict -}}
     {{- $target := get $with $arguments.folder | toString -}}
-    {{- if or (not $.job.folder) (not (regexMatch "^\\$\\{\\{ *inputs\\.folder *\\}\\}(/|$)" $target)) (contains "/.." $target) -}}
+    {{- if or (not $.job.folder) (not (regexMatch "^\\$\\{\\{ *inputs\\.(second_)?folder *\\}\\}(/|$)" $target)) (contains "/.." $target) -}}
       {{- fail (printf "A step of jobs.%s.playbookText saves a backup outside the job's folder. Declare the input folder, and begin the step's argument %q with ${{ inputs.folder }}." $.job.id $arguments.folder) -}}
     {{- end -}}
     {{- if and $.encrypts (not (regexMatch "^\\$\\{\\{ *inputs\\.encrypt_for *\\}\\}$" (get $with $arguments.keys | toString))) -}}

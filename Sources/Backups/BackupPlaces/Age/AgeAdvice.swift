@@ -87,9 +87,11 @@ extension AgeRecipient {
 }
 
 extension BackupAddress {
+    /// Whether the name promises that the file is encrypted.
+    package var looksEncrypted: Bool { name.lowercased().hasSuffix(".age") }
+
     /// A warning if the name promises an encryption that a file for these recipients does not have.
     package func warning(encryptedFor recipients: [AgeRecipient]) -> String? {
-        recipients.isEmpty && name.lowercased().hasSuffix(".age")
-            ? "\(self) is not encrypted, although its name ends in .age" : nil
+        recipients.isEmpty && looksEncrypted ? "\(self) is not encrypted, although its name ends in .age" : nil
     }
 }

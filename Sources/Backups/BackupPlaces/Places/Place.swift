@@ -47,6 +47,12 @@ package protocol BatchPlace: Place {
     /// Copies files to this host, and leaves out those that do not exist.
     func fetch(_ names: [String], from folder: String, to local: String) async throws(BackupProblem)
     func delete(_ names: [String], in folder: String) async throws(BackupProblem)
+    /// The facts of listed files, with their metadata but without their dates; nil if each must be asked for alone.
+    func facts(of files: [StoredFile], in folder: String) async throws(BackupProblem) -> [StoredFacts]?
+}
+
+extension BatchPlace {
+    package func facts(of files: [StoredFile], in folder: String) async throws(BackupProblem) -> [StoredFacts]? { nil }
 }
 
 /// The files that a place has shown.

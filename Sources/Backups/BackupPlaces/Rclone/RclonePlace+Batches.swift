@@ -3,7 +3,7 @@ import SystemTools
 extension RclonePlace: BatchPlace {
     func send(_ names: [String], from local: String, to folder: String) async throws(BackupProblem) {
         // The caller deletes its files after a success.
-        guard ["", "0", "f", "false"].contains(rclone.environment["RCLONE_DRY_RUN"]?.lowercased() ?? "") else {
+        guard !isDryRun else {
             throw BackupProblem(
                 .configuration, "the environment variable RCLONE_DRY_RUN is set, so rclone would not upload any files",
                 advice: "unset it")
@@ -28,6 +28,28 @@ extension RclonePlace: BatchPlace {
         // Each file has a digest of its own.
         let flags = ["copy", "--ignore-checksum", "--retries", "1"] + width.map { "--\($0)=8" }
         _ = try await rclone.run(flags, only: names, rclone.address(folder), .file(local))
+    }
+
+    func facts(of files: [StoredFile], in folder: String) async throws(BackupProblem) -> [StoredFacts]? {
+        // With RCLONE_DRY_RUN, or without room in TMPDIR, no file would arrive.
+        guard !isDryRun, let scratch = ScratchFolder() else { return nil }
+        let names = files.map { Self.hidden($0.name, "notes") }
+        do throws(BackupProblem) { try await fetch(names, from: folder, to: scratch.path) } catch {
+            guard error.isFull else { throw error }
+            return nil
+        }
+        return await FileThread.shared.run {
+            zip(files, names).map { file, name in
+                var facts = StoredFacts(bytes: file.bytes, modified: nil)
+                let notes = try? OpenFile("\(scratch.path)/\(name)").read(from: 0, count: 65536)
+                facts.metadata = Self.metadata(in: notes ?? [])
+                return facts
+            }
+        }
+    }
+
+    private var isDryRun: Bool {
+        !["", "0", "f", "false"].contains(rclone.environment["RCLONE_DRY_RUN"]?.lowercased() ?? "")
     }
 
     func delete(_ names: [String], in folder: String) async throws(BackupProblem) {

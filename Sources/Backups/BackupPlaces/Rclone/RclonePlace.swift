@@ -75,8 +75,12 @@ final class RclonePlace: Place {
     func facts(of name: String) async throws(BackupProblem) -> StoredFacts? {
         guard var facts = try await size(of: name) else { return nil }
         let notes = try await rclone.output(["cat", "--head", "65536"], Self.hidden(name, "notes")) ?? []
-        facts.metadata = (try? JSONDecoder().decode([String: String].self, from: Data(notes))) ?? [:]
+        facts.metadata = Self.metadata(in: notes)
         return facts
+    }
+
+    static func metadata(in notes: [UInt8]) -> [String: String] {
+        (try? JSONDecoder().decode([String: String].self, from: Data(notes))) ?? [:]
     }
 
     func size(of name: String) async throws(BackupProblem) -> StoredFacts? {

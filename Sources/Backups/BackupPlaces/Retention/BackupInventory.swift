@@ -35,12 +35,18 @@ package struct StoredBackup: Sendable {
 /// All that retention reads before it decides.
 package struct BackupInventory: Sendable {
     /// The earlier backups of this cluster, the oldest first. Those of other clusters and programs are not among them,
-    /// and neither are those with a later name than the new one.
+    /// and neither are those with a later name than the new one. If none can go, only the newest ones are here.
     package var backups: [StoredBackup] = []
     /// The backup that is being taken, with the cluster's revision and keys.
     package var new: StoredBackup
     /// The hidden files that are no longer needed.
     package var leftovers: [BackupAddress] = []
+    /// The times of the marked backups that have gone. Their losses were told.
+    var formerLosses: [Timestamp] = []
+    /// The backups of other clusters, as far as they were read, the oldest first.
+    package var foreign: [StoredBackup] = []
+    /// The one of them with which the cluster is compared; nil if the cluster has a backup of its own.
+    var predecessor: StoredBackup?
     /// False if hidden files cannot be listed, so that a marker would not be found again.
     var showsMarkers = true
     /// Whether the store keeps the data of deleted files.
@@ -51,31 +57,56 @@ package struct BackupInventory: Sendable {
     package init(new: StoredBackup) { self.new = new }
 }
 
-extension BackupSeries {
-    /// Reads the earlier backups. Changes nothing.
+extension EarlierBackups {
+    /// Reads what retention needs. Changes nothing.
     ///
     /// - Parameters:
-    ///   - notes: what the new backup says about itself.
-    ///   - retention: nil if every backup remains. Only the last one is read then.
+    ///   - retention: nil if every backup remains.
     ///   - isShort: whether the disk may lack room, so that any backup may have to go.
-    package func inventory(
-        beside notes: BackupNotes, keeping retention: Retention?, isShort: Bool = false, _ places: Places
-    ) async throws(BackupProblem) -> BackupInventory {
-        var inventory = BackupInventory(new: backup(at: new, revision: notes.revision, keys: notes.permanentKeys))
-        let files = try await files(startingWith: prefix, places).filter { time(in: $0.name) != nil }
-        let earlier = files.map { address(of: $0.name) }.filter { $0.name < new.name }
-        let found = try await places.notedIdentities(of: earlier.suffix(retention == nil ? 1 : .max))
-        let own = Self.backups(ofCluster: notes, among: found.map(\.identity))
+    package func inventory(keeping retention: Retention?, isShort: Bool = false) async throws(BackupProblem)
+        -> BackupInventory
+    {
+        var earlier = self
+        let mayShrink = retention.map(mayShrink(under:)) ?? false
+        if mayShrink || isShort { try await earlier.readAll() }
+        guard let retention else { return await earlier.inventoryOfNewest() }
+        var inventory = await earlier.uncountedInventory()
+        try await addMarkers(to: &inventory)
+        inventory.notes = StepNote.laterFiles(
+            laterFiles.compactMap { series.time(in: $0.name) }.filter { $0 > inventory.new.time })
+        if mayShrink, inventory.predecessor == nil {
+            inventory.notes += StepNote.spared(inventory.foreign.count, RetentionPolicy.ofOtherClusters)
+        }
+        if mayShrink { inventory.notes += StepNote.unreadFiles(earlier.found.count(where: \.identity.members.isEmpty)) }
+        if retention.detectsMassDeletions { await inventory.countKeys(keeping: retention, ofAll: isShort, places) }
+        return inventory
+    }
+
+    /// What the files that were read show about the cluster, for a run that deletes nothing. It needs no request.
+    package func inventoryOfNewest() async -> BackupInventory {
+        var inventory = await uncountedInventory()
+        await inventory.countKeys(keeping: Retention(newest: .max), ofAll: false, places)
+        return inventory
+    }
+
+    /// The backups of other clusters among those that were read, the oldest first.
+    package var foreign: [StoredBackup] {
+        let own = Set(own(among: found).map(\.path))
+        return found.filter { !$0.identity.members.isEmpty && !own.contains($0.identity.path) }.map {
+            backup($0.identity, $0.facts)
+        }
+    }
+
+    private func uncountedInventory() async -> BackupInventory {
+        let new = StoredBackup(
+            series.new, time: series.time(of: series.new), revision: cluster.revision, keys: cluster.permanentKeys)
+        var inventory = BackupInventory(new: new)
         let facts = Dictionary(found.map { ($0.identity.path, $0.facts) }) { first, _ in first }
         // Once versioning is on, it also keeps the objects from before, which have no version.
         inventory.isVersioned = found.last?.facts?.isVersioned == true
-        for identity in own {
+        for identity in own(among: found) {
             guard let facts = facts[identity.path] ?? nil else { continue }
-            var backup = backup(
-                at: BackupAddress(identity.path), revision: identity.revision, keys: identity.permanentKeys)
-            backup.requested = identity.requested.map(Timestamp.init(milliseconds:))
-            backup.bytes = facts.bytes
-            backup.isLocked = facts.isLocked
+            var backup = backup(identity, facts)
             backup.freedBytes = facts.isLocked || facts.isVersioned || inventory.isVersioned ? 0 : facts.bytes
             if let path = places.path(of: backup.address) {
                 backup.freedBytes = await FileThread.shared.run { FileFacts(path)?.ownSpace ?? 0 }
@@ -83,39 +114,40 @@ extension BackupSeries {
             }
             inventory.backups.append(backup)
         }
-        if let retention {
-            try await addMarkers(to: &inventory, existing: Set(files.map(\.name)), places)
-            inventory.notes = StepNote.laterFiles(
-                files.compactMap { time(in: $0.name) }.filter { $0 > inventory.new.time })
-            let unread = found.count(where: \.identity.members.isEmpty)
-            if earlier.count >= retention.newest {
-                inventory.notes += StepNote.foreignFiles(found.count - own.count - unread, unreadable: unread)
-            }
-        }
-        guard retention?.detectsMassDeletions != false else { return inventory }
-        await inventory.countKeys(keeping: retention ?? Retention(newest: .max), ofAll: isShort, places)
+        inventory.foreign = foreign
+        if inventory.backups.isEmpty { inventory.predecessor = await predecessor() }
         return inventory
     }
 
-    private func backup(at address: BackupAddress, revision: Int64, keys: Int64?) -> StoredBackup {
-        let time = time(in: RclonePlace.parts(address.name).name) ?? Timestamp(milliseconds: 0)
-        return StoredBackup(address, time: time, revision: revision, keys: keys)
-    }
-
-    /// The oldest first.
-    private static func backups(ofCluster new: BackupNotes, among found: [BackupIdentity]) -> [BackupIdentity] {
-        let fitting = found.filter {
-            $0.marks.isEmpty || new.marks.isEmpty || !$0.marks.isDisjoint(with: new.marks) || $0.members.count > 1
+    /// The last backup of the cluster that this one may replace. If several were backed up side by side, it is the
+    /// backup with the most keys, so that a small neighbour hides no loss.
+    private func predecessor() async -> StoredBackup? {
+        let clusters = BackupIdentity.series(found.map(\.identity)).map { $0.sorted { $0.path < $1.path } }
+        guard let start = clusters.max(by: { $0[$0.count - 1].path < $1[$1.count - 1].path })?.first else { return nil }
+        var counts = KeyCounts(places, reading: 4 << 30)
+        var candidates: [StoredBackup] = []
+        for last in clusters.compactMap(\.last) where last.path >= start.path {
+            var candidate = backup(last, nil)
+            candidate.keys = await counts.count(in: last)
+            candidates.append(candidate)
         }
-        let own = BackupIdentity.series(fitting).first { $0.contains { !$0.members.isDisjoint(with: new.members) } }
-        return BackupIdentity.untanglingOverlaps((own ?? []).sorted { $0.path > $1.path }).reversed()
+        return candidates.max { ($0.keys ?? -1, $0.time) < ($1.keys ?? -1, $1.time) }
     }
 
-    private func addMarkers(
-        to inventory: inout BackupInventory, existing: Set<String>, _ places: Places
-    ) async throws(BackupProblem) {
+    private func backup(_ identity: BackupIdentity, _ facts: StoredFacts?) -> StoredBackup {
+        let address = BackupAddress(identity.path)
+        var backup = StoredBackup(
+            address, time: series.time(of: address), revision: identity.revision, keys: identity.permanentKeys)
+        backup.requested = identity.requested.map(Timestamp.init(milliseconds:))
+        backup.bytes = facts?.bytes ?? 0
+        backup.isLocked = facts?.isLocked ?? false
+        return backup
+    }
+
+    private func addMarkers(to inventory: inout BackupInventory) async throws(BackupProblem) {
+        let existing = Set(files.map(\.name))
         let hidden: [StoredFile]
-        do throws(BackupProblem) { hidden = try await files(startingWith: "." + prefix, places) } catch {
+        do throws(BackupProblem) { hidden = try await series.files(startingWith: "." + series.prefix, places) } catch {
             // A policy can allow only the names of the backups.
             guard error.kind == .denied else { throw error }
             inventory.showsMarkers = false
@@ -124,11 +156,14 @@ extension BackupSeries {
         }
         for file in hidden.map(\.name) {
             // Release 0.8.0 tested a store's free space with this file.
-            if file == ".\(prefix)room-probe" { inventory.leftovers.append(address(of: file)) }
-            guard let (name, kind) = BackupLoss.Kind.backup(markedBy: file), let time = time(in: name),
+            if file == ".\(series.prefix)room-probe" { inventory.leftovers.append(series.address(of: file)) }
+            guard let (name, kind) = BackupLoss.Kind.backup(markedBy: file), let time = series.time(in: name),
                 time < inventory.new.time
             else { continue }
-            if !existing.contains(name) { inventory.leftovers.append(address(of: file)) }
+            if !existing.contains(name) {
+                inventory.leftovers.append(series.address(of: file))
+                inventory.formerLosses.append(time)
+            }
             if let index = inventory.backups.firstIndex(where: { $0.time == time }) {
                 inventory.backups[index].markers.insert(kind)
             }

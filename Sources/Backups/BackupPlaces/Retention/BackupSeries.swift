@@ -39,6 +39,17 @@ package struct BackupSeries: Sendable {
         return Timestamp(stamp: String(name).dropFirst(prefix.count).dropLast(suffix.count))
     }
 
+    /// The time in the name of one of its backups.
+    func time(of backup: BackupAddress) -> Timestamp {
+        time(in: RclonePlace.parts(backup.name).name) ?? Timestamp(milliseconds: 0)
+    }
+
+    /// Whether a file is in the same folder, and has such a name.
+    package func contains(_ file: BackupAddress) -> Bool {
+        let name = String(RclonePlace.parts(file.name).name)
+        return isOne(name) && address(of: name) == file
+    }
+
     private func isOne(_ name: String) -> Bool { time(in: name) != nil }
 
     func address(of name: String) -> BackupAddress { new.naming(folder + name) }

@@ -22,6 +22,15 @@ package struct Retention: Sendable, Equatable {
     /// Whether any period keeps backups.
     var hasPeriods: Bool { max(daily, weekly, monthly, yearly) > 0 }
 
+    /// For how many backups there must be room, so that the rules never leave none for a new backup. Beside those of
+    /// the periods, the newest marked backup and the fullest never go.
+    var neededRoom: Int { hasPeriods ? newest + daily + weekly + monthly + yearly + 2 : max(newest + 1, 4) }
+
+    /// How many backups remain even if room is short.
+    ///
+    /// - Parameter times: from the newest to the oldest.
+    func fewest(of times: [Timestamp]) -> Int { max(newest, keptByPeriods(times).count) }
+
     /// Those that remain, of the times when backups were taken.
     ///
     /// - Parameter times: from the newest to the oldest.

@@ -34,15 +34,19 @@ package struct RetentionLoop<Job: BackupJob> {
     package private(set) var deleted: [BackupAddress] = []
     /// The policy before any deletion, which knows the previous backup.
     private var original: RetentionPolicy
+    /// The backups whose loss this run has told.
+    private var told: Set<BackupAddress> = []
     /// What it has freed for room, beyond the backups that would go anyway.
     private var sacrificed: Int64 = 0
     /// Why files could not be deleted.
     private var undeleted: [String] = []
 
+    /// - Parameter policy: its `newLoss` was told already.
     package init(_ policy: RetentionPolicy, _ job: Job) {
         self.job = job
         self.policy = policy
         original = policy
+        if let index = policy.beforeNewLoss { told.insert(policy.verdicts[index].backup.address) }
     }
 
     /// - Parameter size: what the new backup takes at most, and whether it is compressed; nil if it is saved already.
@@ -103,7 +107,10 @@ package struct RetentionLoop<Job: BackupJob> {
             policy.inventory.new.keys = keys
             if original.newLoss == nil {
                 original.inventory.new.keys = keys
-                if let loss = original.newLoss { job.report(loss) }
+                if let index = original.beforeNewLoss {
+                    told.insert(original.verdicts[index].backup.address)
+                    job.report(original.entry(forLossAfter: index))
+                }
             }
         }
         await mark()
@@ -117,11 +124,20 @@ package struct RetentionLoop<Job: BackupJob> {
             var backup = verdict.backup
             do throws(BackupProblem) {
                 try await job.writeMarker(kind.marker(of: backup.address))
+                tellLoss(after: index)
                 backup.markers.insert(kind)
                 backup.markerProblem = nil
             } catch { backup.markerProblem = error.message }
             policy.inventory.backups[index] = backup
         }
+    }
+
+    /// Tells a loss that has just been marked, unless it was told of a later backup, which has gone since.
+    private mutating func tellLoss(after index: Int) {
+        let backup = policy.verdicts[index].backup
+        let end = policy.witness(ofLossAfter: index).time
+        let isInherited = policy.inventory.formerLosses.contains { backup.time < $0 && $0 < end }
+        if !isInherited, told.insert(backup.address).inserted { job.report(policy.entry(forLossAfter: index)) }
     }
 
     /// The only place where backups are deleted.
@@ -150,6 +166,8 @@ package struct RetentionLoop<Job: BackupJob> {
             remaining[index].freedBytes = 0
         }
         policy.inventory.backups = remaining
+        policy.inventory.formerLosses += verdicts.map(\.backup)
+            .filter { !$0.markers.isEmpty || told.contains($0.address) }.map(\.time)
         if let failure { throw failure }
         await deleteHidden(
             verdicts.map(\.backup).flatMap { backup in backup.markers.map { $0.marker(of: backup.address) } })

@@ -3,28 +3,6 @@ package import PlaybookRecord
 
 /// What plans and reports say about the decisions of retention.
 extension RetentionPolicy {
-    /// The entry for a loss between the previous backup and the cluster. Once the new backup exists, it is history.
-    package var newLoss: StepNote? {
-        guard let index = verdicts.lastIndex(where: { $0.loss?.shownBy == verdicts.count }) else { return nil }
-        let backup = verdicts[index].backup
-        // The backups after it have no count. If it has a marker, one of their runs has told the loss.
-        guard index == verdicts.count - 1 || backup.markers.isEmpty else { return nil }
-        guard verdicts[index].loss?.kind == .massDeletion else {
-            let cause =
-                "the revision fell since the last backup, as after a loss of data or a restore: \(backup.address) has "
-                + "revision \(backup.revision), and the cluster has \(inventory.new.revision)"
-            let help = "if that was not intended, recover the cluster from that file. Otherwise, you can delete it"
-            return StepNote(Attention(.revisionFell, cause, help: help))
-        }
-        let cause =
-            "most keys were deleted since the last backup: \(backup.address) has "
-            + "\(HumanValue.count(Int(backup.keys ?? 0), "key")) without a lease, and the cluster has \(inventory.new.keys ?? 0)"
-        let remedy = Remedy(
-            help: "\(Self.adviceForQueue); if the deletion was a mistake, list the keys that you can restore",
-            command: ["undelete", "--from", "\(backup.address)"])
-        return StepNote(Attention(.massDeletion, cause, remedy: remedy))
-    }
-
     /// Why backups stay beyond `keep`, and which may go for room.
     ///
     /// - Parameters:
@@ -83,7 +61,16 @@ extension RetentionPolicy {
     package var lackOfRoom: (cause: String, advice: String) {
         let held = verdicts.filter(\.isHeld)
         var cause = held.isEmpty ? "" : "; retention holds " + held.map(Self.described).joined(separator: ", and ")
-        var advice = retention.newest == .max ? "" : ". Allow room for keep plus one backups, and at least four"
+        var advice = retention.newest == .max ? "" : ". Allow room for \(retention.neededRoom) backups"
+        if let newest = inventory.foreign.last {
+            let size = HumanValue.size(inventory.foreign.reduce(0) { $0 + $1.bytes })
+            let older = inventory.foreign.dropLast()
+            let names = older.first.map { "\($0.address) \(older.count == 1 ? "and" : "to") " } ?? ""
+            cause +=
+                "; keep never deletes \(HumanValue.count(inventory.foreign.count, "file")) (\(size)) "
+                + "\(Self.ofOtherClusters): \(names)\(newest.address)"
+            advice += ". Delete or move the files of other clusters if you no longer need them"
+        }
         if !held.isEmpty { advice += ". You can also delete or move the held files" }
         if held.contains(where: { $0.loss?.kind == .massDeletion }) { advice += "; \(Self.adviceForQueue)" }
         if inventory.isVersioned {
@@ -107,7 +94,8 @@ extension RetentionPolicy {
         files.count > 3 ? "\(files.count) backups" : files.map { "\($0)" }.joined(separator: " and ")
     }
 
-    private static let adviceForQueue = "for a cluster that holds a queue, set detect-mass-deletion: false"
+    static let adviceForQueue = "for a cluster that holds a queue, set detect-mass-deletion: false"
+    static let ofOtherClusters = "from another cluster, or from this cluster before a restore"
 }
 
 extension StepNote {
@@ -128,12 +116,11 @@ extension StepNote {
         count == 0 ? [] : ["retention does not delete \(HumanValue.count(count, "file")) \(reason)"]
     }
 
-    static func foreignFiles(_ count: Int, unreadable: Int) -> [StepNote] {
-        spared(count, "from another cluster, or from this cluster before a restore")
-            + spared(
-                unreadable,
-                "that another program wrote, or that cannot be read, for example because TMPDIR has no space to decompress it"
-            )
+    static func unreadFiles(_ count: Int) -> [StepNote] {
+        spared(
+            count,
+            "that another program wrote, or that cannot be read, for example because TMPDIR has no space to decompress it"
+        )
     }
 
     /// The files whose names have a later time than the new one, which neither count nor are deleted.

@@ -157,8 +157,8 @@ package struct RetentionPolicy: Sendable {
     func candidates(withNewest: Bool) -> [Verdict] {
         let allowed = verdicts.dropLast(withNewest ? 0 : 1)
         let ranked = Rank.allCases.flatMap { rank in allowed.filter { $0.rank == rank } }
-        let ofPeriods = retention.keptByPeriods(inventory.backups.reversed().map(\.time)).count
-        return Array(ranked.prefix(max(verdicts.count - max(retention.newest, ofPeriods), 0)))
+        let fewest = retention.fewest(of: inventory.backups.reversed().map(\.time))
+        return Array(ranked.prefix(max(verdicts.count - fewest, 0)))
     }
 
     private static func first(of candidates: [Verdict], freeing bytes: Int64) -> [StoredBackup] {

@@ -31,9 +31,13 @@ extension AttentionCode {
         case .peerLinkMissing: "Two voters cannot reach each other, so the cluster tolerates fewer failures."
         case .healthUnknown: "At the end of the run, the cluster did not respond, or only with errors."
         case .massDeletion:
-            "Most keys were deleted since the previous backup. Only the first backup after that says so."
+            "Most keys were deleted since the previous backup, which may be from before the cluster got a new ID. Only the backup that first sees the loss says so."
         case .revisionFell:
-            "The revision is lower than that of the previous backup, as after a restore. Only the first backup after that says so."
+            "The revision is lower than that of the previous backup, as after a restore. Only the backup that first sees the loss says so."
+        case .otherClusterBackups:
+            "The directory holds backups of another cluster, or of this cluster before a restore, which `keep` never deletes. The first backup of a cluster there says so, and so does a step that restores from the directory."
+        case .backupNotCompared:
+            "The cluster has a quorum, but its keys could not be compared with those of its last backup, so a mass deletion may be missed."
         case .deletedForRoom: "A held backup, or the newest one, was deleted to make room for a new backup."
         case .retentionFailed: "Old backups could not be listed, marked or deleted, so their place may fill up."
         case .backupFromFuture: "A backup is dated in the future, so a clock is wrong, or was wrong."

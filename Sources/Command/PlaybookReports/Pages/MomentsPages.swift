@@ -5,6 +5,7 @@ extension Page {
     package init(_ record: MomentsRecord) {
         self.init(record.histories.isEmpty ? "Backups" : "Moments", title: record.place)
         result = Self.result(record)
+        defer { failure(record.error) }
         if let timeline = BackupTimeline(record) { add(.picture(timeline.markup)) }
         gap()
         for history in record.histories {
@@ -48,13 +49,13 @@ extension Page {
 
     private static func result(_ record: MomentsRecord) -> Result {
         let snapshots = record.backups + record.histories.flatMap(\.snapshots)
-        let newest = (record.backups.map(\.taken) + record.histories.flatMap(\.spans).map(\.to)).max()
+        let newest = record.latestRestorePoint
         let gaps = record.histories.flatMap(\.gaps).count + record.overdue.count
         return Result(
             subject: "Backups", word: HumanValue.count(snapshots.count, "snapshot"),
             details: [newest.map { "the latest restore point is \($0.minute) UTC" } ?? "nothing can be restored"]
                 + (gaps > 0 ? [HumanValue.count(gaps, "gap")] : []),
-            tone: newest == nil ? .badHead : gaps > 0 ? .doubtfulHead : .strong)
+            tone: newest == nil || record.error != nil ? .badHead : gaps > 0 ? .doubtfulHead : .strong)
     }
 
     /// - Parameter folder: where the paths begin; nil for a table without them.

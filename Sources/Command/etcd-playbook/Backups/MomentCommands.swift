@@ -3,6 +3,7 @@ import BackupPlaces
 import ClusterBackup
 import PlaybookHost
 import PlaybookJobs
+import PlaybookLanguage
 import PlaybookRecord
 import PlaybookReports
 import SystemTools
@@ -15,18 +16,24 @@ struct SnapshotListCommand: ReportingCommand {
         discussion: """
             Examples:
               etcd-playbook snapshot list /var/backups/etcd
-              etcd-playbook snapshot list s3://backups/etcd/prod
+              etcd-playbook snapshot list s3://backups/etcd/prod --max-age 26h --quiet
 
             The files are not verified; use snapshot verify for that. For a continuous backup, only the file names are \
-            read.
+            read. The command needs neither a cluster nor the key of encrypted backups.
 
-            Exit codes: 0 shown, 66 the destination cannot be read, or has no backup.
+            Exit codes: 0 shown, 1 the newest backup is older than --max-age, 66 the destination cannot be read, or \
+            has no backup.
             """
     )
 
     @ArgumentParser.Argument(
         help: "The directory, s3://BUCKET/NAME or rclone:REMOTE:PATH.", completion: .directory, transform: backupOption)
     var place: String
+
+    @Option(
+        help: ArgumentHelp("Fail if the newest backup is older than this, such as 26h.", valueName: "duration"),
+        transform: durationOption)
+    var maxAge: PlaybookDuration?
 
     @OptionGroup(title: "Output")
     var options: ResultOptions
@@ -35,12 +42,28 @@ struct SnapshotListCommand: ReportingCommand {
 
     func record(_ typed: TypedLine, _ output: CommandOutput) async throws(SessionFailure) -> MomentsRecord {
         let source = BackupSource(place, BackupReader(Places(output)))
-        return try await output.showing("Listing \(place)") { () throws(SessionFailure) in
+        var record = try await output.showing("Listing \(place)") { () throws(SessionFailure) in
             try await SessionFailure.wrapping { () async throws(BackupProblem) in try await MomentsRecord(source) }
         }
+        if let problem = problem(withAgeOf: record) {
+            record.fail(SessionFailure(.failed, problem, help: "check the job that takes the backups").failure)
+        }
+        return record
+    }
+
+    private func problem(withAgeOf record: MomentsRecord) -> String? {
+        guard let maxAge else { return nil }
+        guard let latest = record.latestRestorePoint else { return "\(place) has no backup that can be restored" }
+        let age = Timestamp.now().since(latest)
+        guard age > maxAge.duration else { return nil }
+        return "the newest backup in \(place) is \(HumanValue.age(age.components.seconds)), and --max-age is \(maxAge)"
     }
 
     func page(_ record: MomentsRecord) -> Page { Page(record) }
+
+    func failure(in record: MomentsRecord) -> SessionFailure? {
+        record.error.map { SessionFailure(.failed, $0.message, help: $0.help) }
+    }
 }
 
 /// `snapshot changes`: shows when keys changed.

@@ -69,6 +69,7 @@ struct SnapshotRestoreCommand: Subcommand {
                 try await output.open(backups.source(file, output), skipsDamaged: !flags.salvage)
             }
             for doubt in backup.choice?.doubts ?? [] where output.isQuiet { output.warnEvenIfQuiet(doubt.text) }
+            for entry in backup.choice?.predecessors ?? [] { output.warnEvenIfQuiet(entry.sentence) }
             if backup.choice?.doubts.isEmpty == false, output.environment.inputIsTerminal,
                 output.environment.errorIsTerminal,
                 !["y", "yes"].contains(TerminalQuestion.ask("Restore this backup? [y/N]", output.console)?.lowercased())

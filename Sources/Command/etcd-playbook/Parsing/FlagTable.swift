@@ -60,7 +60,7 @@ enum FlagTable {
         "from": .path, "to": .path, "snapshot": .path, "decrypt-with": .path, "at": .value, "revision": .value,
         "incident": .value, "overwrite": .toggle, "leases": .toggle, "deletions": .toggle, "down": .values,
         "interval": .value, "encrypt-for": .values, "moments": .value, "keep-daily": .value, "keep-weekly": .value,
-        "keep-monthly": .value, "allow-mass-deletion": .toggle,
+        "keep-monthly": .value, "allow-mass-deletion": .toggle, "max-age": .value,
         // Restores
         "name": .value, "all-members": .toggle, "data-dir": .path, "wal-dir": .path, "initial-cluster": .value,
         "initial-cluster-token": .value, "initial-advertise-peer-urls": .value, "initial-memory-map-size": .value,

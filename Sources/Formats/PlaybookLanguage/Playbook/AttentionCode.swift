@@ -14,6 +14,8 @@ package enum AttentionCode: String, Sendable, Hashable, Codable, CaseIterable {
     // Backups.
     case massDeletion = "mass-deletion"
     case revisionFell = "revision-fell"
+    case otherClusterBackups = "other-cluster-backups"
+    case backupNotCompared = "backup-not-compared"
     case deletedForRoom = "deleted-for-room"
     case retentionFailed = "retention-failed"
     case backupFromFuture = "backup-from-future"

@@ -9,6 +9,19 @@ package struct MomentsRecord: Sendable, Codable {
     package var histories: [History]
     /// The snapshots that no follower has written, the oldest first.
     package var backups: [Snapshot]
+    package private(set) var error: FailureRecord?
+
+    /// The latest moment that can be restored; nil if there is none. An empty file is no backup.
+    package var latestRestorePoint: Timestamp? {
+        (backups.filter { $0.bytes > 0 }.map(\.taken) + histories.flatMap(\.spans).map(\.to)).max()
+    }
+
+    /// Says that the backups are too old.
+    package mutating func fail(_ failure: FailureRecord) {
+        verdict = .failed
+        exitCode = Verdict.failed.exitCode
+        error = failure
+    }
 
     package init(place: String, histories: [History], backups: [Snapshot] = []) {
         (self.place, self.histories, self.backups) = (place, histories, backups)

@@ -20,6 +20,12 @@ package struct RangeReader: Sendable {
         self.keysOnly = keysOnly
     }
 
+    /// Reads the newest revision without values. A server still loads the values of a page, so pages stay short.
+    package init(keysOf range: KeyRange) {
+        pages = RangePages(range, limit: 1000)
+        keysOnly = true
+    }
+
     /// Learns from a sample of the keys, so that the first request need not count them all.
     package mutating func prepare(for keys: [KeyValue]) { pages.prepare(for: keys) }
 

@@ -1,5 +1,6 @@
 import BackupPlaces
 import EtcdSnapshot
+import PlaybookLanguage
 import PlaybookRecord
 
 /// The ordinary backups of a folder, from which the newest is chosen.
@@ -62,13 +63,26 @@ struct BackupCandidates {
                     """)
             }
             if let loss = await earlierLoss(before: first, in: earlier) { gaps.append(loss) }
-            let hasOthers = earlier.allSatisfy(\.members.isEmpty) && !found.rivals.isEmpty
+            let hasOthers = earlier.allSatisfy(\.members.isEmpty) && !(found.rivals + found.predecessors).isEmpty
             return OpenedBackup.Choice(
                 path: first.path, time: Timestamp(milliseconds: first.taken),
                 revision: first.members.isEmpty ? nil : first.revision, doubts: found.doubts(about: index),
                 earlier: earlier.filter { !$0.members.isEmpty }.map(\.path),
-                earlierTimes: hasOthers ? [] : earlier.map(\.taken))
+                earlierTimes: hasOthers ? [] : earlier.map(\.taken),
+                predecessors: found.predecessors.map { Self.entry(for: $0, before: first) }, members: first.members)
         }
+    }
+
+    private static func entry(for predecessor: BackupIdentity, before chosen: BackupIdentity) -> Attention {
+        var message =
+            "the directory also has older backups from another cluster, or from this cluster before a restore; "
+            + "the newest of them is \(predecessor.path)"
+        if let before = predecessor.permanentKeys, let after = chosen.permanentKeys,
+            let deletion = MassDeletion(from: (predecessor.path, before), to: (chosen.path, after))
+        {
+            message += ". Most of its keys are missing: \(deletion.words)"
+        }
+        return Attention(.otherClusterBackups, message, help: "to restore that backup instead, specify its path")
     }
 
     /// Names the newest earlier backup with data that the chosen one lacks. A purge or a restore can be intended, so

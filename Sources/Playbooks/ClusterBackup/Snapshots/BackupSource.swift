@@ -71,8 +71,10 @@ struct NewestBackups {
     /// Those of the cluster with the newest one, the newest first. Files that say nothing about themselves are among them.
     let backups: [BackupIdentity]
     /// The newest one of each other cluster that was still backed up after this one's first backup, or that may
-    /// be, because this one has only one.
+    /// be, because this one has only one, and another name pattern.
     let rivals: [BackupIdentity]
+    /// The newest one of each remaining cluster, the newest first.
+    let predecessors: [BackupIdentity]
 
     init(_ all: [BackupIdentity]) {
         let clusters = BackupIdentity.series(all).map { series in
@@ -82,7 +84,13 @@ struct NewestBackups {
         }.sorted { $0[0].taken < $1[0].taken }
         var backups = clusters.last ?? []
         let first = backups.map(\.taken).min() ?? 0
-        rivals = clusters.dropLast().map { $0[0] }.filter { $0.taken >= first || backups.count == 1 }
+        let series = backups.first.flatMap { BackupSeries(BackupAddress($0.path)) }
+        let others = clusters.dropLast().map { $0[0] }
+        let rivals = others.filter {
+            $0.taken >= first || backups.count == 1 && series?.contains(BackupAddress($0.path)) != true
+        }
+        self.rivals = rivals
+        predecessors = others.reversed().filter { !rivals.contains($0) }
         for unknown in all where unknown.members.isEmpty {
             backups.insert(unknown, at: backups.firstIndex { $0.taken <= unknown.taken } ?? backups.count)
         }

@@ -43,6 +43,11 @@ package final class OpenedBackup: Sendable {
         package var earlierTimes: [Int64] = []
         /// What was passed over or could not be checked. Unlike a doubt, that stops nothing, and it was said already.
         package var gaps: [String] = []
+        /// The last backup of each cluster that was backed up here before this one, for whoever restores it. A restore
+        /// changes the ID of a cluster, so they are usual, and stop nothing.
+        package var predecessors: [Attention] = []
+        /// The IDs of its members; empty if they are not known.
+        package var members: Set<UInt64> = []
     }
 
     /// What to do if the digest of a snapshot does not match.

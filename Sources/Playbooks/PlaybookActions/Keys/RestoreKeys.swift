@@ -308,11 +308,13 @@ struct RestoreKeys: Action, ReadsFiles {
     ) async throws(StepFailure) -> Past {
         guard let from else { return Past(keys: try await history(of: selection, at: revision ?? 0, cluster)) }
         let backup = try await place.open(from, at: Moment(at: time, revision: revision), cluster)
+        try await backup.expectOwnChoice(cluster)
         do throws(BackupProblem) {
             let keys = try await ExtractedKeys(selection, of: backup)
             let leases = try await backup.read { database throws(SnapshotError) in try database.leases() }
             // A revision that is named needs no words.
-            return Past(keys: keys, leases: leases, notes: Array(backup.notes.dropFirst(revision == nil ? 0 : 1)))
+            let notes = backup.notes.dropFirst(revision == nil ? 0 : 1) + backup.notesOnPredecessors
+            return Past(keys: keys, leases: leases, notes: Array(notes))
         } catch {
             var failure = StepFailure(error)
             if error.kind == .database(.damaged) {

@@ -1,6 +1,7 @@
 import BackupPlaces
 import ClusterBackup
 import ClusterReading
+import EtcdClient
 import EtcdSnapshot
 import PlaybookEngine
 import PlaybookLanguage
@@ -12,11 +13,14 @@ struct RetentionArguments: ArgumentSet {
         "The number of snapshots to keep, including the new snapshot. To keep one snapshot per day, use keep-daily.",
         in: 1...10_000)
     var keep: Int64?
-    @Argument("The number of days for which the last snapshot of each is kept.", in: 1...10_000) var keepDaily: Int64?
-    @Argument("The number of weeks for which the last snapshot of each is kept.", in: 1...10_000) var keepWeekly: Int64?
-    @Argument("The number of months for which the last snapshot of each is kept.", in: 1...10_000) var keepMonthly:
-        Int64?
-    @Argument("The number of years for which the last snapshot of each is kept.", in: 1...10_000) var keepYearly: Int64?
+    @Argument("The number of days for which the last snapshot of each is kept; 0 for none.", in: 0...10_000)
+    var keepDaily: Int64?
+    @Argument("The number of weeks for which the last snapshot of each is kept; 0 for none.", in: 0...10_000)
+    var keepWeekly: Int64?
+    @Argument("The number of months for which the last snapshot of each is kept; 0 for none.", in: 0...10_000)
+    var keepMonthly: Int64?
+    @Argument("The number of years for which the last snapshot of each is kept; 0 for none.", in: 0...10_000)
+    var keepYearly: Int64?
     @Argument("Keep the last snapshot before a mass deletion of keys. Turn this off for a cluster that holds a queue.")
     var detectMassDeletion = true
 
@@ -27,8 +31,8 @@ struct RetentionArguments: ArgumentSet {
         ]
     }
 
-    /// The names of the arguments that have a value.
-    var given: [String] { all.filter { $0.count != nil }.map(\.name) }
+    /// The names of the arguments that ask for retention.
+    var given: [String] { all.filter { $0.count ?? 0 > 0 }.map(\.name) }
 
     /// Nil if every backup remains.
     var retention: Retention? {
@@ -134,6 +138,20 @@ struct OldBackupArguments: ArgumentSet {
 }
 
 extension OpenedBackup {
+    /// Refuses to take keys from the newest backup of a shared directory if that backup is of another cluster.
+    func expectOwnChoice(_ cluster: ClusterReader) async throws(StepFailure) {
+        guard let choice, !choice.predecessors.isEmpty, choice.earlier.isEmpty, !choice.members.isEmpty,
+            choice.members.isDisjoint(with: try await cluster.members().map(\.id))
+        else { return }
+        throw StepFailure(
+            .refused,
+            "the directory has backups of several clusters, and the newest, \(choice.path), is not of this one",
+            help: "set from: to the file that you want to use")
+    }
+
+    /// The entries of a step that restores this backup, which name the last backups of the clusters before it.
+    var notesOnPredecessors: [StepNote] { (choice?.predecessors ?? []).map(StepNote.init) }
+
     /// What a report says about the choice of this backup.
     var notes: [StepNote] {
         guard let choice else { return [] }

@@ -27,7 +27,8 @@ struct Restore: Action, ReadsFiles {
         deep on local disks, two levels deep through rclone, and to any depth in a bucket.
 
         The tool compares the newest backup with the previous backup, and warns if they belong to different clusters \
-        or if the revision went backwards. If another tool uploaded the files, they lack the metadata for this \
+        or if the revision went backwards. If the directory has older backups of another cluster, as after a restore, \
+        a warning names the newest of them. If another tool uploaded the files, they lack the metadata for this \
         comparison, so the tool downloads both backups, and up to three more if several clusters share the directory.
 
         The tool may skip a newer file, such as an archive, a backup in a subdirectory, or a backup with a lower \
@@ -153,7 +154,8 @@ struct Restore: Action, ReadsFiles {
         let effect = Effect(
             Self.effectID, .file(path: dataDir, source: nil), after: "the data of \(from)",
             value: ValueDigest(ofFile: seen.snapshot.file))
-        return Prediction(effects: [effect], outputs: outputs, notes: seen.snapshot.notes)
+        return Prediction(
+            effects: [effect], outputs: outputs, notes: seen.snapshot.notes + seen.snapshot.notesOnPredecessors)
     }
 
     func act(

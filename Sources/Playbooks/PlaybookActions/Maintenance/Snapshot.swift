@@ -30,6 +30,12 @@ struct Snapshot: Action {
         keep-daily: 7 also keeps the last snapshot of each of 7 days, in UTC. keep-weekly, keep-monthly and \
         keep-yearly work in the same way.
 
+        Without encrypt-for, the step is refused if the file name ends in .age, or if this cluster's newest backup \
+        with the same name pattern is encrypted. If that backup cannot be read, the snapshot is taken.
+
+        The step reads all earlier backups only if one of them may have to go. If that takes more than half of its \
+        timeout, it saves the snapshot, deletes nothing, and raises retention-failed.
+
         In a bucket, the snapshot appears when it is complete. If the upload is slower than the download, the data is \
         buffered in TMPDIR, encrypted, as long as there is space. Older snapshots are deleted only if this action \
         wrote them for this cluster.
@@ -50,8 +56,10 @@ struct Snapshot: Action {
         an extended attribute, which most copies and some file systems lack: its keys are then counted by reading the \
         file, and an overlap counts as a fallen revision.
 
-        The cluster's keys are not counted without a quorum, under a CORRUPT alarm, with more than 10,000 leases, or \
-        if that takes over ten seconds. An encrypted or remote backup without a count is not compared.
+        To count the keys, the step subtracts those of each lease from the total. With many leases or many writes, it \
+        reads all keys instead, and on etcd 3.7 their values too. The count gets a tenth of the step's timeout, but at \
+        most a minute. It needs a quorum, and no CORRUPT alarm. If an encrypted or remote backup has no count, the \
+        cluster is compared with the backup before it.
 
         The buffer in TMPDIR uses at most half of the free disk space, and always leaves 256 MiB free. If there is no \
         room, or if TMPDIR is a tmpfs, the step streams the snapshot at the speed of the upload and monitors the \
@@ -133,6 +141,7 @@ struct Snapshot: Action {
     }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
+        try expectEncryption(after: nil)
         let view = try await cluster.view()
         let sources = try await sources(in: view, cluster)
         let source = sources[0]
@@ -147,18 +156,19 @@ struct Snapshot: Action {
                 .refused, "cannot reach \(source.reference) at any of its client URLs: \(source.healthProblem)")
         }
         let places = try await format.places(for: address, cluster)
+        let saved = await savedBefore(cluster, places)
         do throws(BackupProblem) {
-            let saved = await savedBefore(cluster, places)
             if saved == nil { try await places.check(address, replacing: replaces(cluster)) }
-            let keys = await permanentKeys(in: view, cluster)
-            let free = await freeBytes(places)
-            let isShort = free ?? .max < mostBytes(from: source)
-            return Observation(
-                sources: sources, policy: await policy(view, keys, isShort: isShort, places, cluster), freeBytes: free,
-                saved: saved, notes: view.notes(revision: source.status?.revision ?? 0, keys: keys), places: places)
         } catch {
             throw error.isTemporary ? StepFailure(error) : await ifNameIsTaken(StepFailure(error), places, cluster)
         }
+        let keys = await permanentKeys(in: view, cluster)
+        let free = await freeBytes(places)
+        let series = await readSeries(view, keys, isShort: free ?? .max < mostBytes(from: source), places, cluster)
+        if saved == nil { try expectEncryption(after: series.encrypted) }
+        return Observation(
+            sources: sources, policy: series.policy, freeBytes: free, saved: saved,
+            notes: view.notes(revision: source.status?.revision ?? 0, keys: keys), places: places)
     }
 
     /// Explains a failure by a file that was there first, if there is one.
@@ -168,41 +178,6 @@ struct Snapshot: Action {
         if to.contains(cluster.stamp) { cluster.noteTakenStamp() }
         return failure.explained(
             by: Remedy(help: "choose another name", override: .init("overwrite", to: "replace that file")))
-    }
-
-    /// Only the backups of a series are compared with each other.
-    func permanentKeys(in view: ClusterView, _ cluster: ClusterReader) async -> Int64? {
-        BackupSeries(address) == nil ? nil : await cluster.permanentKeys(in: view)
-    }
-
-    /// Reads the earlier backups, and reports what they show. Nothing about them prevents the new one.
-    private func policy(
-        _ view: ClusterView, _ keys: Int64?, isShort: Bool = false, _ places: Places, _ cluster: ClusterReader
-    ) async -> RetentionPolicy {
-        let notes = view.notes(revision: view.members.compactMap { $0.status?.revision }.max() ?? 0, keys: keys)
-        var keepingAll = Retention(newest: .max)
-        keepingAll.detectsMassDeletions = kept.detectMassDeletion
-        let new = StoredBackup(address, time: .now(), revision: notes.revision, keys: keys)
-        let idle = RetentionPolicy(keepingAll, BackupInventory(new: new))
-        guard let series = BackupSeries(address) else { return idle }
-        do throws(BackupProblem) {
-            let inventory = try await series.inventory(
-                beside: notes, keeping: kept.retention, isShort: isShort, places)
-            let policy = RetentionPolicy(kept.retention ?? keepingAll, inventory)
-            // A recorded state can be older than the last backup. Single files of named members are no series of backups.
-            let isSeries = kept.retention != nil || from == nil
-            if let loss = policy.newLoss, isSeries, !cluster.isRecorded { cluster.add(loss) }
-            guard kept.retention != nil else { return idle }
-            inventory.notes.forEach(cluster.add)
-            if keys == nil, kept.detectMassDeletion, !policy.surplus.isEmpty, !cluster.isRecorded {
-                cluster.add("the cluster's keys could not be counted, so retention may miss a mass deletion")
-            }
-            return policy
-        } catch {
-            // Without retention, the credentials need not allow a listing.
-            if kept.retention != nil, error.kind != .cancelled { cluster.add(.unlisted(error)) }
-            return idle
-        }
     }
 
     /// The free space, with that of the partial files of killed runs, which the download deletes first; nil if unknown.
@@ -262,7 +237,11 @@ struct Snapshot: Action {
             if !loop.deleted.isEmpty {
                 failure.message += "; the step has deleted \(HumanValue.count(loop.deleted.count, "old snapshot"))"
             }
-            if failure.isFull { throw failure.lackingRoom(beside: loop.policy) }
+            if failure.isFull {
+                var policy = loop.policy
+                if let foreign = await foreignBackups(seen, performer.reader) { policy.inventory.foreign = foreign }
+                throw failure.lackingRoom(beside: policy)
+            }
             throw job.result == nil && seen.saved == nil ? await explained(failure, seen, performer.reader) : failure
         }
         // The policy can spare a backup after all, if a marker cannot be written or another backup has gone for room.
@@ -293,7 +272,7 @@ struct Snapshot: Action {
         guard let saved = await savedBefore(cluster, places) else { return .lookAgain }
         let view = try await cluster.view()
         let keys = await permanentKeys(in: view, cluster)
-        guard await policy(view, keys, places, cluster).isDone else { return .lookAgain }
+        guard await readSeries(view, keys, places, cluster).policy.isDone else { return .lookAgain }
         var outputs: [String: Value] = ["bytes": .size(ByteSize(saved.bytes))]
         if let digest = saved.digest { outputs["sha256"] = .string(digest) }
         let seen = earlier.first { $0.outcomes[Self.effectID] != nil }?.intent.seen
@@ -309,16 +288,6 @@ struct Snapshot: Action {
             return await FileThread.shared.run { try? SavedSnapshot(path: path) }
         }
         return (try? await places.facts(of: address)).map { SavedSnapshot(bytes: $0.bytes, digest: nil) }
-    }
-}
-
-extension ClusterView {
-    /// What a snapshot of this cluster says about itself.
-    fileprivate func notes(revision: Int64, keys: Int64?) -> BackupNotes {
-        let marks = members.compactMap {
-            BackupIdentity.mark(name: $0.name, peerURLs: $0.peerURLs, clientURLs: $0.clientURLs)
-        }
-        return BackupNotes(members: Set(members.map(\.id)), revision: revision, marks: Set(marks), permanentKeys: keys)
     }
 }
 

@@ -301,7 +301,7 @@ struct Rebuild: Action {
             seen.notes.append(
                 StepNote.warning("the users and passwords of the backup will apply, also to this run\(probe)"))
         }
-        seen.notes += opened.notes.dropFirst()
+        seen.notes += opened.notes.dropFirst() + opened.notesOnPredecessors
         (seen.backup, seen.source) = (opened, ["a backup at revision \(identity.revision)"])
         return members
     }

@@ -51,6 +51,6 @@ final class PlaceJob: BackupJob {
 extension BackupSeries {
     func policy(keeping retention: Retention, beside new: BackupNotes, _ places: Places) async throws -> RetentionPolicy
     {
-        RetentionPolicy(retention, try await inventory(beside: new, keeping: retention, places))
+        RetentionPolicy(retention, try await EarlierBackups(self, of: new, places).inventory(keeping: retention))
     }
 }

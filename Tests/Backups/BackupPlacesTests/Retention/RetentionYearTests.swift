@@ -38,7 +38,8 @@ struct RetentionYearTests {
             try #require(site.faults.first == nil, "seed \(seed)")
             seen.formUnion(site.seen)
         }
-        #expect(seen == ["fall", "purge", "no room", "no marker", "held goes", "newest goes", "other goes"])
+        #expect(
+            seen == ["fall", "purge", "late loss", "no room", "no marker", "held goes", "newest goes", "other goes"])
     }
 
     @Test("The markers of release 0.8.0 hold their backups, and its test upload is removed")

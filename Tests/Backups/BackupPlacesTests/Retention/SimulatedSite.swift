@@ -35,6 +35,9 @@ final class SimulatedSite: BackupJob {
         var due: Set<AttentionCode> = []
         /// The backup that was the last one when the run began.
         var previous: File?
+        /// The nights of the backups whose loss was told in this run, and of the marked ones that it has deleted.
+        var told: Set<Int> = []
+        var goneWithLoss: Set<Int> = []
     }
 
     private var random: SeededGenerator
@@ -161,12 +164,13 @@ final class SimulatedSite: BackupJob {
         expect(hasTrouble || night.isSaved && night.raised.isEmpty, "a calm night has its backup, and is silent")
     }
 
-    /// A loss since the previous backup must be told, and no other one.
+    /// A loss since the previous backup must be told. Any other one is told when it gets its marker.
     private func noteLoss() {
-        guard let previous = night.previous, night.due.isDisjoint(with: [.massDeletion, .revisionFell]) else { return }
+        guard let previous = night.previous, !night.told.contains(previous.night) else { return }
         let standing = RetentionJudge([previous], cluster, settings).standings[0]
         guard let loss = standing.shown, loss == standing.loss else { return }
         night.due.insert(loss == .fall ? .revisionFell : .massDeletion)
+        night.told.insert(previous.night)
         seen.insert("\(loss)")
     }
 
@@ -255,7 +259,10 @@ final class SimulatedSite: BackupJob {
                 done(backup, "it is stuck")
                 continue
             }
-            files.remove(at: index)
+            let gone = files.remove(at: index)
+            if gone.hasFallMarker || gone.hasPurgeMarker || night.told.contains(gone.night) {
+                night.goneWithLoss.insert(gone.night)
+            }
             if kind == .minio { uncounted += file.bytes }
             if file.freesNothing { capacity -= file.bytes }
             done(backup, nil)
@@ -296,6 +303,12 @@ final class SimulatedSite: BackupJob {
         guard !files[index].lacksMarker else {
             seen.insert("no marker")
             throw BackupProblem(.place, "the marker is rejected")
+        }
+        let next = index + 1 < files.count ? files[index + 1].night : cluster.night
+        let hasMoved = night.goneWithLoss.contains { (files[index].night..<next).contains($0) }
+        if !hasMoved, night.told.insert(files[index].night).inserted {
+            night.due.insert(isFall ? .revisionFell : .massDeletion)
+            seen.insert("late loss")
         }
         if isFall { files[index].hasFallMarker = true } else { files[index].hasPurgeMarker = true }
         // The file after the loss is ordinary from now on.

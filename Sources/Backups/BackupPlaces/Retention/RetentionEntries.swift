@@ -1,0 +1,85 @@
+import PlaybookLanguage
+package import PlaybookRecord
+
+/// The entries of attention that follow from a comparison of backups with each other, or with the cluster.
+extension RetentionPolicy {
+    /// The entry for a loss between the previous backup and the cluster. Once the new backup exists, it is history.
+    package var newLoss: StepNote? { beforeNewLoss.map(entry(forLossAfter:)) }
+
+    /// The index of the backup that `newLoss` names.
+    var beforeNewLoss: Int? {
+        guard let index = verdicts.lastIndex(where: { $0.loss?.shownBy == verdicts.count }) else { return nil }
+        // The backups after it have no count. If it has a marker, one of their runs has told the loss.
+        return index == verdicts.count - 1 || verdicts[index].backup.markers.isEmpty ? index : nil
+    }
+
+    /// The backup that shows the loss after another one; the new backup if no file does.
+    func witness(ofLossAfter index: Int) -> StoredBackup {
+        let later = verdicts[index].loss?.shownBy ?? verdicts.count
+        return later < verdicts.count ? verdicts[later].backup : inventory.new
+    }
+
+    func entry(forLossAfter index: Int) -> StepNote {
+        let backup = verdicts[index].backup
+        let later = witness(ofLossAfter: index)
+        let isNew = later.address == inventory.new.address
+        let when = isNew ? "since the last backup" : "between two earlier backups"
+        let name = isNew ? "the cluster" : "\(later.address)"
+        guard verdicts[index].loss?.kind == .massDeletion else {
+            let cause =
+                "the revision fell \(when), as after a loss of data or a restore: \(backup.address) has "
+                + "revision \(backup.revision), and \(name) has \(later.revision)"
+            let file = isNew ? "that file" : "the first file"
+            let help = "if that was not intended, recover the cluster from \(file). Otherwise, you can delete it"
+            return StepNote(Attention(.revisionFell, cause, help: help))
+        }
+        let cause = "most keys were deleted \(when): \(Self.keys(of: backup)), and \(name) has \(later.keys ?? 0)"
+        let remedy = Remedy(
+            help: "\(Self.adviceForQueue); if the deletion was a mistake, list the keys that you can restore",
+            command: ["undelete", "--from", "\(backup.address)"])
+        return StepNote(Attention(.massDeletion, cause, remedy: remedy))
+    }
+
+    /// The entry for the first backup of a cluster in a series that holds only other clusters' backups. A cluster that
+    /// was restored, or that has started empty, can have a new ID, so missing keys count as a loss.
+    package var firstBackup: StepNote? {
+        guard let last = inventory.predecessor else { return nil }
+        let cause =
+            "this is the first backup of this cluster here, and keep never deletes the "
+            + "\(HumanValue.count(inventory.foreign.count, "file")) \(Self.ofOtherClusters)"
+        let help = "delete or move the earlier files when you no longer need them"
+        guard let before = last.keys, let now = inventory.new.keys else {
+            let unknown = "It is unknown whether the keys of \(last.address) are missing now"
+            return StepNote(Attention(.otherClusterBackups, "\(cause). \(unknown)", help: help))
+        }
+        let counts = "\(Self.keys(of: last)), and the cluster has \(now)"
+        guard MassDeletion.isOne(from: before, to: now) else {
+            let calm = "There is no sign that most of their keys are missing: \(counts)"
+            return StepNote(Attention(.otherClusterBackups, "\(cause). \(calm)", help: help))
+        }
+        let recovery = "if the cluster should have these keys, recover it from that file. Otherwise, \(help)"
+        let code: AttentionCode = retention.detectsMassDeletions ? .massDeletion : .otherClusterBackups
+        return StepNote(Attention(code, "\(cause). Most of their keys are missing now: \(counts)", help: recovery))
+    }
+
+    /// The entry if a mass deletion since the last backup would go unnoticed.
+    package var missingComparison: StepNote? {
+        guard retention.detectsMassDeletions, let last = inventory.backups.last else { return nil }
+        let cause =
+            "the cluster is not compared with its last backup, \(last.address), so a mass deletion may be missed"
+        if inventory.new.keys == nil {
+            let help =
+                "check the number of keys with etcd-playbook usage. The count needs a cluster without a CORRUPT "
+                + "alarm, and gets a tenth of the step's timeout, but at most a minute"
+            return StepNote(Attention(.backupNotCompared, "\(cause): its keys could not be counted", help: help))
+        }
+        guard inventory.backups.allSatisfy({ $0.keys == nil }) else { return nil }
+        let help = "check the number of keys with etcd-playbook usage; the new backup records it for the next run"
+        return StepNote(
+            Attention(.backupNotCompared, "\(cause): that backup does not record its number of keys", help: help))
+    }
+
+    private static func keys(of backup: StoredBackup) -> String {
+        "\(backup.address) has \(HumanValue.count(Int(backup.keys ?? 0), "key")) without a lease"
+    }
+}
