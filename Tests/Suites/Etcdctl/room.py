@@ -141,7 +141,8 @@ def room_for_periods(cluster, volume):
         fill(cluster, "/jobs/", keys)
         series.save(day)
         volume.hold(6.5 * space(series.path(day)))
-    volume.hold(5.5 * space(series.path(8)))
+    series.path(6).unlink()
+    series.leave(0.5, like=8)
     assert "Allow room for 6 backups" in series.save(9, code=3)["error"]["help"]
 
 
