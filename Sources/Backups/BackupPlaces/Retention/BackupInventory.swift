@@ -177,7 +177,7 @@ extension BackupInventory {
     fileprivate mutating func countKeys(keeping retention: Retention, ofAll: Bool, _ places: Places) async {
         guard backups.contains(where: \.isUnread) else { return }
         let verdicts = RetentionPolicy(retention, self).verdicts
-        for index in backups.indices where backups[index].isUnread {
+        for index in backups.indices where backups[index].isUnread && !Task.isCancelled {
             let bordersOnSurplus = verdicts[max(index - 1, 0)..<min(index + 2, verdicts.count)].contains { !$0.stays }
             let isLast = index == backups.count - 1 && new.keys != nil
             guard ofAll || bordersOnSurplus || isLast || verdicts[index].loss != nil,
