@@ -294,7 +294,7 @@ extension Command {
                 tool resume
                 [ -z "$(tool get /old/key)" ]
                 """, files: ["main.yaml": main, "tidy.yaml": tidy])
-            ended.expect(0, "step 5, \"delete\", was delete", "called with prefix: /old/", "called with prefix: /new/")
+            ended.expect(0, "step 6, \"delete\", was delete", "called with prefix: /old/", "called with prefix: /new/")
             #expect(!"\(ended)".contains("no longer exists"))
         }
 

@@ -151,7 +151,10 @@ class Refusals(unittest.TestCase):
         base = APPLICATION, CLAIM, ENCRYPTED
         call = '{include: "built-in:backup", with: {folder: "${{ inputs.folder }}"%s}}'
         self.refuses("release's encryption", *base, jobs(backup={"inputs": {"encrypt_for": []}}))
-        self.refuses("would not be encrypted", *base, jobs(**{"space-recovery": {"schedule": "@daily"}}))
+        self.refuses("would not be encrypted", *base, own("  encrypt_for:", "  other:"))
+        copy = {"schedule": "@daily", "playbookText": (REPOSITORY / "playbooks/backup.yaml").read_text()}
+        pods = Release(*base, jobs(copy=copy, **{"space-recovery": {"schedule": "@daily"}})).pods
+        self.assertTrue(pods["etcd-copy"].inputs["encrypt_for"] and pods["etcd-space-recovery"].inputs["encrypt_for"])
         self.refuses("would ignore backups.encryptFor", *base, own('"${{ inputs.encrypt_for }}"', "[]"))
         self.refuses("would ignore backups.encryptFor", *base, calling(call % ""))
         self.assertIn("etcd-own", Release(*base, calling(call % ', encrypt_for: "${{ inputs.encrypt_for }}"')).pods)
@@ -199,6 +202,6 @@ class Sources(unittest.TestCase):
             found = {key: True for key in ("encrypt_for", "notify", "heartbeat") if key in playbook.get("inputs", {})}
             for step in playbook["steps"]:
                 if step.get("action") == "snapshot":
-                    found["folder"] = step["with"]["to"].split()[1].removeprefix("inputs.")
+                    found.setdefault("folder", step["with"]["to"].split()[1].removeprefix("inputs."))
             found["others"] = [key for key in playbook["inputs"] if key not in found and key != found.get("folder")]
             self.assertEqual(listed, found, name)
