@@ -110,6 +110,8 @@ struct EtcdctlTests {
         "A danger gets the same verdict, however the tool is called", .needs(.v35),
         arguments: (0..<9).map { "dangers \($0)" } + ["damaged_snapshot"])
     func dangers(name: String) async throws { try await EtcdctlTrial.run(name) }
+
+    @Test(
         "A series of backups stays encrypted, and tells its losses", .needs(.v35),
         arguments: ["encryption", "leases_hide_nothing", "late_losses", "reading", "built_in_backup", "newest_age"])
     func series(name: String) async throws { try await EtcdctlTrial.run(name) }

@@ -74,8 +74,8 @@ from pasting import damaged_founder, pasting, situations
 from retention import overlaps, retention
 from room import room
 from script_form import lease_errors, scripts, single, unlocked
-from side_faults import side_faults
 from series import built_in_backup, encryption, late_losses, leases_hide_nothing, new_identity, newest_age, reading
+from side_faults import side_faults
 from sides import (
     chosen_minority,
     jobs_on_sides,

@@ -286,16 +286,14 @@ class Bucket:
 
 
 def undeletable(cluster, _volume):
-    """A store that denies a deletion is told, and so is the test upload of release 0.8.0 if it cannot be removed."""
-    series, probe = Bucket(cluster), "backups/.e-room-probe"
+    """A store that denies a deletion is told."""
+    series = Bucket(cluster)
     store = series.store
     series.save(1, keep=1)
-    (first,) = store.undeletable = set(store.objects)
+    store.undeletable = set(store.objects)
     assert list(series.save(2, keep=1, code=77)["told"]) == ["retention-failed"] and series.days() == [1, 2]
-    store.objects[probe], store.undeletable, store.quota = store.objects[first], {probe}, float("inf")
-    assert "room-probe" in series.save(3, keep=1)["told"]["retention-failed"] and series.days() == [3]
-    store.undeletable = set()
-    assert not series.save(4, keep=1)["told"] and len(store.objects) == 1, list(store.objects)
+    store.undeletable, store.quota = set(), float("inf")
+    assert not series.save(3, keep=1)["told"] and len(store.objects) == 1, list(store.objects)
     store.stop()
 
 

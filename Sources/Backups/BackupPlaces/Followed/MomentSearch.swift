@@ -19,11 +19,10 @@ package struct Doubt: Sendable, Hashable {
     package var text: String
     /// Whether newer data is stored, and cannot be restored.
     package var isLoss: Bool
-    /// Whether the cluster seems to have started again without its data, which an earlier backup has.
-    package var isEmptied: Bool
 
-    package init(_ text: String, isLoss: Bool = false, isEmptied: Bool = false) {
-        (self.text, self.isLoss, self.isEmptied) = (text, isLoss, isEmptied)
+    package init(_ text: String, isLoss: Bool = false) {
+        self.text = text
+        self.isLoss = isLoss
     }
 }
 

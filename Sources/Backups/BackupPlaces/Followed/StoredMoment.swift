@@ -168,7 +168,7 @@ extension StoredMoment {
         doubts.append(
             Doubt(
                 "this state has \(HumanValue.count(Int(keys), "key")), as if the cluster had started empty. An earlier history "
-                    + "\(had); \(earlier.advice)", isEmptied: true))
+                    + "\(had); \(earlier.advice)"))
     }
 }
 

@@ -155,8 +155,6 @@ extension EarlierBackups {
             return
         }
         for file in hidden.map(\.name) {
-            // Release 0.8.0 tested a store's free space with this file.
-            if file == ".\(series.prefix)room-probe" { inventory.leftovers.append(series.address(of: file)) }
             guard let (name, kind) = BackupLoss.Kind.backup(markedBy: file), let time = series.time(in: name),
                 time < inventory.new.time
             else { continue }

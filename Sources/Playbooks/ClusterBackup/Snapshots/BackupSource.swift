@@ -116,7 +116,7 @@ struct NewestBackups {
                     """
                     the earlier backup \(before.path) has a higher revision, \(before.revision): since then, the \
                     cluster was restored or was started with no data. To use that backup, specify its path
-                    """, isEmptied: chosen.revision < before.revision / 2))
+                    """))
         }
         return doubts
     }

@@ -110,7 +110,7 @@ package final class ClusterReader: KeyReader {
 
     /// Arguments of the step as the operator writes them: on the command line, or in a playbook.
     package func written(_ arguments: [(name: String, value: String)]) -> String {
-        context.configuration.consent.isOfCommand
+        context.run.consent.isOfCommand
             ? CommandWords.line(arguments.map { "\($0.name)=\($0.value)" })
             : arguments.map { "\($0.name): \($0.value)" }.joined(separator: " and ")
     }

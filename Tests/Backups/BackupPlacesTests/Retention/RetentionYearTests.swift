@@ -51,7 +51,6 @@ struct RetentionYearTests {
         year.place[".etcd-20250101T020000Z.db.before-mass-deletion"] = []
         year.place[".etcd-20250102T020000Z.db.before-revision-drop"] = []
         year.place[".etcd-20241231T020000Z.db.before-revision-drop"] = []
-        year.place[".etcd-room-probe"] = [1]
         for night in nights.suffix(3) { try await year.backUp(start: night, now: night) }
         #expect(year.backups == [1, 2, 4, 5, 6].map { "etcd-2025010\($0)T020000Z.db" })
         #expect(year.place.names.count == 7 && year.notes.allSatisfy { $0.attention == nil })
