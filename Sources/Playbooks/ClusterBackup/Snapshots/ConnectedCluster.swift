@@ -12,10 +12,10 @@ package struct ConnectedCluster: Sendable {
         self.members = members
     }
 
-    /// Opens the newest backup of this cluster in a folder; if it has none, that of the only cluster there.
+    /// Opens the newest backup of this cluster in a folder. If it has none, it opens the newest of all, which is in doubt
+    /// if the folder has several clusters.
     ///
     /// - Parameter newest: opens the newest backup of a part of the folder.
-    /// - Throws: `refused` if the folder has only backups of several other clusters.
     func open(
         _ folder: BackupFolder, _ source: BackupSource,
         newest: (BackupFolder) async throws(BackupProblem) -> OpenedBackup
@@ -26,10 +26,15 @@ package struct ConnectedCluster: Sendable {
         let own = series.filter { $0.contains(where: isOwn) }.joined()
         guard !own.isEmpty || lineages.contains(where: { $0.cluster == id }) else {
             let followed = Dictionary(lineages.compactMap { lineage in lineage.cluster.map { ($0, lineage) } }) { $1 }
-            guard series.count > 1 || followed.count > 1 else { return try await newest(folder) }
+            let backup = try await newest(folder)
+            guard series.count > 1 || followed.count > 1, var choice = backup.choice else { return backup }
             let paths =
                 series.map { $0[0].path } + followed.values.compactMap { $0.newest.map { "\($0.history.address)" } }
-            throw .severalClusters(in: source.name, paths.sorted())
+            let doubt =
+                "\(source.name) has backups from several clusters, and none from the connected cluster. The newest "
+                + "backups of these clusters are \(HumanValue.list(paths.sorted()))"
+            choice.doubts.insert(Doubt(doubt), at: 0)
+            return OpenedBackup(backup.file, name: backup.name, choice: choice)
         }
         var unknown = Set(identities.filter(\.members.isEmpty).map(\.path))
         var part = folder
@@ -46,13 +51,4 @@ package struct ConnectedCluster: Sendable {
     }
 
     private func isOwn(_ backup: BackupIdentity) -> Bool { !backup.members.isDisjoint(with: members) }
-}
-
-extension BackupProblem {
-    fileprivate static func severalClusters(in folder: String, _ newest: [String]) -> BackupProblem {
-        BackupProblem(
-            .database(.refused), "\(folder) has backups from several clusters, and none from the connected cluster",
-            advice: "set from to the backup that you mean. The newest backups of these clusters are "
-                + HumanValue.list(newest))
-    }
 }
