@@ -131,7 +131,9 @@ extension OnRealClusters {
                 left.keys[String(key)] = "\(value), version \(pair.version)\(pair.lease == 0 ? "" : ", held")"
             }
             let exported = try? String(contentsOfFile: folder.file("\(prefix).json"), encoding: .utf8)
-            left.exported = exported?.replacing(prefix, with: "") ?? "nothing"
+            // Each run has a lease of its own.
+            left.exported =
+                exported?.replacing(prefix, with: "").replacing(/"lease":"[0-9a-f]+"/, with: "held") ?? "nothing"
             left.hasSnapshot = FileManager.default.fileExists(atPath: folder.file("\(prefix).db"))
             left.hasUser = try await client.userList().users.contains(prefix)
             return left
