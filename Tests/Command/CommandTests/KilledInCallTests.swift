@@ -106,7 +106,9 @@ struct KilledInCalls {
             left.append(
                 "role \(role) " + permissions.map { "\($0.kind) \(text($0.range))" }.joined(separator: ", "))
         }
-        left.append("exported \(try folder.read("\(prefix)-exported.json"))")
+        // Each run has a lease of its own.
+        let exported = try folder.read("\(prefix)-exported.json").replacing(/"lease":"[0-9a-f]+"/, with: "held")
+        left.append("exported \(exported)")
         left += folder.names.filter { $0.contains(prefix) && !$0.hasPrefix("state-") }
         left.append("alarms \(try await client.alarms().alarms.count)")
         return left.map { $0.replacing(prefix, with: "") }
