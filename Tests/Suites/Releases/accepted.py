@@ -25,8 +25,31 @@ class Accepted:
 ACCEPTED = [
     Accepted(
         r"keys are deleted in a loop|a user and a role are deleted",
-        r"",
+        r'^exit code of .*: was 0, is "3: refused: the plan has irreversible changes',
         "version 1 has the rules of version 2, so these deletions need --confirm",
         step="If a version 1 playbook deletes",
+    ),
+    Accepted(
+        r"a deleted user cannot write",
+        r'\.kind: was "write", is "destructive"',
+        "the deletion of a user is irreversible in version 1, too",
+        step="If a version 1 playbook deletes",
+    ),
+    Accepted(
+        r"an input whose default is empty selects all keys",
+        r'^exit code of .*: was 0, is "1: .*EP0216',
+        "an empty default counts like any other empty value",
+        step="If an input with an empty default",
+    ),
+    Accepted(
+        r"run (space-recovery|downgrade|backup)\b",
+        r"\.steps\[\d+\]\.place\.line: ",
+        "these built-in playbooks have more inputs, which move their steps down",
+    ),
+    Accepted(
+        r"run backup`",
+        r"\.steps \(length\): was 1, is 2",
+        "the built-in backup has a step for a second place",
+        step="If you read the report of the built-in `backup`",
     ),
 ]

@@ -138,6 +138,8 @@ TEAM = Scene(
         "config/staging/app.yaml": "/config: {mode: red}\n",
         "config/production/app.yaml": "/config: {limit: 5000}\n",
         "secrets/staging/root": ROOT_PASSWORD,
+        "secrets/staging/database.password": "staging-database-password",
+        "secrets/production/database.password": "production-database-password",
         "secrets/staging/orders": "orders-password",
         "secrets/production/root": ROOT_PASSWORD,
         "secrets/production/orders": "orders-password",
@@ -203,8 +205,17 @@ SCENES: dict[str, Scene | LeftOut] = {
         TEAM, inputs="--context production --inputs env/production.yaml", replace={"../migrations/": "migrations/"}
     ),
     r"team.md: playbook 001-schema": ONE,
+    r"language.md: playbook shop": Scene(members=1, environment={"DATABASE_PASSWORD": "database-password"}),
     r"playbook quotas": Scene(members=1, inputs="--set 'tenants=[{name: orders}, {name: reports, quota: 5}]'"),
     # Jobs that their pages show without the commands that prepare them.
+    r"chart.md: `etcd-playbook snapshot verify": Scene(
+        members=1,
+        before="etcd-playbook snapshot save s3://etcd-backups/prod/kube-system/etcd-backup/etcd.db"
+        ' encrypt-for="$PUBLIC_KEY"',
+    ),
+    r"undelete --prefix sandbox/": Scene(
+        members=1, before=f"etcdctl put sandbox/1 kept\n{SAVE}\netcdctl del --prefix sandbox/"
+    ),
     r"apisix-user": Scene(members=1, environment={"APISIX_ETCD_PASSWORD": "app-password"}),
     r"/apisix/": Scene(members=1, before=DELETED_ROUTE),
     r"patroni": Scene(before="etcdctl put /service/main/leader pg1"),

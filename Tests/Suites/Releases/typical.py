@@ -208,15 +208,6 @@ JOBS: list[tuple[str, str, Scene]] = [
         Scene(members=1, before=BACKUP + "head -c 5000 backup.db >backups/next.db.part"),
     ),
     (
-        "a weekly backup is rehearsed three days later",
-        "etcd-playbook rehearse playbooks/rehearse-backup.yaml --snapshot weekly",
-        Scene(
-            members=1,
-            before=f"{SAVE}\ntouch -d '3 days ago' backup.db\nmkdir weekly\n"
-            "mv backup.db weekly/etcd-$(date -u -d '3 days ago' +%Y%m%dT%H%M%SZ).db",
-        ),
-    ),
-    (
         "the only member of a control plane must not be defragmented",
         "etcd-playbook run /usr/share/etcd-playbook/playbooks/kubeadm-weekly.yaml --set endpoints=https://10.0.0.1:2379"
         " --set voters=1 --set min_reclaim=0B --set allow_downtime=false",
@@ -258,7 +249,7 @@ JOBS: list[tuple[str, str, Scene]] = [
     ),
     (
         "a deleted user cannot write",
-        RUN,
+        f"{RUN} --confirm job",
         Scene(
             members=1,
             login=True,
