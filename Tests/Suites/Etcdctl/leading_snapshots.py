@@ -191,6 +191,19 @@ def unit_attempts():
         site.host.ctl("put", "/etcd-playbook/lock", "another client")
         ended = site.run("run", "job.yaml", "--context=a", "--lock-timeout=1s")
         assert ended.code == 75 and 75 not in repeated and len(site.backups("first", "a")) == 3, ended
+        # The wait costs neither a backup that has a deadline, nor an export.
+        change = {"action": "put", "with": {"key": "changed", "value": "yes"}}
+        site.write("waiting", [save("early"), {"action": "export", "with": {"all-keys": True, "to": "keys.json"}}, change])
+        ended = site.run("run", "waiting.yaml", "--context=a", "--lock-timeout=1s")
+        assert ended.code == 75 and (site.folder / "keys.json").exists(), ended
+        site.write("limited", [save("limited"), change])
+        ended = site.run("run", "limited.yaml", "--context=a", "--lock-timeout=20s", "--max-duration=15s")
+        assert ended.code != 0 and len(site.backups("limited", "a")) == 1, ended
+        # The unit does not wait for work that another host is doing.
+        playbook = {"version": 2, "name": "shared", "lock": {"if-held": "succeed"}, "steps": [save("shared"), change]}
+        (site.folder / "shared.yaml").write_text(json.dumps(playbook))
+        ended = site.run("run", "shared.yaml", "--context=a", *flags)
+        assert ended.code == 0 and len(site.backups("shared", "a")) == 1 and not site.host.ctl("get", "changed"), ended
 
 
 @mounting

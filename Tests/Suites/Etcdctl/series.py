@@ -322,6 +322,10 @@ def newest_age():
         report = json.loads(cluster.tool("snapshot", "list", "backups", "--max-age", "26h", "-o", "json", code=1))
         assert (report["verdict"], report["exitCode"]) == ("failed", 1) and report["error"]["help"], report
         cluster.tool(*monitor, "26", code=64)
+        future = backup.with_name("etcd-20990101T000000Z.db")
+        future.write_bytes(backup.read_bytes())
+        cluster.tool(*monitor, "26h", code=1, says="--max-age is")
+        future.unlink()
         backup.unlink()
         cluster.tool(*monitor, "26h", code=1, says="has no backup")
         (cluster.folder / "backups/empty.db").unlink()

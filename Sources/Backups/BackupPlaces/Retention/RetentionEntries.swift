@@ -47,7 +47,9 @@ extension RetentionPolicy {
         let cause =
             "this is the first backup of this cluster here, and keep never deletes the "
             + "\(HumanValue.count(inventory.foreign.count, "file")) \(Self.ofOtherClusters)"
-        let help = "delete or move the earlier files when you no longer need them"
+        let help =
+            "delete or move the earlier files when you no longer need them. If another cluster still uses this "
+            + "directory, give each cluster its own, such as backups/{context}"
         guard let before = last.keys, let now = inventory.new.keys else {
             let unknown = "It is unknown whether the keys of \(last.address) are missing now"
             return StepNote(Attention(.otherClusterBackups, "\(cause). \(unknown)", help: help))

@@ -40,6 +40,7 @@ extension CommandOutput: WorkDisplay {
             throw SessionFailure(objection)
         }
         if let choice = backup.choice { tell(choice) }
+        for entry in backup.choice?.predecessors ?? [] { warnEvenIfQuiet(entry.sentence) }
         return backup
     }
 

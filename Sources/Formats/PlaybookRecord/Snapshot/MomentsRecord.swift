@@ -11,9 +11,12 @@ package struct MomentsRecord: Sendable, Codable {
     package var backups: [Snapshot]
     package private(set) var error: FailureRecord?
 
-    /// The latest moment that can be restored; nil if there is none. An empty file is no backup.
+    /// The latest moment that can be restored; nil if there is none. An empty file is no backup, and a time in the
+    /// future shows only a wrong clock.
     package var latestRestorePoint: Timestamp? {
-        (backups.filter { $0.bytes > 0 }.map(\.taken) + histories.flatMap(\.spans).map(\.to)).max()
+        let times = backups.filter { $0.bytes > 0 }.map(\.taken) + histories.flatMap(\.spans).map(\.to)
+        let limit = Timestamp.now().adding(.seconds(300))
+        return times.filter { $0 <= limit }.max()
     }
 
     /// Says that the backups are too old.

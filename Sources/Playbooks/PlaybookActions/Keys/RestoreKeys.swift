@@ -337,7 +337,7 @@ struct RestoreKeys: Action, ReadsFiles {
             var failure = StepFailure(error)
             if error.kind == .database(.damaged) {
                 failure.help =
-                    "use another backup; etcd-playbook snapshot export can read the intact part of this backup"
+                    "use another backup, or the data directory that etcd-playbook snapshot restore --salvage writes"
             }
             throw failure
         }

@@ -14,7 +14,7 @@ extension Planner {
         while true {
             var plan = await plan(setting)
             plan.waitedForLock = waited
-            guard plan.refusal != nil else { return plan }
+            guard plan.refusal != nil, !plan.leavesWork(of: setting.playbook) else { return plan }
             let start = ContinuousClock.now
             let wasHeld = await wait(for: key, until: start + timeout.duration - waited, setting)
             waited += start.duration(to: .now)

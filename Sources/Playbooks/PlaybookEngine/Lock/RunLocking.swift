@@ -49,8 +49,11 @@ struct RunLocking {
             self.lock = lock
             return nil
         }
+        // A wait could use up the time of the run, so the files come first then.
+        let hasDeadline = configuration.playbook.window != nil || configuration.host.end != nil
+        let waits = !mayLeaveWork && !(hasDeadline && plan.beginsWithFiles)
         do throws(StepFailure) {
-            hasWaited = try await lock.take(within: options.timeout, less: plan.waitedForLock)
+            hasWaited = try await lock.take(within: waits ? options.timeout : nil, less: plan.waitedForLock)
             self.lock = lock
             return nil
         } catch {
@@ -63,10 +66,10 @@ struct RunLocking {
                 leaveWork(because: error.message)
                 return nil
             }
-            let hasWaitedEnough = error.kind == .locked && options.timeout != nil
-            let mayPass = [.locked, .unreachable, .timedOut].contains(error.kind) && !hasWaitedEnough
-            guard mayPass, plan.beginsWithFiles else { return error }
-            self.lock = self.lock(client, options)
+            guard plan.beginsWithFiles, [.locked, .unreachable, .timedOut].contains(error.kind) else { return error }
+            var later = options
+            if waits, error.kind == .locked { later.timeout = nil }
+            self.lock = self.lock(client, later)
             return nil
         }
     }
@@ -75,9 +78,7 @@ struct RunLocking {
     ///
     /// This is decided before the plan counts: while that run defragments a member, the plan finds an unhealthy cluster.
     mutating func leaveWorkIfLocked() async {
-        guard mayLeaveWork, configuration.locking.lock?.timeout == nil, let client = configuration.client else {
-            return
-        }
+        guard mayLeaveWork, let client = configuration.client else { return }
         let key = LockKey(configuration.playbook.lock.key, client)
         guard let held = try? await key.look() else { return }
         leaveWork(because: StepFailure.locked(.key(key.name, held), waited: nil).message)
@@ -95,11 +96,8 @@ struct RunLocking {
             }
     }
 
-    /// Not if each host reaches only its own member: the other run cannot do the work of this one then.
     private var mayLeaveWork: Bool {
-        configuration.locking.isLocked && configuration.history == nil
-            && configuration.playbook.lock.ifHeld.value == .succeed
-            && plan.view.map { $0.members.contains(where: $0.isConfinedToItsHost) } != true
+        configuration.locking.isLocked && configuration.history == nil && plan.leavesWork(of: configuration.playbook)
     }
 
     /// Skips every step after the backups with which the run begins.
@@ -153,6 +151,12 @@ struct RunLocking {
 }
 
 extension Plan {
+    /// Whether a run that finds the lock taken leaves the work to its holder, and so never waits for it. Not if each
+    /// host reaches only its own member: the other run cannot do the work of this one then.
+    func leavesWork(of playbook: Playbook) -> Bool {
+        playbook.lock.ifHeld.value == .succeed && view?.members.contains(where: \.isConfinedToItsHost) != true
+    }
+
     /// The warning that the run lock cannot be stored in the cluster.
     var lockWarnings: [String] {
         guard hasChanges, let view, view.hasAlarm(.noSpace) || view.hasAlarm(.corrupt) else { return [] }
