@@ -83,7 +83,7 @@ package struct ClusterView: Sendable, Equatable {
 
     /// The ways to recover from the loss of a majority.
     package static let recovery =
-        "use \(RepairCommand.rebuild), or, for a manual recovery, etcd-playbook init recover-quorum"
+        "use \"do rebuild\", or, for a manual recovery, etcd-playbook init recover-quorum"
 
     /// Whether this host has no way to a majority. Behind a load balancer, one isolated member looks like a lost quorum.
     package var hidesMajority: Bool {

@@ -69,7 +69,7 @@ enum Advice {
     /// The usual prevention.
     static let later: [Cause: String] = [
         .memberDown: "if it is lost for good, and the others have a quorum: etcd-playbook init replace-member",
-        .maintenance: "defragment with \(RepairCommand.defragment), which moves the leader away first",
+        .maintenance: "defragment with \"do defragment\", which moves the leader away first",
         .largeReads: "let that client read in pages, or read once and then watch",
         .manyWatchers: "let clients share one watch, or watch narrower prefixes",
         .stuckWatchers: "let that client read its events at once, and process them separately",

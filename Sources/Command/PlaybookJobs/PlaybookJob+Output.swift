@@ -31,6 +31,8 @@ extension PlaybookJob {
         var claims: [NameClaim] = []
         /// Whether the run has done nothing, because a file with its stamp was there first.
         var needsOtherStamp = false
+        /// Whether the metrics drop a condition for which the record has no entry.
+        var resolvesConditions = false
     }
 
     struct Saving: Sendable {
@@ -76,6 +78,7 @@ extension PlaybookJob {
             },
             { await attempt(kind, events, body) })
         var record = outcome.record.ended(by: signal)
+        record.offerCommands(in: record.cluster?.context ?? namedContext)
         if await isTakenOver?(record) == true {
             collect?(record)
             return 0
@@ -111,7 +114,7 @@ extension PlaybookJob {
             }
             if !output.shows(resultWith: record.exitCode) { output.showAlerts(of: record) }
             ContinuousIntegration(options.ci, output).tell(record)
-            try await kept.write { try await $0.render(record, output.redactor) }
+            try await kept.write { try await $0.render(record, output.redactor, resolvesConditions: outcome.resolvesConditions) }
             for line in outcome.next?.lines ?? [] { output.console.say(line) }
             if let offer {
                 output.console.show(MessageText.advice(Remedy(override: offer), style: output.messageStyle))
@@ -141,9 +144,11 @@ extension PlaybookJob {
     /// Writes a journal for a run that has none, so that `resume` does not take an earlier run for it.
     private func noteAttempt(_ record: RunRecord) async {
         guard let folder = folder(forAttempt: record), access(folder.path(of: record.run.id), F_OK) != 0 else { return }
-        await state.note(
-            attempt: record, context: request.connection.context.flatMap { $0.isFixed ? $0.name : nil }, output)
+        await state.note(attempt: record, context: namedContext, output)
     }
+
+    /// The context that a flag or a variable names for this job.
+    private var namedContext: String? { request.connection.context.flatMap { $0.isFixed ? $0.name : nil } }
 
     /// A wrong path does not create the state directory.
     private func folder(forAttempt record: RunRecord) -> StateFolder? {
@@ -243,6 +248,7 @@ extension PlaybookJob {
                 outcome.record.error?.remedy = remedy
             }
             outcome.notice = notice
+            outcome.resolvesConditions = log.resolvesConditions
             outcome.claims = session.claims
             outcome.needsOtherStamp =
                 log.isStampTaken && outcome.record.verdict == .failed && outcome.record.hasOnlyChecked
@@ -262,6 +268,7 @@ extension PlaybookJob {
         guard copied == nil, !request.isOffline, session.connection?.loginHelp == nil else {
             return output.invocation.connection = nil
         }
+        output.invocation.add(context: namedContext)
         guard session.setting.playbook.cluster != nil || request.history != nil, let client = session.setting.client,
             let settings = session.connection?.configuration
         else { return }

@@ -44,10 +44,11 @@ package enum ReportFormat: String, Sendable, Hashable, CaseIterable {
     /// - Parameters:
     ///   - previous: the content of the file that the report replaces; nil if there is none.
     ///   - folder: the other files that are read together with the report; nil if unknown.
+    ///   - resolvesConditions: whether the metrics drop a condition for which the record has no entry.
     ///   - plan: the plan that is shown above a text.
     package func render(
         _ record: RunRecord, _ redactor: Redactor, style: ReportStyle = .plain, previous: String? = nil,
-        folder: MetricsFolder? = nil, after plan: RunRecord? = nil
+        folder: MetricsFolder? = nil, resolvesConditions: Bool = false, after plan: RunRecord? = nil
     ) throws -> String {
         guard self != .json else { return try JSONReport.render(record, redactor) }
         var record = record
@@ -60,9 +61,7 @@ package enum ReportFormat: String, Sendable, Hashable, CaseIterable {
                 return step
             }
         }
-        var clean = try redactor.redact(record)
-        // The redactor copies only the fields that JSON has.
-        clean.resolvesConditions = record.resolvesConditions
+        let clean = try redactor.redact(record)
         return switch self {
         case .text:
             redactor.redact(TextReport.render(clean, style: style, after: try plan.map { try redactor.redact($0) }))
@@ -72,7 +71,7 @@ package enum ReportFormat: String, Sendable, Hashable, CaseIterable {
             style.knowing(MemberNames(clean)).names.shortened(MarkdownReport.render(clean, isVerbose: style.isVerbose))
         case .github: GitHubReport.render(clean)
         case .html: style.knowing(MemberNames(clean)).names.shortened(HTMLReport.render(clean))
-        case .prometheus: PrometheusReport.render(clean, previous: previous, folder: folder)
+        case .prometheus: PrometheusReport.render(clean, previous: previous, folder: folder, resolvesConditions: resolvesConditions)
         case .sarif: throw MissingFormat(format: self)
         }
     }

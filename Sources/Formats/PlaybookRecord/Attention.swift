@@ -7,9 +7,10 @@ package struct Attention: Sendable, Hashable, Codable {
     /// The cause.
     package var message: String
     /// The safe next step, with its command if it has one.
-    package var help: String
-    /// The same for a text, which prints the command with the operator's connection flags. No file keeps it.
-    package var remedy: Remedy?
+    package private(set) var help: String
+    /// The arguments of that command, without the connection flags.
+    private var command: [String]?
+    @Unpublished private var offered: Remedy?
     /// The number of the step that has found it; nil if it concerns the whole run.
     package var step: Int?
     /// Whether the playbook accepts the code, so that the entry alerts nobody.
@@ -22,26 +23,24 @@ package struct Attention: Sendable, Hashable, Codable {
     }
 
     package init(_ code: AttentionCode, _ message: String, remedy: Remedy) {
-        self.init(code, message, help: remedy.sentence)
+        self.init(code, message, help: "")
         self.remedy = Remedy(help: remedy.help, command: remedy.command)
+    }
+
+    /// The help and its command as one value.
+    package var remedy: Remedy {
+        get { offered ?? Remedy(stored: help, command: command) }
+        set {
+            offered = newValue
+            help = newValue.sentence
+            command = newValue.command
+        }
     }
 
     /// The cause and the next step on one line.
     package var sentence: String { "\(message); \(help)" }
 
-    private enum CodingKeys: String, CodingKey { case code, message, help, remedy, step, accepted }
-
-    package func encode(to encoder: any Encoder) throws {
-        var object = encoder.container(keyedBy: CodingKeys.self)
-        try object.encode(_code, forKey: .code)
-        try object.encode(message, forKey: .message)
-        try object.encode(help, forKey: .help)
-        try object.encodeIfPresent(step, forKey: .step)
-        try object.encode(accepted, forKey: .accepted)
-        if encoder.userInfo.isCopy { try object.encodeIfPresent(remedy, forKey: .remedy) }
-    }
-
-    /// An entry equals its line in the journal, which has no remedy.
+    /// An entry equals its line in the journal.
     package static func == (a: Self, b: Self) -> Bool {
         (a.code, a.message, a.help, a.step, a.accepted) == (b.code, b.message, b.help, b.step, b.accepted)
     }

@@ -7,4 +7,7 @@ package enum CommandWords {
 
     /// The word, quoted if a shell requires it.
     package static func quoted(_ word: String) -> String { ShellWord.quoted(word) }
+
+    /// A path in a form that no command takes for a flag.
+    package static func path(_ path: String) -> String { path.hasPrefix("-") && path != "-" ? "./" + path : path }
 }

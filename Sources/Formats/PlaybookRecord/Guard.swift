@@ -1,3 +1,5 @@
+package import PlaybookLanguage
+
 /// A safety rule that must hold immediately before an effect.
 ///
 /// The guards of an effect follow only from its change, in ``Change/facts``; no flag disables one. The playbook's
@@ -63,9 +65,7 @@ package struct GuardVerdict: Sendable, Hashable, Codable {
     /// The observed state, in words.
     package var detail: String
     /// What to do about a refusal; it is not stored.
-    package var remedy: Remedy?
-
-    private enum CodingKeys: String, CodingKey { case name, ruling, detail }
+    @Unpublished package var remedy: Remedy?
 
     package init(_ name: String, _ ruling: Ruling, _ detail: String) {
         self.name = name

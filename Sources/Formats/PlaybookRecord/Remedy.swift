@@ -1,4 +1,4 @@
-/// A failure as an operator reads it. Only text has it: JSON and journals keep the message and the help.
+/// What the operator should do about a trouble. Its command stays a list of arguments until it is printed.
 package struct Remedy: Sendable, Hashable, Codable {
     /// The original message. Steps and groups add their own words around it.
     package var message = ""
@@ -10,6 +10,8 @@ package struct Remedy: Sendable, Hashable, Codable {
     package var help: String?
     /// The arguments of the next command, without the connection flags; nil if none would help.
     package var command: [String]?
+    /// The context of the cluster that the command is for; nil if the operator has chosen it in another way.
+    package var context: String?
     package var override: Override?
 
     package init(
@@ -20,7 +22,40 @@ package struct Remedy: Sendable, Hashable, Codable {
     }
 
     /// The help with its command, as JSON and journals have it.
-    package var sentence: String { [help, command.map(Self.line)].compactMap(\.self).joined(separator: ": ") }
+    package var sentence: String { [help, words.map(Self.line)].compactMap(\.self).joined(separator: ": ") }
+
+    /// The same for a reader who lacks the operator's connection flags. Without a context, a pasted command could change
+    /// another cluster, so it is only named.
+    package var detachedSentence: String {
+        guard let command, words == command, !command.prefix(1).allSatisfy(Self.harmless.contains) else {
+            return sentence
+        }
+        return [help, "\"\(CommandWords.line(command))\""].compactMap(\.self).joined(separator: ": ")
+    }
+
+    private static let harmless: Set = ["health", "diagnose", "usage", "explain"]
+
+    /// The command with its context, unless it needs no cluster or names its own.
+    package var words: [String]? {
+        guard let command, let context, Self.contactsCluster(command) else { return command }
+        // What follows -- is the command of a step.
+        let own = command.prefix { $0 != "--" }
+        guard !own.contains(where: ["--context", "--endpoints", "--statefulset"].contains) else { return command }
+        return own + ["--context", context] + command.dropFirst(own.count)
+    }
+
+    /// Whether a command takes connection flags.
+    package static func contactsCluster(_ command: [String]) -> Bool {
+        command.first != "explain" && !command.starts(with: ["snapshot", "restore"])
+    }
+
+    /// The remedy of a report or a journal, whose help may end with the command.
+    init(stored help: String?, command: [String]?) {
+        self.init(help: help, command: command)
+        guard let help, let name = command?.first, let start = help.ranges(of: Self.line([name])).last?.lowerBound
+        else { return }
+        self.help = start == help.startIndex ? nil : String(help[..<start].dropLast(": ".count))
+    }
 
     /// A command of this tool as a line for a shell.
     package static func line(_ command: [String]) -> String { CommandWords.line(["etcd-playbook"] + command) }
@@ -69,7 +104,7 @@ extension Remedy {
         Remedy(
             help:
                 "start the new member\(urls.first.map { " at \($0)" } ?? ""). If its peer URL is wrong, or the member is not "
-                + "wanted, remove it", command: RepairCommand.removeMember.words + ["member=id:\(id)"])
+                + "wanted, remove it", command: ["do", "member-remove", "member=id:\(id)"])
     }
 
     /// For a cluster without a quorum, of which these members do not respond.
@@ -91,7 +126,7 @@ extension Remedy {
     package static let noSpace = Remedy(
         meaning: "The cluster rejects writes until space is reclaimed.",
         help: "space-recovery backs up, compacts, defragments and clears the alarm",
-        command: RepairCommand.recoverSpace.words)
+        command: ["run", "space-recovery"])
 
     package static let corrupt = Remedy(
         meaning: "The members may hold different data.", help: "find the member that differs, and then replace it",
@@ -102,13 +137,13 @@ extension Remedy {
         meaning: "The members may hold different data. The alarm names none of them, so it may also be left from a "
             + "removed member.",
         help: "alarm-disarm compares the members' data, and clears the alarm only if it is equal",
-        command: RepairCommand.disarmAlarm.words + ["alarm=CORRUPT"])
+        command: ["do", "alarm-disarm", "alarm=CORRUPT"])
 
     package static let currentRevision = Remedy(
         help: "use a revision that the cluster has reached", command: ["do", "status"])
 
     /// For a learner, by its name or another selector.
     package static func promote(_ member: String, help: String) -> Remedy {
-        Remedy(help: help, command: RepairCommand.promoteMember.words + ["member=\(member)", "timeout=10m"])
+        Remedy(help: help, command: ["do", "member-promote", "member=\(member)", "timeout=10m"])
     }
 }

@@ -29,8 +29,6 @@ package struct RunRecord: Sendable, Codable {
     package var warnings: [RunWarning]
     /// The trouble that a run has found, whatever its verdict. Nil for a plan, and for runs of releases up to 0.8.0.
     package var attention: [Attention]?
-    /// Whether a condition that ``attention`` lacks counts as resolved. Only the metrics need this, so no file has it.
-    package var resolvesConditions = false
     /// Why the run did not succeed; nil if it did.
     package var error: FailureRecord?
     /// What `health` would report after a run that has worked on members or their storage; nil if it would say "OK".
@@ -40,12 +38,6 @@ package struct RunRecord: Sendable, Codable {
     package var rehearsal: RehearsalRecord?
     /// The command that resumes the run; nil if there is nothing to resume.
     package var resume: String?
-
-    // Add each new field here. Otherwise JSON reports lack it, and the redactor drops it from a record with a secret.
-    private enum CodingKeys: String, CodingKey {
-        case schemaVersion, kind, verdict, exitCode, playbook, cluster, run, quorum, steps, changed, confirmation
-        case against, warnings, attention, error, remaining, diagnostics, rehearsal, resume
-    }
 
     package init(
         kind: Kind, verdict: Verdict = .done, playbook: PlaybookIdentity, cluster: ClusterRecord? = nil,
@@ -195,7 +187,9 @@ package struct FailureRecord: Sendable, Hashable, Codable, Error {
     package var message: String
     /// How to fix it. New advice replaces the remedy, too.
     package var help: String? { didSet { remedy = nil } }
-    package var remedy: Remedy?
+    /// The arguments of the next command, without the connection flags.
+    private var command: [String]?
+    @Unpublished private var offered: Remedy?
     /// What the help advises about the run; nil if it says nothing about that.
     package var next: Next?
     /// Why a run cannot go back; nil for other failures.
@@ -209,17 +203,14 @@ package struct FailureRecord: Sendable, Hashable, Codable, Error {
         self.cause = cause
     }
 
-    package func encode(to encoder: any Encoder) throws {
-        var object = encoder.container(keyedBy: CodingKeys.self)
-        try object.encode(_kind, forKey: .kind)
-        try object.encode(message, forKey: .message)
-        try object.encodeIfPresent(help, forKey: .help)
-        try object.encodeIfPresent(next, forKey: .next)
-        try object.encodeIfPresent(cause, forKey: .cause)
-        if encoder.userInfo.isCopy { try object.encodeIfPresent(remedy, forKey: .remedy) }
+    /// The failure as an operator reads it. Of a stored failure, only the help and the command remain.
+    package var remedy: Remedy? {
+        get { offered ?? command.map { Remedy(stored: help, command: $0) } }
+        set {
+            offered = newValue
+            command = newValue?.command
+        }
     }
-
-    private enum CodingKeys: String, CodingKey { case kind, message, help, next, cause, remedy }
 
     /// A failure equals its line in the journal, which has no remedy.
     package static func == (a: Self, b: Self) -> Bool {

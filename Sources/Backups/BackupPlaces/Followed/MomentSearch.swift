@@ -165,7 +165,7 @@ package struct MomentSearch: Sendable {
             "\(moment) is not stored in \(place.address); the most recent time ranges that can be restored are: "
                 + spans.joined(separator: ", "),
             advice:
-                "choose a point in one of these ranges; \(Remedy.line(["snapshot", "list", "\(place.address)"])) "
+                "choose a point in one of these ranges; \(Remedy.line(["snapshot", "list", CommandWords.path("\(place.address)")])) "
                 + "shows all ranges")
     }
 }

@@ -21,7 +21,7 @@ extension RetentionPolicy {
             + "\(HumanValue.count(Int(backup.keys ?? 0), "key")) without a lease, and the cluster has \(inventory.new.keys ?? 0)"
         let remedy = Remedy(
             help: "\(Self.adviceForQueue); if the deletion was a mistake, list the keys that you can restore",
-            command: ["undelete", "--from", "\(backup.address)"])
+            command: ["undelete", "--from", CommandWords.path("\(backup.address)")])
         return StepNote(Attention(.massDeletion, cause, remedy: remedy))
     }
 

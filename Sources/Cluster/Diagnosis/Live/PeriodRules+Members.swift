@@ -48,7 +48,7 @@ extension PeriodRules {
         let (work, figures, later): (String, String, String)
         if isBusy || member.counted?[.defragmentations] ?? 0 > 0 {
             (work, figures) = ("a defragmentation", "A member serves nothing while its database is rewritten.")
-            later = "defragment with \(RepairCommand.defragment), which moves the leader away first"
+            later = "defragment with \"do defragment\", which moves the leader away first"
         } else if let keys = member.counted?[.compactedKeys], keys >= 10_000 {
             (work, figures) = ("a compaction", "It has removed \(Amount.whole(keys)) old values.")
             later = "compact more often, so that each compaction is smaller"

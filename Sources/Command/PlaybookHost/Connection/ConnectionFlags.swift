@@ -45,7 +45,9 @@ extension ConnectionFlags {
         let list = endpoints?.map { $0.contains(",") ? "\"\($0)\"" : $0 }.joined(separator: ",")
         let options: KeyValuePairs<String, String?> = [
             "endpoints": list, "discovery-srv": discoverySRV, "discovery-srv-name": discoverySRVName,
-            "cluster": clusterFile, "context": context, "cacert": trustedCAFile, "cert": certFile, "key": keyFile,
+            "cluster": clusterFile.map(CommandWords.path), "context": context,
+            "cacert": trustedCAFile.map(CommandWords.path), "cert": certFile.map(CommandWords.path),
+            "key": keyFile.map(CommandWords.path),
             "user": user, "server-name": serverName, "statefulset": statefulSet,
             "forward": forward, "command-timeout": commandTimeout, "dial-timeout": dialTimeout,
         ]

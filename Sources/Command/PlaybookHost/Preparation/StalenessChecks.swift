@@ -19,7 +19,7 @@ extension SavedPlan {
         guard inputs == GivenInputs(), FileFacts(plan.playbook.path) != nil else { return nil }
         return Remedy(
             help: "make a new plan, review it, and then run new.plan",
-            command: ["plan", plan.playbook.path, "--out", "new.plan"])
+            command: ["plan", CommandWords.path(plan.playbook.path), "--out", "new.plan"])
     }
 
     /// Rejects a saved plan that has expired or was made for another playbook.

@@ -52,8 +52,8 @@ extension UndeleteJob {
         let overwritten = nearest.filter(\.loss.exists).prefix(output.isVerbose ? limit : 3)
         var lines = ([deleted] + overwritten.map { [$0] }).filter { !$0.isEmpty }.map { group in
             var words = ["etcd-playbook", "undelete"] + group.compactMap(Self.argument)
-            if let from { words += ["--from", from.name] }
-            if let keyFile { words += ["--decrypt-with", keyFile] }
+            if let from { words += ["--from", CommandWords.path(from.name)] }
+            if let keyFile { words += ["--decrypt-with", CommandWords.path(keyFile)] }
             if group[0].loss.exists { words.append("--overwrite") }
             if keepsLeases || group[0].isLeased { words.append("--leases") }
             return "    \(CommandWords.line(words + connection))"

@@ -106,6 +106,7 @@ package struct ConnectionChoice: Sendable {
         let plan = try ConnectionPlan(
             flags: settings ?? self.settings(output), clusterFile: flags.clusterFile, context: context,
             output.environment, output.redactor)
+        if context?.isFixed == true { output.invocation.add(context: plan.contextName) }
         output.announce(plan.announcement)
         return plan
     }

@@ -28,7 +28,7 @@ struct Markup: ExpressibleByStringInterpolation {
 
         mutating func appendLiteral(_ literal: String) { source += literal }
         mutating func appendInterpolation(_ markup: Markup) { source += markup.source }
-        mutating func appendInterpolation(_ text: String) { source += Markup.escape(RepairCommand.onlyNamed(in: text)) }
+        mutating func appendInterpolation(_ text: String) { source += Markup.escape(text) }
         mutating func appendInterpolation(_ number: Int) { source += "\(number)" }
     }
 

@@ -18,6 +18,7 @@ package struct PrometheusReport {
 
     private let record: RunRecord
     private let old: [PrometheusSample]
+    private var resolvesConditions = false
     private let playbook: String
     private let cluster: String
     /// The label `file`; nil if the series are unique without it.
@@ -26,9 +27,11 @@ package struct PrometheusReport {
     /// - Parameters:
     ///   - previous: the content of the replaced file; nil if there is none.
     ///   - folder: the file's name and the other files that a collector reads; nil if there are none.
-    package static func render(_ record: RunRecord, previous: String?, folder: MetricsFolder? = nil) -> String {
+    ///   - resolvesConditions: whether a condition for which the record has no entry drops to 0.
+    package static func render(_ record: RunRecord, previous: String?, folder: MetricsFolder? = nil, resolvesConditions: Bool = false) -> String {
         let old = previous.flatMap { PrometheusSample.parse($0) } ?? []
-        let report = PrometheusReport(record, old, folder)
+        var report = PrometheusReport(record, old, folder)
+        report.resolvesConditions = resolvesConditions
         let kept = old.filter { !report.isOwn($0) }
         return Metric.allCases.map { metric in
             let name = prefix + metric.rawValue
@@ -129,7 +132,7 @@ package struct PrometheusReport {
         return AttentionCode.allCases.map { code in
             let earlier = old.first { $0.name == name && isOwn($0) && $0["code"] == code.rawValue }?.value
             let isAccepted = record.acceptedEntries.contains { $0.code == code }
-            let kept = code.isCondition && !record.resolvesConditions && !isAccepted ? earlier : nil
+            let kept = code.isCondition && !resolvesConditions && !isAccepted ? earlier : nil
             let value = raised.contains(code) ? "1" : kept ?? "0"
             return PrometheusSample(name, labels + [("code", code.rawValue)], value)
         }

@@ -5,12 +5,17 @@ package struct Invocation: Sendable, Hashable {
     /// The flags that reach the cluster, each with its value; nil if no command can be offered for it.
     package var connection: [[String]]? = []
     private var arguments: [String]
+    /// False for a report file, whose commands have only their context.
+    private let isTyped: Bool
     /// Whether a step was typed on the command line, and not written in a playbook.
     package var isSingleStep = false
     /// The names of the playbook's inputs.
     package var inputs: [String] = []
 
-    package init(_ arguments: [String] = []) { self.arguments = arguments }
+    package init(_ arguments: [String] = []) {
+        self.arguments = arguments
+        isTyped = !arguments.isEmpty
+    }
 
     /// All arguments; nil if one of them may be a secret, or cannot be used twice.
     var repeatable: [String]? {
@@ -32,13 +37,17 @@ package struct Invocation: Sendable, Hashable {
         return clean
     }
 
-    /// A command in the parts that belong on one line. Its own flags replace the operator's.
-    func parts(of command: [String]) -> [String]? {
-        if command.first == "explain" {
-            return [CommandWords.line(["etcd-playbook"] + command)]
-        }
-        // A restore contacts no cluster.
-        let connection = command.starts(with: ["snapshot", "restore"]) ? [] : connection
+    /// Adds a context that a variable has named, because the command may be pasted into another shell.
+    package mutating func add(context: String?) {
+        guard let context, connection?.contains(where: { $0[0] == "--context" }) == false else { return }
+        connection?.append(["--context", context])
+    }
+
+    /// The command of a remedy in the parts that belong on one line; nil if it has none, or could reach another cluster.
+    /// Its own flags replace the operator's.
+    func parts(of remedy: Remedy) -> [String]? {
+        guard let command = isTyped ? remedy.command : remedy.words else { return nil }
+        let connection = Remedy.contactsCluster(command) ? connection : []
         // Text shows a newline or a tab as an escape, so the pasted command would mean another key.
         guard let connection, command.allSatisfy({ VisibleText.line($0) == $0 }) else { return nil }
         let sources = ["--statefulset", "--context", "--cluster", "--discovery-srv"]

@@ -38,8 +38,8 @@ package struct Page {
         case gap
         case heading(String)
         case prose(Prose)
-        /// A paragraph that may name a command. In text, that command gets the connection flags, or this context.
-        case advice(Prose, context: String?)
+        /// What to do about one of several clusters. Its command has only its own context.
+        case remedy(Remedy)
         case list([String])
         /// In text, their values begin at `column`.
         case facts([Fact], column: Int, indent: Int = 0)
@@ -48,8 +48,8 @@ package struct Page {
         case command([String])
         /// Lines for a shell, which are never wrapped.
         case lines([String])
-        /// The arguments of the next command. Text adds the connection flags.
-        case next([String])
+        /// The next command, without a help. Text adds the connection flags.
+        case next(Remedy)
         /// A drawing, which only HTML shows.
         case picture(Markup)
         /// The whole report of a plan or run.
@@ -92,14 +92,10 @@ package struct Page {
         add(.prose(Prose(text: text, label: label, tone: tone, indent: indent)))
     }
 
-    mutating func advice(_ text: String, label: String, indent: Int = 0, context: String? = nil) {
-        add(.advice(Prose(text: text, label: label, tone: .quoted, indent: indent), context: context))
-    }
-
     mutating func failure(_ failure: FailureRecord?) {
         guard let failure else { return }
         add(.prose(Prose(text: failure.message, label: "error: ", tone: .badHead, indent: 0, failure: failure)))
-        guard let help = failure.help else { return }
+        guard let help = failure.detachedHelp else { return }
         add(.prose(Prose(text: help, label: "help: ", tone: .quoted, indent: 0, failure: failure)))
     }
 }

@@ -14,16 +14,8 @@ extension Page {
             [.init($0.context), .init($0.word, $0.tone), .init($0.details)] + (hasRuns ? [.init($0.run)] : [])
         }
         add(.table(table))
-        if rows.contains(where: { !$0.causes.isEmpty || !$0.entries.isEmpty }) { gap() }
-        for row in rows {
-            for cause in row.causes { prose(cause, label: "\(row.context): ", tone: .bad) }
-            if let help = row.help { advice(help, label: "help: ", indent: 2, context: row.context) }
-            for entry in row.entries {
-                prose(entry.headline, label: "\(row.context): ", tone: .doubtful)
-                guard row.help == nil || !entry.code.isCondition else { continue }
-                advice(entry.help, label: "help: ", indent: 2, context: row.context)
-            }
-        }
+        if rows.contains(where: \.hasLines) { gap() }
+        for row in rows { addLines(of: row) }
         for row in rows where !row.parts.isEmpty { add(.details(row.context, row.parts)) }
         gap()
         let failed = record.clusters.count(where: \.hasFailed)
@@ -39,10 +31,33 @@ extension Page {
         let news = counts.filter { $0.0 > 0 }.map { "\($0.0) of \(rows.count) \($0.1)" }
         var details = Array(news.dropFirst())
         if left > 0 { details.append("\(left) not started") }
+        let warnings = rows.reduce(0) { $0 + $1.warnings.count }
+        if warnings > 0 { details.append(HumanValue.count(warnings, "warning")) }
         details.append(hasRuns ? "for details, use etcd-playbook history RUN" : "for details, select one context")
         result = Result(
             subject: "Clusters", word: news.first ?? "\(rows.count - left) of \(rows.count) OK", details: details,
-            tone: failed > 0 ? .badHead : left > 0 || !news.isEmpty ? .doubtfulHead : .good)
+            tone: failed > 0 ? .badHead : left > 0 || !news.isEmpty || warnings > 0 ? .doubtfulHead : .good)
+    }
+
+    /// What is wrong with a cluster, and what to do. The table would cut these texts off.
+    private mutating func addLines(of row: ClusterRow) {
+        let label = "\(row.context): "
+        func addRemedy(_ remedy: Remedy) {
+            var own = Remedy(help: remedy.help, command: remedy.command)
+            own.context = row.context
+            add(.remedy(own))
+        }
+        for warning in row.warnings { prose("warning: " + warning, label: label, tone: .doubtful) }
+        for cause in row.causes { prose(cause, label: label, tone: .bad) }
+        if let remedy = row.remedy { addRemedy(remedy) }
+        for finding in row.findings {
+            prose("\(finding.problem): \(finding.figures)", label: label, tone: finding.severity == .problem ? .bad : .doubtful)
+            addRemedy(finding.remedy)
+        }
+        for entry in row.entries {
+            prose(entry.headline, label: label, tone: .doubtful)
+            if row.remedy == nil || !entry.code.isCondition { addRemedy(entry.remedy) }
+        }
     }
 
     private static func grid(_ rows: [ClusterRow]) -> Markup {
@@ -61,16 +76,23 @@ private struct ClusterRow {
     var details = ""
     var run = ""
     var causes: [String] = []
-    var help: String?
+    var remedy: Remedy?
+    var warnings: [String] = []
+    var findings: [Finding] = []
     var entries: [Attention] = []
     /// Its own page.
     var parts: [Page.Part] = []
+
+    var hasLines: Bool { !(causes.isEmpty && warnings.isEmpty && findings.isEmpty && entries.isEmpty) }
 
     init(_ cluster: ClustersRecord.Cluster) {
         context = cluster.context
         word = cluster.exitCode.map { "exit code \($0)" } ?? "not started"
         tone = cluster.hasFailed ? .bad : cluster.exitCode == 0 && !cluster.hasOpenSteps ? .good : .doubtful
-        if let report = cluster.report { add(report) }
+        if var report = cluster.report {
+            report.offerCommands(in: context)
+            add(report)
+        }
         if let plans = cluster.plans {
             add(Page(plans))
             causes = plans.plans.compactMap { plan in plan.error.map { "\(plan.playbook.path): \($0.message)" } }
@@ -79,15 +101,17 @@ private struct ClusterRow {
             add(Page(health))
             causes =
                 health.members.compactMap { member in member.problem.map { "\(member.name): \($0)" } } + health.alarms
-            if !health.warnings.isEmpty { details += "; " + HumanValue.count(health.warnings.count, "warning") }
+            if let finding = health.divergence { causes.append("\(finding.problem). \(finding.figures)") }
+            warnings = HumanValue.merged(health.warnings)
         }
         if let diagnosis = cluster.diagnosis {
             add(Page(diagnosis))
-            causes = diagnosis.problems.map { "\($0.problem): \($0.figures). Now: \($0.now(on: cluster.context))" }
+            findings = diagnosis.findings
         }
         if let upgrade = cluster.upgrade {
             add(Page(upgrade))
             causes = upgrade.findings.filter { $0.severity == .blocker }.map { "\($0.problem). \($0.cure)" }
+            warnings = upgrade.findings.filter { $0.severity == .warning }.map { "\($0.problem). \($0.cure)" }
         }
         if let usage = cluster.usage { add(Page(usage)) }
         if let lock = cluster.lock {
@@ -97,7 +121,8 @@ private struct ClusterRow {
         guard let error = cluster.error ?? cluster.report?.error ?? cluster.health?.error ?? cluster.upgrade?.error
         else { return }
         if cluster.error != nil { word = error.kind }
-        (causes, help) = ([error.message] + causes, error.help)
+        causes.insert(error.message, at: 0)
+        remedy = error.remedy ?? error.help.map { Remedy(help: $0) }
     }
 
     private mutating func add(_ page: Page) {
@@ -108,6 +133,8 @@ private struct ClusterRow {
     private mutating func add(_ report: RunRecord) {
         (word, parts) = (report.verdict.rawValue, [.report(report)])
         causes = report.error != nil ? [] : report.steps.filter { $0.status == .failed }.compactMap(\.error?.message)
+        let ofSteps = report.steps.flatMap(\.notes).filter { $0.isWarning && !report.hasEntry(for: $0) }
+        warnings = HumanValue.merged((report.otherWarnings + ofSteps).map(\.text))
         guard report.kind == .run else {
             word = report.verdict == .done ? "planned" : word
             details = report.error == nil ? PlanSummary.changes(of: report) : ""
@@ -130,15 +157,5 @@ extension ClustersRecord.Cluster {
     /// Whether one of its plans has a step that is unknown, denied or failing.
     fileprivate var hasOpenSteps: Bool {
         report?.hasOpenSteps == true || plans?.plans.contains(where: \.hasOpenSteps) == true
-    }
-}
-
-extension Finding {
-    /// What to do now, with a command that reaches the cluster of this context.
-    fileprivate func now(on context: String) -> String {
-        var invocation = Invocation()
-        invocation.connection = [["--context", context]]
-        let line = command.flatMap(invocation.parts)?.joined(separator: " ")
-        return [remedy.help, line].compactMap(\.self).joined(separator: "\n")
     }
 }

@@ -24,10 +24,12 @@ extension Page {
             }
             for symptom in finding.symptoms { prose(symptom, label: "symptom: ", tone: .faint, indent: 2) }
             let now = (finding.remedy.help ?? "").split(separator: "\n").map(String.init)
-            advice(now.first ?? "", label: "now: ", indent: 2)
+            prose(now.first ?? "", label: "now: ", tone: .quoted, indent: 2)
             if now.count > 1 { add(.lines(Array(now.dropFirst()))) }
-            if let command = finding.command { add(.next(command)) }
-            advice(finding.later, label: "later: ", indent: 2)
+            var next = finding.remedy
+            next.help = nil
+            if next.command != nil { add(.next(next)) }
+            prose(finding.later, label: "later: ", tone: .quoted, indent: 2)
             gap()
         }
         let rest = record.unexplained ?? []

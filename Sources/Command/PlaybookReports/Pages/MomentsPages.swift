@@ -38,7 +38,7 @@ extension Page {
         guard !record.backups.isEmpty || record.histories.contains(where: { !$0.spans.isEmpty }) else { return }
         let key = record.backups.last?.path.hasSuffix(".age") == true ? " --decrypt-with KEY-FILE" : ""
         let history = record.histories.count > 1 ? (record.place.hasSuffix("/") ? "HISTORY" : "/HISTORY") : ""
-        let command = Remedy.line(["snapshot", "restore", record.place + history]) + key
+        let command = Remedy.line(["snapshot", "restore", CommandWords.path(record.place + history)]) + key
         prose("The files were not verified; use snapshot verify for that.")
         prose(
             record.histories.isEmpty
@@ -92,7 +92,7 @@ extension Page {
         }
         add(.table(table))
         gap()
-        let place = CommandWords.quoted(record.history ?? record.place)
+        let place = CommandWords.quoted(CommandWords.path(record.history ?? record.place))
         let burst = record.revisionBefore.flatMap { $0 == last.before ? nil : $0 }
         prose(
             "The state before the last change is --revision \(last.before)"

@@ -123,7 +123,9 @@ struct DiagnoseCommand: ReportingCommand, ClusterCommand {
         (job.settingsFile, job.isOfThisHost, job.logs) = (etcdConfig, plan.announcement != nil, logs)
         (job.length, job.metrics) = (length?.duration ?? job.length, (try? metricsEndpoints) ?? [])
         job.hasEndpoints = plan.settings.hasPlace
-        return try await job.run(client)
+        var record = try await job.run(client)
+        record.findings.offerCommands(in: plan.contextName)
+        return record
     }
 
     func page(_ record: DiagnosisRecord) -> Page { Page(record) }

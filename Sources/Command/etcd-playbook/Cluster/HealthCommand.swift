@@ -51,15 +51,18 @@ struct HealthCommand: ClusterCommand {
 
     private func record(_ typed: TypedLine, _ output: CommandOutput) async -> HealthRecord {
         var warnings: [String] = []
+        var context: String?
         do throws(SessionFailure) {
             let plan = try typed.connection.plan(output, readsOnly: true)
             warnings = plan.warnings
+            context = plan.contextName
             return try await output.showing("Waiting for the members") { () throws(SessionFailure) in
                 try await observe(plan, SecretStore(output.environment, output.redactor))
             }
         } catch {
             var record = HealthRecord(verdict: error.verdict, error: error.failure)
             record.warnings = warnings
+            record.offerCommands(in: context)
             return record
         }
     }
@@ -95,6 +98,7 @@ struct HealthCommand: ClusterCommand {
             if let warning = await ClusterObserver(client).historyWarning(about: view) {
                 record.warnings.append(warning)
             }
+            record.offerCommands(in: plan.contextName)
             return record
         } catch { throw SessionFailure(error) }
     }

@@ -64,7 +64,8 @@ struct SeveralChecks: ParsableArguments {
             try await output.writeReports(of: cluster)
         } catch {
             (cluster.exitCode, cluster.error) = (error.verdict.exitCode, error.failure)
-            try? await output.write(ErrorRecord(error.verdict, error.failure)) { Page($0) }
+            cluster.error?.offerCommands(in: context)
+            try? await output.write(ErrorRecord(error.verdict, cluster.error ?? error.failure)) { Page($0) }
         }
         // Only this redactor knows the secrets of this context.
         return (try? output.redactor.redact(cluster))

@@ -1,3 +1,5 @@
+import YAMLSyntax
+
 extension JSONValue {
     /// The JSON of `value`. A number that JSON cannot represent becomes null.
     ///
@@ -130,7 +132,8 @@ private struct JSONObjectEncoder<Key: CodingKey>: KeyedEncodingContainerProtocol
     func encode(_ value: UInt64, forKey key: Key) { slot.put(key.stringValue, .number(value.description)) }
     func encode(_ value: Double, forKey key: Key) { slot.put(key.stringValue, JSONValue(value)) }
 
-    func encode(_ value: some Encodable, forKey key: Key) throws {
+    func encode<Field: Encodable>(_ value: Field, forKey key: Key) throws {
+        if Field.self == UnpublishedValue.self, slot.form?.userInfo.isCopy != true { return }
         slot.put(key.stringValue, try JSONSlot.encoded(value, slot.form))
     }
 

@@ -1,3 +1,5 @@
+import PlaybookLanguage
+
 /// The result of `diagnose`.
 package struct DiagnosisRecord: Sendable, Codable {
     /// Raised when a field changes its meaning or is removed.
@@ -104,6 +106,7 @@ package struct Finding: Sendable, Hashable, Codable {
     package var now: String { didSet { command = nil } }
     /// The arguments of that command, without the connection flags; nil if it is no command of this tool.
     package private(set) var command: [String]?
+    @Unpublished private var context: String?
     /// What prevents it.
     package var later: String
     /// The lines of a log that show it; nil if it was measured.
@@ -113,17 +116,20 @@ package struct Finding: Sendable, Hashable, Codable {
     package var remedy: Remedy {
         get {
             let lines = now.split(separator: "\n").dropLast(command == nil ? 0 : 1)
-            return Remedy(help: lines.joined(separator: "\n"), command: command)
+            var remedy = Remedy(help: lines.joined(separator: "\n"), command: command)
+            remedy.context = context
+            return remedy
         }
         set {
-            now = [newValue.help, newValue.command.map(Remedy.line)].compactMap(\.self).joined(separator: "\n")
+            now = [newValue.help, newValue.words.map(Remedy.line)].compactMap(\.self).joined(separator: "\n")
             command = newValue.command
+            context = newValue.context
         }
     }
 
     /// What remains if too many members will not come back.
     package static let ifQuorumIsLost =
-        "if they are gone for good, or have lost their data, use \(RepairCommand.rebuild)"
+        "if they are gone for good, or have lost their data, use \"do rebuild\""
 
     package init(_ cause: Cause, _ members: [String], _ problem: String, figures: String, now: String, later: String) {
         (self.cause, self.members, self.problem) = (cause, members, problem)

@@ -24,8 +24,9 @@ package indirect enum JournalRecord: Sendable {
     /// to do next, and the header does not have the files of keys. Up to version 5, its saved plan has no review.
     /// Up to version 6, a step does not have the revision at which it ended. Up to version 7, a person has no actor and
     /// no commit. Up to version 8, the label of a loop item has all its fields, and what is still wrong after a run is
-    /// only among its warnings. Up to version 9, a note is only a text, and a run has no list `attention`.
-    package static let version = 10
+    /// only among its warnings. Up to version 9, a note is only a text, and a run has no list `attention`. Up to
+    /// version 10, an offered command is only a part of a sentence, and every write of a key compares that key.
+    package static let version = 11
 }
 
 /// A step with the iterations and attempts around it, the outer one first.
@@ -341,9 +342,9 @@ package struct JournalEnd: Sendable, Codable {
     package var ended: Timestamp
     package var seconds: Double?
     package var error: FailureRecord?
-    private var warnings: [RunWarning]
+    var warnings: [RunWarning]
     /// The same with their entries; nil if all are plain, and up to version 9.
-    private var wholeWarnings: [StepNote.Whole]?
+    var wholeWarnings: [StepNote.Whole]?
     /// Nil up to version 9.
     package var attention: [Attention]?
     /// What was still wrong with the cluster after the run.

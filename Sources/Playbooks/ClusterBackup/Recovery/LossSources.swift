@@ -278,8 +278,8 @@ extension StepFailure {
     fileprivate static func severalClusters(in folder: String, _ one: String, _ other: String) -> StepFailure {
         StepFailure(
             .refused, "\(folder) has backups from several clusters, and none from the connected cluster",
-            help: "name the backup that you mean: --from \(CommandWords.quoted(one)), or --from "
-                + CommandWords.quoted(other))
+            help: "name the backup that you mean: --from \(CommandWords.quoted(CommandWords.path(one))), or --from "
+                + CommandWords.quoted(CommandWords.path(other)))
     }
 }
 

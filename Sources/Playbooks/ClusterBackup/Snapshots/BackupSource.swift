@@ -60,7 +60,7 @@ package struct BackupSource: Sendable {
             advice:
                 """
                 specify a snapshot instead of a time or revision: \(closest ?? "")\
-                \(Remedy.line(["snapshot", "list", name])) shows all
+                \(Remedy.line(["snapshot", "list", CommandWords.path(name)])) shows all
                 """
         )
     }

@@ -98,14 +98,12 @@ struct CheckHash: Action, HasMomentaryOutputs {
     ) async throws(StepFailure) -> [String] {
         guard let view = cluster.lastView, view.hasAlarm(.corrupt) else { return [] }
         let names = HumanValue.list(view.corruptMembers.map(\.shortName))
-        let advice =
-            view.corruptMembers.isEmpty
-            ? "To clear the alarm, use \(RepairCommand.disarmAlarm)"
-            : "Read in the leader's log why it has accused \(names). Then either replace \(names), or run "
-                + "alarm-disarm with allow-corrupt"
+        let disarming = Remedy(help: "clear the alarm", command: ["do", "alarm-disarm", "alarm=CORRUPT"])
+        let inquiry = Remedy(
+            help: "read in the leader's log why it has accused \(names). Then either replace \(names), or run "
+                + "alarm-disarm with allow-corrupt")
         let cause = "the voters have equal keys, but the CORRUPT alarm is still active, so the cluster rejects writes"
-        let help = advice.prefix(1).lowercased() + advice.dropFirst()
-        cluster.add(StepNote.warning("\(cause). \(advice)").raising(.corruptAlarm, cause: cause, help: help))
+        cluster.add(StepNote(Attention(.corruptAlarm, cause, remedy: view.corruptMembers.isEmpty ? disarming : inquiry)))
         return []
     }
 

@@ -81,7 +81,7 @@ extension Remedy {
         guard !member.isHealthy, view.learners.isEmpty, corrupt.count == 1 else {
             return Remedy(
                 help: "remove \(member.shortName), and add it again later with an empty data directory",
-                command: RepairCommand.removeMember.words + ["member=id:\(member.hexID)", "disarm-corrupt=true"])
+                command: ["do", "member-remove", "member=id:\(member.hexID)", "disarm-corrupt=true"])
         }
         let inputs = ["failed=id:\(member.hexID)", "name=\(member.name)", "peer_url=\(member.peerURLs.first ?? "")"]
         return Remedy(

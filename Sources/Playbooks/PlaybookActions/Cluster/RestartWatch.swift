@@ -333,7 +333,7 @@ struct RestartWatch: Sendable {
 
     private static let helpIfOpen =
         "make sure that the command cannot take effect later. To run the command again, resume with --assume undone. "
-        + "To use a different command, start a new run after the lock has expired, or after \(RepairCommand.breakLock)"
+        + "To use a different command, start a new run after the lock has expired, or after \"lock break\""
 
     /// The outcome is unknown, because the command may still take effect.
     ///

@@ -101,7 +101,7 @@ struct AlarmDisarm: Action {
         let removal = ["member=id:\(learner.hexID)", "only-if=learner", "disarm-corrupt=true"]
         return Self.unproven(
             "the hash of a learner is not compared", help: "remove the learner first",
-            next: RepairCommand.removeMember.words + removal)
+            next: ["do", "member-remove"] + removal)
     }
 
     func predict(_ observation: Observation) throws(StepFailure) -> Prediction<Outputs> {

@@ -9,6 +9,7 @@ import PlaybookRecord
 extension Snapshot {
     /// The members to ask, the best first. A CORRUPT alarm does not always name the member whose data differs.
     func sources(in view: ClusterView, _ cluster: ClusterReader) async throws(StepFailure) -> [MemberView] {
+        cluster.noteEncryption(for: format.encryptFor)
         let difference = await cluster.revisionDifference(in: view)
         if let difference, cluster.isPlanning { cluster.warn(difference.warning) }
         if let from { return [try view.require(from)] }

@@ -153,7 +153,7 @@ extension RebuildInspection {
         if !used.alarms.isEmpty {
             warn(
                 "the new cluster inherits \(HumanValue.list(used.alarms.map(used.words))), and rejects writes until you run "
-                    + RepairCommand.disarmAlarm.description)
+                    + "the action alarm-disarm")
         }
         for learner in used.members where isDisk && !learner.mayVote && !step.gone.contains(learner.name) {
             guard !seen.layout.hosts.contains(where: { $0.isHost(of: learner) }) else { continue }

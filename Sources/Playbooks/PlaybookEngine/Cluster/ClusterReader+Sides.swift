@@ -32,6 +32,11 @@ extension ClusterReader {
     /// The latest result of ``revisionDifference(in:)`` in this run, without a call.
     package var lastDifference: RevisionDifference? { comparisons.state.withLock { $0.own } }
 
+    /// Says that the run encrypts a snapshot, so that the commands which it offers save none in plain text.
+    package func noteEncryption(for recipients: [String]) {
+        if !recipients.isEmpty { context.log.recipients = recipients }
+    }
+
     /// Whether a later step of the playbook uses this action.
     package func hasLaterStep(of action: String) -> Bool {
         context.run.playbook.allSteps.contains { $0.number > context.step && $0.action == action }

@@ -191,6 +191,7 @@ package struct ParsedJournal: Sendable {
             record.raise(record.raisedEntries.filter { !$0.code.isCondition }, accepting: [])
             record.error = isRunning ? .goesOn : .died(isOpen, resumption ?? "etcd-playbook resume \(identity.id)")
         }
+        record.offerCommands(in: header.cluster?.context)
         return record
     }
 

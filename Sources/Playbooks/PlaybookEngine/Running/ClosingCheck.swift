@@ -35,7 +35,7 @@ struct ClosingCheck {
         tellsRemaining = hasMaintained || hadNoWork && record.verdict == .done
     }
 
-    /// Gives the record its fields `attention`, `resolvesConditions` and `remaining`. It never changes the verdict.
+    /// Gives the record its fields `attention` and `remaining`. It never changes the verdict.
     func complete(_ record: inout RunRecord) async {
         var entries = record.raisedEntries
         let found = await condition()
@@ -56,7 +56,7 @@ struct ClosingCheck {
         record.raise(entries, accepting: configuration.reporting.accepted)
         // A playbook may never look again, so its success must suffice. Otherwise an alert could fire for ever.
         let hasFinished = found.view != nil || record.verdict == .done && !Task.isCancelled
-        record.resolvesConditions = hasFinished && !record.alerts.contains { $0.code == .healthUnknown }
+        configuration.log.resolvesConditions = hasFinished && !record.alerts.contains { $0.code == .healthUnknown }
         guard tellsRemaining, let remaining = found.remaining else { return }
         record.remaining = remaining
         var warning = RunWarning([remaining.message, remaining.help].compactMap(\.self).joined(separator: "; "))
@@ -181,7 +181,7 @@ struct ClosingCheck {
         guard hasRoom, !view.alarms.isEmpty, view.alarms.allSatisfy({ $0.name == .noSpace }) else { return nil }
         return Remedy(
             help: "every database has room again, so clear the alarm",
-            command: RepairCommand.disarmAlarm.words + ["alarm=NOSPACE"])
+            command: ["do", "alarm-disarm", "alarm=NOSPACE"])
     }
 
     private func isElecting(_ view: ClusterView, _ start: ClusterView) -> Bool {

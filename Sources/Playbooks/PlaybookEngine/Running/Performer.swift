@@ -219,7 +219,7 @@ extension StepFailure {
             .refused, "\(lockKey) is the key of the run lock, which steps must not write or delete",
             help:
                 """
-                to remove a lock, use \(RepairCommand.breakLock); to use the key yourself, set a different prefix in \
+                to remove a lock, use \"lock break\"; to use the key yourself, set a different prefix in \
                 the playbook's \"lock\" section
                 """
         )

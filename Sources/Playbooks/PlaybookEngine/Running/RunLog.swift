@@ -23,6 +23,8 @@ package final class RunLog: Sendable {
         var sharedView: (view: ClusterView, time: ContinuousClock.Instant)?
         var lastView: ClusterView?
         var closingAdvice: Remedy?
+        var recipients: [String] = []
+        var resolvesConditions = false
         var leaseSeenByPlan: Int64?
         var leadership = LeaderStability()
     }
@@ -183,6 +185,18 @@ package final class RunLog: Sendable {
     var closingAdvice: Remedy? {
         get { state.withLock { $0.closingAdvice } }
         set { state.withLock { $0.closingAdvice = newValue } }
+    }
+
+    /// The public keys for which the run encrypts a snapshot.
+    package var recipients: [String] {
+        get { state.withLock { $0.recipients } }
+        set { state.withLock { $0.recipients = newValue } }
+    }
+
+    /// Whether a condition for which the run has no entry counts as resolved. The closing check decides that.
+    package var resolvesConditions: Bool {
+        get { state.withLock { $0.resolvesConditions } }
+        set { state.withLock { $0.resolvesConditions = newValue } }
     }
 
     /// The lease that the plan has found last, so that it does not ask again for each key of that lease.

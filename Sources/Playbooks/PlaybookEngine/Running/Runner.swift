@@ -133,6 +133,8 @@ package struct Runner: PlaybookWalk {
         }
         var record = record(seconds: start.duration(to: .now) / .seconds(1))
         await ClosingCheck(after: record, hasBegun: outcome.hasBegun, from: plan.view, configuration).complete(&record)
+        record.offerCommands(encryptingFor: configuration.log.recipients)
+        if !configuration.reporting.isRehearsal { record.offerCommands(in: configuration.cluster.context) }
         record.add(closing: await finish(record), accepting: configuration.reporting.accepted)
         return record
     }

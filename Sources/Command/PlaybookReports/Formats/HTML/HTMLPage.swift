@@ -144,7 +144,7 @@ extension Page {
         switch part {
         case .gap, .report, .details: return ""
         case .heading(let title): return "<h2>\(title)</h2>\n"
-        case .prose(let prose), .advice(let prose, _):
+        case .prose(let prose):
             let tone = prose.tone?.markup ?? ""
             let label: Markup = prose.label.isEmpty ? "" : "<b class=\"\(tone)\">\(prose.label)</b> "
             return "<p class=\"prose\">\(label)\(prose.text)</p>\n"
@@ -157,7 +157,8 @@ extension Page {
             return "<dl class=\"facts\">\n\(Markup.joined(rows))</dl>\n"
         case .table(let table, _): return "\(HTMLPage.table(table))\n"
         case .picture(let picture): return picture
-        case .next(let command): return "<pre>\(Remedy.line(command))</pre>\n"
+        case .next(let remedy): return "<pre>\(remedy.sentence)</pre>\n"
+        case .remedy(let remedy): return "<p class=\"help\">\(remedy.detachedSentence)</p>\n"
         case .lines(let lines): return "<pre>\(lines.joined(separator: "\n"))</pre>\n"
         case .command(let words):
             return "<pre>\(words.map { CommandWords.quoted($0) }.joined(separator: " \\\n    "))</pre>\n"

@@ -116,7 +116,7 @@ extension HTMLReport {
     private func details(_ shown: ShownStep) -> Markup {
         let error: Markup =
             shown.error.map { failure in
-                let help: Markup = failure.help.map { "<p class=\"help\">\($0)</p>" } ?? ""
+                let help: Markup = failure.detachedHelp.map { "<p class=\"help\">\($0)</p>" } ?? ""
                 return "<p class=\"\(shown.isCalm ? "because" : "error")\">\(failure.message)</p>\(help)\n"
             } ?? ""
         let notes = shown.remarks.map { "<p class=\"note\">\($0.description)</p>\n" as Markup }

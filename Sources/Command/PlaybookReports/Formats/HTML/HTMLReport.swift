@@ -64,7 +64,7 @@ package struct HTMLReport {
     private var messages: Markup {
         let error: Markup =
             record.error.map { failure in
-                let help: Markup = failure.help.map { "<p class=\"help\">\($0)</p>" } ?? ""
+                let help: Markup = failure.detachedHelp.map { "<p class=\"help\">\($0)</p>" } ?? ""
                 return "<section class=\"message bad\"><h2>Error</h2><p>\(failure.message)</p>\(help)</section>\n"
             } ?? failures
         let warnings =
@@ -83,7 +83,7 @@ package struct HTMLReport {
             (record.alerts + record.acceptedEntries).map { entry -> Markup in
                 let cause: Markup = "<p>\(entry.message) (<code>\(entry.code.rawValue)</code>)</p>"
                 guard !entry.accepted else { return "<section class=\"message\"><h2>Accepted</h2>\(cause)</section>\n" }
-                let help: Markup = "<p class=\"help\">\(entry.help)</p>"
+                let help: Markup = "<p class=\"help\">\(entry.remedy.detachedSentence)</p>"
                 return "<section class=\"message doubtful\"><h2>Needs attention</h2>\(cause)\(help)</section>\n"
             })
     }

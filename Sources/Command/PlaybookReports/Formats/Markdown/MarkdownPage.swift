@@ -12,13 +12,14 @@ extension Page {
     private static func markdown(_ part: Part) -> String? {
         switch part {
         case .gap, .picture: nil
-        case .next(let command): markdown(.lines([Remedy.line(command)]))
+        case .next(let remedy): markdown(.lines([remedy.sentence]))
+        case .remedy(let remedy): "**help:** " + MarkdownText.of(remedy.detachedSentence)
         case .lines(let lines): MarkdownText.block(lines.map(VisibleText.line)).joined(separator: "\n")
         case .details(let title, let parts):
             (["<details><summary>\(MarkdownText.of(title))</summary>"] + parts.compactMap(markdown) + ["</details>"])
                 .joined(separator: "\n\n")
         case .heading(let title): "### \(MarkdownText.of(title))"
-        case .prose(let prose), .advice(let prose, _):
+        case .prose(let prose):
             (prose.label.isEmpty ? "" : "**\(MarkdownText.of(prose.label))** ") + MarkdownText.of(prose.text)
         case .list(let items): items.map { "- \(MarkdownText.of($0))" }.joined(separator: "\n")
         case .facts(let facts, _, _):
@@ -63,7 +64,7 @@ extension String {
 enum MarkdownText {
     /// The text on one line, without markup, links or mentions, and safe in a table cell.
     static func of(_ text: String) -> String {
-        let escaped = RepairCommand.onlyNamed(in: VisibleText.line(text)).unicodeScalars.map { scalar -> String in
+        let escaped = VisibleText.line(text).unicodeScalars.map { scalar -> String in
             switch scalar {
             case "\\", "`", "*", "_", "[", "]", "|", "~": "\\\(scalar)"
             case "&": "&amp;"

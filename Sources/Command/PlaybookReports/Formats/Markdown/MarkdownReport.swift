@@ -36,13 +36,13 @@ package struct MarkdownReport {
         add("## \(record.tone.mark) \(record.subject) of \(MarkdownText.of(record.name))")
         add("**\(MarkdownText.of(record.summary))**")
         if let error = record.error {
-            let help = error.help.map { "<br>**Help:** \(MarkdownText.of($0))" } ?? ""
+            let help = error.detachedHelp.map { "<br>**Help:** \(MarkdownText.of($0))" } ?? ""
             add("> **Error:** \(MarkdownText.of(error.message))\(help)")
         }
         if let resume = record.advisedResume { add("To resume the run: \(MarkdownText.code(resume))") }
         for entry in record.alerts + record.acceptedEntries {
             let cause = "\(MarkdownText.of(entry.message)) (\(MarkdownText.code(entry.code.rawValue)))"
-            let help = "<br>**Help:** \(MarkdownText.of(entry.help))"
+            let help = "<br>**Help:** \(MarkdownText.of(entry.remedy.detachedSentence))"
             add(entry.accepted ? "Accepted: \(cause)" : "> **Needs attention:** \(cause)\(help)")
         }
         for warning in record.otherWarnings { add("> **Warning:** \(MarkdownText.of(warning.text))") }

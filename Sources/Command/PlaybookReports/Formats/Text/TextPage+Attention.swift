@@ -13,15 +13,14 @@ extension TextPage {
         let isStopped = record.error != nil && !record.hasChanges && record.savedFiles.isEmpty && !isBackup
         var commands: Set<[String]> = []
         for entry in record.alerts where !(isStopped && (entry.code.isOutage || entry.code == .membersDiffer)) {
-            advice(entry.headline, head: "attention: ", tone: .doubtfulHead)
+            prose(entry.headline, head: "attention: ", tone: .doubtfulHead)
             // A failure has its own advice, and that for a condition would often lead back to the failed command.
             guard record.error == nil || !entry.code.isCondition else { continue }
-            guard let remedy = entry.remedy, let command = remedy.command, style.invocation.parts(of: command) != nil
-            else {
-                add(Remedy(help: entry.help))
+            guard let command = entry.remedy.command, style.invocation.parts(of: entry.remedy) != nil else {
+                add(Remedy(help: entry.remedy.detachedSentence))
                 continue
             }
-            if commands.insert(command).inserted { add(remedy) }
+            if commands.insert(command).inserted { add(entry.remedy) }
         }
     }
 }

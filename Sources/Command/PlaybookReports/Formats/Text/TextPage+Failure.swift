@@ -13,9 +13,10 @@ extension TextPage {
             if let plain = remedy.cause { cause.replace(remedy.message, with: plain) }
             if style.invocation.isSingleStep { cause.replace(#/^step 1, "[^"]*": /#, with: "") }
         }
-        if let command = remedy.command, style.invocation.parts(of: command) == nil {
+        if remedy.command != nil, style.invocation.parts(of: remedy) == nil {
             // The plainer help leads up to that command.
-            (remedy.command, remedy.help) = (nil, failure.help ?? remedy.help)
+            remedy.command = nil
+            remedy.help = failure.detachedHelp ?? remedy.help
         }
         let label = failure.kind == "refused" ? "refused: " : "error: "
         prose(cause, head: label, tone: .badHead, indent: indent)
@@ -25,9 +26,9 @@ extension TextPage {
 
     mutating func add(_ remedy: Remedy, indent: Int = 0) {
         let lines = remedy.help?.split(separator: "\n").map(String.init) ?? []
-        if let help = lines.first { advice(help, head: "help: ", tone: .quoted, indent: indent) }
+        if let help = lines.first { prose(help, head: "help: ", tone: .quoted, indent: indent) }
         for text in lines.dropFirst() { line(Self.spaces(indent + 6) + VisibleText.line(text)) }
-        if let command = remedy.command { add(command: command, head: "next: ", tone: .quoted, indent: indent) }
+        addCommand(of: remedy, indent: indent)
         guard let override = remedy.override else { return }
         prose(style.invocation.offer(override), head: "override: ", tone: .doubtful, indent: indent)
     }

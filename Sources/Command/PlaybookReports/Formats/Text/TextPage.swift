@@ -101,18 +101,18 @@ extension TextPage {
         case .prose(let prose) where prose.failure != nil:
             if let failure = prose.failure, prose.text == failure.message { add(failure) }
         case .lines(let lines): for text in lines { line("    " + VisibleText.line(text)) }
-        case .next(let command) where style.invocation.parts(of: command) == nil:
-            line("    " + VisibleText.line(Remedy.line(command)))
-        case .next(let command): add(Remedy(command: command), indent: 2)
+        case .next(let remedy) where style.invocation.parts(of: remedy) == nil:
+            line("    " + VisibleText.line(remedy.sentence))
+        case .next(let remedy): add(remedy, indent: 2)
         case .heading(let title): line(style.paint(VisibleText.line(title), .strong))
         case .prose(let prose):
             let label = VisibleText.of(prose.label).replacing("\n", with: " ")
             self.prose(prose.text, head: label, tone: prose.tone, indent: prose.indent)
-        case .advice(let prose, let context):
+        case .remedy(let remedy):
             var style = style
-            if let context { style.invocation.connection = [["--context", context]] }
+            style.invocation = Invocation()
             var page = TextPage(style)
-            page.advice(prose.text, head: prose.label, tone: prose.tone, indent: prose.indent)
+            page.add(remedy, indent: 2)
             add(page.text)
         case .list(let items): for item in items { prose(VisibleText.line(item), indent: 2) }
         case .facts(let facts, let column, let indent):
@@ -164,7 +164,7 @@ package enum MessageText {
 
     package static func warning(_ message: String, style: ReportStyle) -> String {
         var page = TextPage(style)
-        page.advice(message, head: "warning: ", tone: .doubtfulHead)
+        page.prose(message, head: "warning: ", tone: .doubtfulHead)
         return page.text
     }
 }

@@ -72,7 +72,7 @@ package struct TextReport {
     }
 
     mutating func addWarnings() {
-        for warning in warnings { page.advice(warning, head: "warning: ", tone: .doubtfulHead) }
+        for warning in warnings { page.prose(warning, head: "warning: ", tone: .doubtfulHead) }
     }
 
     private mutating func addEnd() {
@@ -176,7 +176,7 @@ extension TextReport {
             verdict.ruling == .warns && !(hasOnlyAlarms && verdict.name == Guard.sourceAnswers(nil).name)
         }.map(\.detail)
         for text in HumanValue.merged(warnings) {
-            page.advice(text, head: "warning: ", tone: .doubtful, indent: indent)
+            page.prose(text, head: "warning: ", tone: .doubtful, indent: indent)
         }
     }
 
@@ -186,10 +186,10 @@ extension TextReport {
         }
         for note in style.isBrief ? StepNote.merged(notes) : notes {
             if note.isWarning {
-                page.advice(note.text, head: StepNote.warningLabel, tone: .doubtful, indent: indent)
+                page.prose(note.text, head: StepNote.warningLabel, tone: .doubtful, indent: indent)
             } else if !isNeedless(note, of: shown) {
                 let text = style.isVerbose ? note.text : SecretPatterns.summarising(note)
-                page.advice(text, head: "note: ", tone: .faint, indent: indent)
+                page.prose(text, head: "note: ", tone: .faint, indent: indent)
             }
         }
     }
@@ -248,7 +248,7 @@ extension TextReport {
         guard let error = shown.error, record.error?.message.hasSuffix(error.message) != true else { return }
         guard shown.isCalm else { return page.add(error, indent: indent) }
         page.prose(error.message, head: "because: ", tone: .faint, indent: indent)
-        page.add(Remedy(help: error.help), indent: indent)
+        page.add(Remedy(help: error.detachedHelp), indent: indent)
     }
 
     private mutating func add(_ output: ShownOutput) {
