@@ -81,6 +81,9 @@ package struct EtcdctlCommand: Sendable {
         guard !line.has("prev-kv") || line.isText && !typed.connection.isOneOfSeveral else {
             throw UsageError("--prev-kv works only with text output and one cluster; use get --rev instead")
         }
+        if step.onlyKey != nil, !Self.conditions.contains(where: step.has) {
+            step.plainWrite = PlainWrite(returnsPrevious: line.has("prev-kv"))
+        }
         let printsLines = printsLines(typed)
         guard let record = try await step.run(printsLines ? typed.reportingToErrors : typed, flags) else { return }
         let output = CommandOutput(silentFor: typed)
@@ -97,6 +100,12 @@ package struct EtcdctlCommand: Sendable {
                 try output.show(text: { lines.map { output.redactor.redact($0) + "\n" }.joined() })
             }
             guard line.has("prev-kv") else { return }
+            if let pairs = step.plainWrite?.previous {
+                var printer = KeyPrinter(.simple, output)
+                for pair in pairs { printer.add(pair) }
+                try printer.flush()
+                return
+            }
             try await typed.connection.withClient(output) { client in
                 let range = spelling.name == "put" ? KeyRange.key(line.operands[0]) : try line.range()
                 try await DirectRead(client, KeyPrinter(.simple, output)).previous(range, of: record)
@@ -106,6 +115,9 @@ package struct EtcdctlCommand: Sendable {
             throw CommandExit(output.fail(SessionFailure(.failed, message)))
         }
     }
+
+    /// The arguments with which a change of one key depends on what the step has read.
+    private static let conditions = ["only-if", "expect-count", "listed-in"]
 
     private static let unasked: Set = [
         "put", "del", "lease grant", "user add", "user grant-role", "role add", "role grant-permission",

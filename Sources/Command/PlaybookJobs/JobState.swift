@@ -98,6 +98,7 @@ extension RunOrigin {
         connection.variables = ConnectionVariables.stored(from: environment, for: connection)
         allowsCommands = request.permissions.allowsCommands
         hasTypedCommand = request.permissions.hasTypedCommand ? true : nil
+        isPlainWrite = request.plainWrite == nil ? nil : true
         allowsLiteralSecrets = request.permissions.allowsLiteralSecrets
         self.isConfirmed = isConfirmed
         self.mayDestroy = mayDestroy

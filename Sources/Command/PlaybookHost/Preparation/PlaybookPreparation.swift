@@ -207,6 +207,7 @@ final class PlaybookPreparation {
         // No other run uses the copy of a rehearsal, and its keys must be those of the snapshot.
         setting.locking.isLocked = request.rehearsal == nil
         setting.locking.onlyKey = request.onlyKey
+        setting.locking.plainWrite = request.plainWrite
 
         setting.selection.leftOut = request.steps.leftOut(of: playbook)
         if let skipped = request.rehearsal?.skippedSteps(of: playbook, catalog) {

@@ -27,6 +27,8 @@ package struct PlaybookRequest: Sendable {
     package var showsNewValues = false
     /// The key of a command that changes nothing else.
     package var onlyKey: [UInt8]?
+    /// Set if the write of that key compares only the run lock.
+    package var plainWrite: PlainWrite?
     /// The copy of the cluster to run on; nil for the cluster itself.
     @Indirect package var rehearsal: Rehearsal?
 
@@ -67,6 +69,7 @@ package struct PlaybookRequest: Sendable {
         source.path = history.header.playbook.path
         steps = StepFilter(only: origin.inputs.only, skip: origin.inputs.skip)
         permissions.take(origin)
+        if origin.isPlainWrite == true { plainWrite = PlainWrite() }
         connection.take(history)
         self.history = history
     }

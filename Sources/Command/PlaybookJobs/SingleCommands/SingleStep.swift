@@ -1,6 +1,6 @@
 package import EtcdClient
 import PlaybookActions
-import PlaybookEngine
+package import PlaybookEngine
 import PlaybookHost
 import PlaybookLanguage
 package import PlaybookRecord
@@ -34,6 +34,8 @@ package struct SingleStep {
     package var isJournalled = true
     /// The key, if the step changes only that.
     package var onlyKey: [UInt8]?
+    /// Set if the write of that key compares only the run lock.
+    package var plainWrite: PlainWrite?
     /// Whether an argument has come from standard input.
     package var readsInput = false
     /// Whether a user who may not take the run lock is refused.
@@ -190,6 +192,7 @@ package struct SingleStep {
         }
         var request = PlaybookRequest(path: file.path)
         request.onlyKey = onlyKey
+        request.plainWrite = plainWrite
         // With --statefulset, rebuild runs kubectl in place of a typed command.
         request.permissions.hasTypedCommand = hasCommand || action == "rebuild"
         request.permissions.allowsCommands = allowsCommands

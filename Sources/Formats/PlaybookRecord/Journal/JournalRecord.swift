@@ -93,6 +93,8 @@ package struct RunOrigin: Sendable, Codable {
     package var allowsCommands = false
     /// True if the operator has typed the command of the step.
     package var hasTypedCommand: Bool?
+    /// True for the typed `put` or `del` of one key, whose write is never sent again.
+    package var isPlainWrite: Bool?
     package var allowsLiteralSecrets = false
     /// Whether all prompts were confirmed in advance.
     package var isConfirmed = false

@@ -52,7 +52,7 @@ struct Delete: Action, ReadsFiles, ReadsKeys, HasMomentaryOutputs {
               with: {prefix: /orders/, listed-in: old-orders.txt}
             """),
     ]
-    static let traits: Set<ActionTrait> = [.canDestroy, .findsKeysToDelete, .seesLock]
+    static let traits: Set<ActionTrait> = [.canDestroy, .findsKeysToDelete, .seesLock, .comparesMembers]
 
     @ArgumentGroup var range: KeyRangeArgument
     @Argument("The expected number of keys; if there are more or fewer, nothing is deleted.", in: 0 ... .max)
@@ -147,7 +147,9 @@ struct Delete: Action, ReadsFiles, ReadsKeys, HasMomentaryOutputs {
 
     func predictAttempt(_ found: Found) throws(StepFailure) -> Prediction<Outputs> {
         var prediction = try predict(found)
-        if prediction.effects.isEmpty { prediction.effects = [Effect(Self.effectID, keys.deletion, before: "no keys")] }
+        guard prediction.effects.isEmpty else { return prediction }
+        prediction.effects = [Effect(Self.effectID, keys.deletion, before: "no keys")]
+        prediction.notes = []
         return prediction
     }
 
@@ -160,6 +162,7 @@ struct Delete: Action, ReadsFiles, ReadsKeys, HasMomentaryOutputs {
         _ found: Found, _ prediction: Prediction<Outputs>, through performer: Performer
     ) async throws(StepFailure) -> Outputs {
         guard let effect = prediction.effects.first else { return prediction.outputs }
+        if let plain = performer.reader.plainWrite { return try await delete(plain, effect, performer) }
         var outputs = prediction.outputs
         if let listed = found.listed {
             try await listed.delete(prediction.effects, at: found.revision, performer)
@@ -182,6 +185,37 @@ struct Delete: Action, ReadsFiles, ReadsKeys, HasMomentaryOutputs {
             performer.note("another client had already deleted \(KeyWords.count(found.count &- deleted))")
         }
         outputs.deleted = deleted
+        return outputs
+    }
+
+    private func delete(_ plain: PlainWrite, _ effect: Effect, _ performer: Performer) async throws(StepFailure) -> Outputs {
+        var request = DeleteRequest(keys)
+        request.returnsPrevious = plain.returnsPrevious
+        let response: DeleteResponse = try await performer.perform(
+            [effect], seen: performer.reader.highestRevision, made: { $0.deleted > 0 ? [effect] : [] }
+        ) { client in
+            do {
+                let response = try await client.txn(Txn(then: [.delete(request)]))
+                guard case .delete(var answer)? = response.responses.first else {
+                    throw StepFailure(.unknown, "the response to the transaction lacks the deletion")
+                }
+                answer.header = response.header
+                return answer
+            } catch let error as EtcdError where error.code == .noSpace {
+                // Some servers refuse every transaction while they are out of space, and no key can be written then.
+                try await performer.expectLock()
+                return try await client.delete(request, options: .default)
+            }
+        }
+        plain.previous = response.previous
+        performer.skipReadingBack()
+        if response.deleted == 0 {
+            performer.withdraw(effect)
+            performer.note("nothing to delete for \(KeyWords.range(keys))")
+        }
+        var outputs = Outputs()
+        outputs.deleted = response.deleted
+        outputs.revision = response.header.revision
         return outputs
     }
 
@@ -240,6 +274,7 @@ struct Delete: Action, ReadsFiles, ReadsKeys, HasMomentaryOutputs {
         guard listedIn == nil, let last = earlier.last, last.isOpen || last.isMade, let seen = last.intent.seen else {
             return .lookAgain
         }
+        if cluster.plainWrite != nil { return try await settlePlainWrite(last, at: seen, cluster) }
         switch try await cluster.fate(of: keys, at: seen) {
         case .kept: return .lookAgain
         // Keys can be written again between the parts of a large deletion.
@@ -251,6 +286,19 @@ struct Delete: Action, ReadsFiles, ReadsKeys, HasMomentaryOutputs {
         case .deleted, .replaced, .unknown:
             return .made(["revision": .integer(try await cluster.get(countRequest).header.revision)])
         }
+    }
+
+    /// The deletion of a key that did not exist leaves no trace, so its outcome stays unknown.
+    private func settlePlainWrite(
+        _ last: EarlierIntent, at seen: Int64, _ cluster: ClusterReader
+    ) async throws(StepFailure) -> Settlement {
+        var before = countRequest
+        before.revision = seen
+        if (try? await cluster.get(before))?.count == 1, case .deleted(let revision, _) = try await cluster.fate(of: keys, at: seen) {
+            return .made(["deleted": .integer(1), "revision": .integer(revision)])
+        }
+        guard last.isOpen else { return .made(["deleted": .integer(1)]) }
+        return .open("the history does not show the deletion of \(KeyWords.range(keys))")
     }
 
     private var changedMeanwhile: StepFailure { .changedMeanwhile(KeyWords.range(keys)) }

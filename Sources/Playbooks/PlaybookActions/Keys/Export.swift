@@ -28,7 +28,7 @@ struct Export: Action {
               with: {prefix: /config/, to: "backups/config-${{ run.stamp }}.json"}
             """)
     ]
-    static let traits: Set<ActionTrait> = [.notRehearsed, .unconditional]
+    static let traits: Set<ActionTrait> = [.notRehearsed, .unconditional, .comparesMembers]
     static let changesCluster = false
 
     @ArgumentGroup var range: KeyRangeArgument

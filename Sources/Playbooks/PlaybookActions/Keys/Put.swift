@@ -53,7 +53,7 @@ struct Put: Action, ReadsKeys, AcceptsStandIns, Batching {
               with: {key: "/regions/${{ item }}", value: open, batch: 100}
             """),
     ]
-    static let traits: Set<ActionTrait> = [.comparesBeforeWriting, .batches, .writesGivenValues]
+    static let traits: Set<ActionTrait> = [.comparesBeforeWriting, .batches, .writesGivenValues, .comparesMembers]
     static let standIns = ["value": String(decoding: StandIn.value, as: UTF8.self)]
     static var batchOutputs: (any OutputSet.Type)? { WrittenKeys.self }
     static func batch(of items: [Put]) -> (any Action)? { PutBatch(puts: items) }
@@ -104,6 +104,10 @@ struct Put: Action, ReadsKeys, AcceptsStandIns, Batching {
             pair.value = fields.request.value
             return pair
         }
+        // Only the server can tell whether there is a value or a lease to keep, because this member may lack the key.
+        if found == nil, cluster.plainWrite != nil, fields.request.result(on: nil) == nil {
+            return KeyValue(key: fields.key.bytes, value: [])
+        }
         return found.map { cluster.comparable($0, with: fields.request.value) }
     }
 
@@ -149,6 +153,7 @@ struct Put: Action, ReadsKeys, AcceptsStandIns, Batching {
         _ found: KeyValue?, _ prediction: Prediction<Outputs>, through performer: Performer
     ) async throws(StepFailure) -> Outputs {
         guard let effect = prediction.effects.first else { return prediction.outputs }
+        if let plain = performer.reader.plainWrite { return try await write(plain, over: found, effect, performer) }
         let seen = Compare(.key(fields.key.bytes), .equal, .modRevision(found?.modRevision ?? 0))
         let txn = Txn(if: [seen], then: [.put(fields.request)])
         let response = try await performer.perform(effect, seen: found?.modRevision ?? 0) { client in
@@ -164,19 +169,42 @@ struct Put: Action, ReadsKeys, AcceptsStandIns, Batching {
         return outputs
     }
 
+    private func write(
+        _ plain: PlainWrite, over found: KeyValue?, _ effect: Effect, _ performer: Performer
+    ) async throws(StepFailure) -> Outputs {
+        var request = fields.request
+        request.returnsPrevious = plain.returnsPrevious
+        var written = GetRequest(.key(request.key))
+        written.keysOnly = true
+        let txn = Txn(then: [.put(request), .get(written)])
+        let response = try await performer.perform(effect, seen: performer.reader.highestRevision) { client in
+            try await client.txn(txn) {
+                try await performer.reader.get(written).keyValues.first?.modRevision ?? 0 == found?.modRevision ?? 0
+            }
+        }
+        var outputs = Outputs()
+        outputs.changed = true
+        outputs.revision = response.header.revision
+        if case .put(let put)? = response.responses.first { plain.previous = [put.previous].compactMap(\.self) }
+        if case .get(let read)? = response.responses.last { outputs.version = read.keyValues.first?.version }
+        return outputs
+    }
+
     func settle(_ earlier: [EarlierIntent], _ cluster: ClusterReader) async throws(StepFailure) -> Settlement {
         guard let last = earlier.last, last.isOpen || last.isMade, let seen = last.intent.seen else {
             return .lookAgain
         }
         let found = try await cluster.get(GetRequest(.key(fields.key.bytes))).keyValues.first
         if last.isMade { return .made(["revision": .integer(found?.modRevision ?? 0)]) }
+        let isPlain = cluster.plainWrite != nil
+        let after = isPlain ? seen : last.intent.after
         // For a new key, journals up to version 3 have no revision from which to search.
-        guard let start = last.intent.after ?? (seen > 0 ? seen : found.map { $0.createRevision - 1 }) else {
+        guard let start = after ?? (seen > 0 ? seen : found.map { $0.createRevision - 1 }) else {
             return .lookAgain
         }
         switch try await cluster.firstWrite(of: fields.key.bytes, after: start, where: fields.request.explains) {
         case .found(let pair): return .made(["revision": .integer(pair.modRevision)])
-        case .none: return .notMade
+        case .none: return isPlain ? .open("the history does not show the write of \(key)") : .notMade
         case .unknown(let reason):
             return .open("\(reason), and \(key) does not currently have the value that this step writes")
         }

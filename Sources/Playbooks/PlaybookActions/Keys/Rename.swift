@@ -37,7 +37,7 @@ struct Rename: Action, ReadsKeys {
               with: {prefix: /orders/, to: /orders/2026/}
             """),
     ]
-    static let traits: Set<ActionTrait> = [.canDestroy]
+    static let traits: Set<ActionTrait> = [.canDestroy, .comparesMembers]
 
     @Argument("The key to rename.") var key: KeyArgument<ByteText>?
     @Argument("The prefix to replace.") var prefix: KeyArgument<ByteText>?

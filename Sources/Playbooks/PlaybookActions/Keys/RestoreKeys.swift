@@ -74,7 +74,7 @@ struct RestoreKeys: Action, ReadsFiles {
 
     typealias Outputs = WrittenKeys
 
-    static let traits: Set<ActionTrait> = [.comparesBeforeWriting]
+    static let traits: Set<ActionTrait> = [.comparesBeforeWriting, .comparesMembers]
     var reads: [Subject] {
         [.keys([], end: [0]), .leases] + ([from] + also.map(\.from)).compactMap { $0.map(Subject.file) }
     }

@@ -61,7 +61,7 @@ struct Transaction: Action, ReadsKeys, HasMomentaryOutputs, AcceptsStandIns {
                         - put: {key: /config/settled, value: "yes"}
             """),
     ]
-    static let traits: Set<ActionTrait> = [.canDestroy, .seesLock, .writesGivenValues]
+    static let traits: Set<ActionTrait> = [.canDestroy, .seesLock, .writesGivenValues, .comparesMembers]
     static let isIdempotent = false
     static let standIns = Put.standIns
 

@@ -44,7 +44,7 @@ struct MigrateV2: Action {
             """),
     ]
 
-    static let traits: Set<ActionTrait> = [.canDestroy]
+    static let traits: Set<ActionTrait> = [.canDestroy, .comparesMembers]
 
     @ArgumentGroup var scope: V2Scope
     @Argument("What to do with a v3 key that has another value and is not a copy.")

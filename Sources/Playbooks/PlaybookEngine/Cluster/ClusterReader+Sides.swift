@@ -10,7 +10,7 @@ final class RunComparisons: Sendable {
     fileprivate struct State {
         /// The result of the latest comparison of the run's own cluster.
         var own: RevisionDifference?
-        var isComparedForWrites = false
+        var isReported = false
         /// The results for the clusters that steps read from, by their endpoints.
         var others: [[EtcdEndpoint]: RevisionDifference?] = [:]
     }
@@ -42,14 +42,18 @@ extension ClusterReader {
         context.run.playbook.allSteps.contains { $0.number > context.step && $0.action == action }
     }
 
-    /// Compares the members before the run's first step with the trait `comparesMembers`, and reports a difference.
-    func compareMembersOnce(in view: ClusterView) async {
+    /// Reports what the plan has found, at the first step with the trait `comparesMembers`.
+    func reportOnce(_ difference: RevisionDifference?, before step: PlaybookStep) {
+        guard let difference, context.run.catalog.action(named: step.action)?.has(.comparesMembers) == true else { return }
         let isFirst = comparisons.state.withLock { state in
-            defer { state.isComparedForWrites = true }
-            return !state.isComparedForWrites
+            defer { state.isReported = true }
+            state.own = state.own ?? difference
+            return !state.isReported
         }
-        guard isFirst, let difference = await revisionDifference(in: view) else { return }
-        let message = "\(difference.problem). \(difference.figures) The writes of this run may apply on one side only"
+        guard isFirst else { return }
+        let side = difference.sides.majority.flatMap { $0.endpoints.isEmpty ? nil : $0 }
+        let source = side.map { " This run reads the data of \($0.words)." } ?? ""
+        let message = "\(difference.problem). \(difference.figures)\(source) The writes of this run may apply on one side only"
         let remedy = Remedy(help: "repair the members, and then repeat this run", command: ["health"])
         add(StepNote(Attention(.membersDiffer, message, remedy: remedy)))
     }
@@ -106,5 +110,27 @@ extension ClusterReader {
             .membersDiffer,
             "in the source cluster, \(difference.problem). \(difference.figures) This step reads the data of \(side)",
             help: "run etcd-playbook health with the endpoints of the source cluster for the repair")
+    }
+}
+
+extension Planner {
+    /// Compares the members before any key is read. If they differ, the plan and its run use only the majority.
+    func chooseSide(in view: inout ClusterView, _ observer: ClusterObserver) async -> RevisionDifference? {
+        guard configuration.comparesMembers, let difference = await observer.revisionDifference(in: view, isThorough: false)
+        else { return nil }
+        guard let majority = difference.sides.majority, !majority.endpoints.isEmpty else { return difference }
+        observer.client.setEndpoints(majority.endpoints)
+        view.revision = majority.voters.compactMap(\.status?.revision).min() ?? view.revision
+        return difference
+    }
+}
+
+extension Sides.Side {
+    /// Where its voters serve. An address that a member does not advertise may be a load balancer, so it is the last resort.
+    fileprivate var endpoints: [EtcdEndpoint] {
+        let serving = voters.filter(\.isServing)
+        let advertised = serving.flatMap(\.clientURLs).compactMap { try? EtcdEndpoint($0) }
+        let all = serving.compactMap(\.endpoint)
+        return all.contains(where: advertised.contains) ? all.filter(advertised.contains) : all
     }
 }

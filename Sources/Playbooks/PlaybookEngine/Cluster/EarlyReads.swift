@@ -2,7 +2,7 @@ import EtcdClient
 import Synchronization
 
 /// Keys that a single change reads while the cluster is being observed, which saves a round trip for each. Its
-/// transaction compares them, so they may be a moment old.
+/// transaction compares the lock and does not depend on the key, so they may be a moment old.
 final class EarlyReads: Sendable {
     private let responses = Mutex<[GetRequest: GetResponse]>([:])
 

@@ -7,6 +7,10 @@ package import PlaybookRecord
 package struct Plan: Sendable {
     /// The state of the cluster at the start; nil for an offline plan.
     package var view: ClusterView?
+    /// When the observation of that state began.
+    var observed: ContinuousClock.Instant?
+    /// The members that hold different data; nil also if they were not compared.
+    var difference: RevisionDifference?
     package var steps: [PlannedStep]
     /// The files and backups that the steps read.
     package var sourceFiles: Set<String> = []

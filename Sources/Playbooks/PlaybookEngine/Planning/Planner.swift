@@ -21,6 +21,7 @@ package struct Planner: PlaybookWalk {
     /// Why steps may not succeed although the run continues, by step id. Steps that need one of them may not run.
     var uncertainSteps: [String: Set<String>] = [:]
     private(set) var view: ClusterView?
+    private var difference: RevisionDifference?
     // Why no step can change the cluster; nil if there is a leader.
     private var unled: StepFailure?
     var comparison = PlanComparison()
@@ -66,6 +67,7 @@ package struct Planner: PlaybookWalk {
         var contact = FirstContact(configuration, scope)
         while true {
             plan = Plan(steps: [])
+            plan.observed = .now
             do throws(StepFailure) { plan.view = try await seeCluster() } catch { plan.failure = error }
             unled = plan.view.flatMap(Self.missingLeader)
             let obstacle = plan.failure ?? (configuration.playbook.steps.contains(where: changesCluster) ? unled : nil)
@@ -78,6 +80,7 @@ package struct Planner: PlaybookWalk {
             }
         }
         view = plan.view
+        plan.difference = difference
         configuration.logins.consider(view, configuration)
         if plan.failure == nil {
             configuration.consent.approval?.state?.begin(at: view?.revision ?? 0)
@@ -153,12 +156,14 @@ package struct Planner: PlaybookWalk {
             configuration.catalog.action(named: $0.action)?.has(.countsVotes) == true
         }
         let observer = ClusterObserver(client, need: configuration.need)
-        let keys = configuration.locking.onlyKey.map { [$0, Array(configuration.playbook.lock.key.utf8)] } ?? []
+        let early = configuration.comparesMembers ? nil : configuration.locking.onlyKey
+        let keys = early.map { [$0, Array(configuration.playbook.lock.key.utf8)] } ?? []
         let reads = keys.map { key in Task { [log = configuration.log] in await log.earlyReads.read(key, with: client) }
         }
         defer { for read in reads { read.cancel() } }
         var view = try await observer.observe(
             quotas: configuration.playbook.mentionsQuota, peers: configuration.need == .members, votes: votes)
+        difference = await chooseSide(in: &view, observer)
         configuration.log.see(leaderIn: view)
         if configuration.need == .members { configuration.log.lastView = view }
         if votes { try await observer.addLinks(to: &view, remembering: configuration.log) }
@@ -187,6 +192,7 @@ package struct Planner: PlaybookWalk {
             let (action, open) = if let bound = early?.action { (bound, OpenValues()) } else { try bindOpen(step) }
             bound = action
             planned.hasStandIns = open.exist
+            if difference != nil { ClusterReader(try context(of: step)).reportOnce(difference, before: step) }
             if try await isOver(action, step, before) {
                 if waitsForOthers(step) { external.waitedFor = step.title }
                 return addUnknown(by: step.title)

@@ -13,7 +13,8 @@ extension Runner {
             guard let status = statuses[need], status != .succeeded else { continue }
             return "it needs step \"\(need)\", which did not succeed"
         }
-        await endpoints.syncIfDue(configuration)
+        // The advertised endpoints would include the members that differ.
+        if plan.difference == nil { await endpoints.syncIfDue(configuration) }
         if let reason = try await reasonNow(step) { return reason }
         guard let question = step.question, !configuration.consent.isConfirmed else { return nil }
         try await StepPrompts(configuration).ask(question, in: scope.current, context(of: step), place.time)

@@ -138,7 +138,8 @@ extension Runner {
             execution.waitedForCluster = self.plan.waitedForCluster[step.number] ?? .zero
             execution.leases = place.leases + (keeper.map { [$0] } ?? [])
             execution.followsPlan = predictions.checks.contains(step.number) && !configuration.log.hasChanged
-            if step.retry != nil || place.retry.ofUnknown != nil {
+            execution.startRevision = self.plan.view?.members.compactMap(\.status?.revision).max()
+            if step.retry != nil || place.retry.ofUnknown != nil || configuration.plainWrite != nil {
                 execution.calls = StepCalls(context.recovery.before.calls)
             }
             context.phase = .run(execution)
@@ -147,9 +148,7 @@ extension Runner {
         if place.isCleanedUp, earlierReadRevision == nil, !context.recovery.before.calls.isEmpty {
             context.recovery.unlessComplete = .cleanedUp
         }
-        if configuration.catalog.action(named: step.action)?.has(.comparesMembers) == true, let view = self.plan.view {
-            await ClusterReader(context).compareMembersOnce(in: view)
-        }
+        ClusterReader(context).reportOnce(self.plan.difference, before: step)
         let access = await context.access(for: step, in: self.plan.view)
         let attempts = StepAttempts(
             step: step, catalog: configuration.catalog, context: context, blockTime: place.time,

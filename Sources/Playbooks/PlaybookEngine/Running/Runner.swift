@@ -98,6 +98,8 @@ package struct Runner: PlaybookWalk {
         // This plan is not run. It only shows whether the run may continue.
         let left = await Planner.plan(setting)
         (plan.view, plan.quorum) = (left.view, left.quorum)
+        plan.observed = left.observed
+        plan.difference = left.difference
         plan.failure = otherCluster(left.view, configuration) ?? left.failure ?? left.refusal
         if plan.failure?.kind == .denied, let help = await runner.ownPasswordHelp() { plan.failure?.help = help }
         let changed = await ChangedSources(left, configuration)

@@ -18,14 +18,22 @@ struct StepAttempts: Sendable {
         do throws(StepFailure) { limit = try step.timeout?.length(in: context.scope) } catch {
             return StepResult(failure: error)
         }
-        return await settledForBlock(await attempts(from: plan, limit), limit)
+        let result = await attempts(from: plan, limit)
+        guard result.failure?.kind == .unknown, isIdempotent else { return result }
+        guard context.run.plainWrite == nil else {
+            // The write may still be on its way, for example during an election.
+            return await settled(result, looks: 2, limit) { .seconds($0 - 1) }
+        }
+        guard let blockRetry else { return result }
+        return await settled(result, looks: blockRetry.attempts.value - 1, limit) { blockRetry.pause(after: $0) }
     }
 
-    /// Determines an unknown outcome before the group repeats its block. If the change was applied, the block continues.
-    private func settledForBlock(_ lost: StepResult, _ limit: PlaybookDuration?) async -> StepResult {
-        guard let blockRetry, lost.failure?.kind == .unknown, isIdempotent else { return lost }
-        for attempt in 1..<blockRetry.attempts.value where isOpen {
-            let pause = blockRetry.pause(after: attempt)
+    /// Determines an unknown outcome without sending the change again. If the change was applied, the step succeeds.
+    private func settled(
+        _ lost: StepResult, looks: Int64, _ limit: PlaybookDuration?, pause: (Int64) -> PlaybookDuration
+    ) async -> StepResult {
+        for attempt in stride(from: 1, through: looks, by: 1) where isOpen {
+            let pause = pause(attempt)
             guard !isTooLate(for: pause), (try? await Task.sleep(for: pause.duration, clock: .continuous)) != nil
             else { break }
             var context = context.retrying

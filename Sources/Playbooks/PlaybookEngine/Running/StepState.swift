@@ -68,6 +68,8 @@ struct StepExecution {
     var followsPlan = false
     /// The calls of all attempts; nil if there is no retry.
     var calls: StepCalls?
+    /// The highest revision of a member at the start of the run.
+    var startRevision: Int64?
 }
 
 /// What an interrupted run or an earlier attempt has left to a step.

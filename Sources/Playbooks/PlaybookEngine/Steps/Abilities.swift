@@ -11,7 +11,7 @@ package enum ActionTrait: Sendable {
     case comparesBeforeWriting
     /// The values that it writes come from its arguments or from files of keys, and not from a cluster or a backup.
     case writesGivenValues
-    /// It writes what differs from the keys that one member shows, so the run reports members that hold different data.
+    /// It may change or export keys on the strength of what one member shows, so its plan compares the members first.
     case comparesMembers
     /// It conforms to ``Batching``. Asking every action for that conformance would slow down each start.
     case batches

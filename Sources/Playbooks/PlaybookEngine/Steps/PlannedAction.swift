@@ -62,7 +62,8 @@ extension Action {
     func plan(in context: StepContext) async throws(StepFailure) -> ActionPlan<Self> {
         try await revealSecrets(in: context)
         let seen = try await observe(ClusterReader(context))
-        let prediction = context.demand.expectsError ? try predictAttempt(seen) : try predict(seen)
+        let isAttempted = context.demand.expectsError || context.run.plainWrite != nil
+        let prediction = isAttempted ? try predictAttempt(seen) : try predict(seen)
         return ActionPlan(action: self, seen: seen, prediction: prediction)
     }
 

@@ -55,6 +55,16 @@ final class RunConfiguration: Sendable {
     }
     /// Whether the run is a command that changes a single key.
     var changesOneKey: Bool { locking.onlyKey != nil }
+    /// A dry run shows what the read has found instead.
+    var plainWrite: PlainWrite? { reporting.isOnlyPlanned ? nil : locking.plainWrite }
+
+    /// Whether a step may change or export keys on the strength of what it has read from one member.
+    var comparesMembers: Bool {
+        locking.plainWrite == nil
+            && playbook.allSteps.contains {
+                selection.leftOut[$0.number] == nil && catalog.action(named: $0.action)?.has(.comparesMembers) == true
+            }
+    }
 
     /// The value of `run.context`.
     var contextOfRun: String? {

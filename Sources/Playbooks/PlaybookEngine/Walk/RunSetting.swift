@@ -114,6 +114,8 @@ package struct RunSetting: Sendable {
         package var isLocked = false
         /// The key of a run that changes nothing else. Its transaction compares that the lock is free, instead of taking it.
         package var onlyKey: [UInt8]?
+        /// Set if that transaction compares nothing else.
+        package var plainWrite: PlainWrite?
         /// The options of the run lock; nil to take no lock.
         package var lock: RunLockOptions?
         /// Nil unless the run is a command of etcdctl.
