@@ -174,9 +174,8 @@ let tests: KeyValuePairs<String, [String]> = [
         "SystemTools", "TestSupport",
     ],
     "ClusterObservationTests": [
-        "PlaybookEngine", "ClusterReading", "ClusterObservation", "PlaybookRecord", "EtcdSandbox", "EtcdClient",
-        "SystemTools",
-        "TestSupport",
+        "PlaybookActions", "PlaybookEngine", "ClusterReading", "Diagnosis", "ClusterObservation", "PlaybookRecord",
+        "PlaybookLanguage", "EtcdSandbox", "EtcdClient", "SystemTools", "TestSupport",
     ],
     "KubernetesPodsTests": ["KubernetesPods", "PlaybookRecord", "SystemTools"],
     "ShellQuotingTests": ["ShellQuoting", "EtcdSandbox", "TestSupport"],

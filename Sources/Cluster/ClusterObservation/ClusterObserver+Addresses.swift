@@ -116,8 +116,6 @@ extension ClusterObserver {
         if failed?.error?.code == .tls { view.failedHandshake = failed?.endpoint }
         view.hasRejectedCertificate = failed?.error?.isAboutServerCertificate == true
         view.respondsWithError = failed?.error?.isFromServer == true
-        let given = Self.failure(of: member, among: answers)?.error
-        view.refusesConnections = given?.code == .unavailable && given?.outcome == .notSent
         return (view, nil, nil)
     }
 

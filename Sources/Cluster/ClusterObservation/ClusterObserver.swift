@@ -24,6 +24,9 @@ package struct ClusterObserver: Sendable {
     let need: ClusterNeed
     /// Where members serve their metrics, if not at their client URLs.
     package var metricsEndpoints: [EtcdEndpoint] = []
+    /// Whether every observation reads the metrics of a member whose status lacks the quota: before etcd 3.6, and with
+    /// the default quota up to 3.6.5.
+    package var readsMissingQuotas = false
 
     package init(_ client: EtcdClient, patience: Duration = .seconds(5), need: ClusterNeed = .members) {
         (self.client, self.patience, self.need) = (client, patience, need)
@@ -238,7 +241,7 @@ package struct ClusterObserver: Sendable {
     /// Adds a read through the member, and its metrics.
     func completed(_ answer: Answer, tryingReads: Bool, metrics: Bool) async -> Answer {
         guard let id = answer.header?.memberID else { return answer }
-        guard metrics else { return await withRead(answer, tryingReads: tryingReads) }
+        guard metrics || readsMissingQuotas && answer.status?.dbSizeQuota == 0 else { return await withRead(answer, tryingReads: tryingReads) }
         let (page, read) = await both(
             { await readMetrics(of: id, at: answer.endpoint) }, { await withRead(answer, tryingReads: tryingReads) })
         var completed = read

@@ -24,13 +24,15 @@ package struct ClusterProbe: Sendable {
 
     package func period(of view: ClusterView) async throws(ObservationFailure) -> ObservedPeriod {
         let difference = await observer.revisionDifference(in: view, isThorough: true)
+        var view = view
+        await observer.addCertificates(to: &view)
         let start = ContinuousClock.now
         let end = start + ObservedPeriod.length
         var period = ObservedPeriod(view)
         period.difference = difference
         let ((ownPauses, writes), results) = await both(
-            { await both({ await Self.ownPauses(start, end) }, { await addEntries(view, start, end) }) },
-            { await concurrently(view.members) { await observe($0, start, end) } })
+            { [view] in await both({ await Self.ownPauses(start, end) }, { await addEntries(view, start, end) }) },
+            { [view] in await concurrently(view.members) { await observe($0, start, end) } })
         (period.members, period.ownPauses, period.writes) = (results.map(\.member), ownPauses, writes)
         period.growingHistory = results.lazy.compactMap { GrowingHistory($0.member.view, $0.pages) }.first
         guard !Task.isCancelled else { throw .stopped }
@@ -79,6 +81,7 @@ package struct ClusterProbe: Sendable {
                 return (first, await observer.metrics(of: view))
             })
         (member.first, member.last) = (first.map(MemberCounters.init), last.map(MemberCounters.init))
+        member.view.isMislisted = !view.isLearner && last?.value("etcd_server_is_learner") == 1
         (member.pings, member.reads, member.arguments) = (pings, reads, arguments)
         let readings = [(first, start), (last, end)].compactMap { page, time in
             page.map { PeerTraffic.Reading($0, at: time) }

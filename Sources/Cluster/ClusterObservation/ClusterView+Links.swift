@@ -45,13 +45,15 @@ extension ClusterView {
         voters.filter { $0.isWorking && member.missingLinks.contains($0.id) }
     }
 
-    /// Each missing link between two voters, in words.
-    package var missingLinks: [String] {
+    /// The two voters of each missing link.
+    var unlinkedPairs: [(MemberView, MemberView)] {
         voters.flatMap { member in
-            unlinked(from: member).filter { (member.name, member.id) < ($0.name, $0.id) }
-                .map { "\(member.reference) and \($0.reference) cannot reach each other" }
+            unlinked(from: member).filter { (member.name, member.id) < ($0.name, $0.id) }.map { (member, $0) }
         }
     }
+
+    /// Each missing link between two voters, in words.
+    package var missingLinks: [String] { unlinkedPairs.map { "\($0.reference) and \($1.reference) cannot reach each other" } }
 
     /// Why the disk of a member makes it a worse leader than the present one; nil if it does not.
     package func slowerDisk(of member: MemberView) -> String? {

@@ -77,14 +77,6 @@ package struct ClusterView: Sendable, Equatable {
             + " agree"
     }
 
-    /// What to do about a cluster without quorum.
-    package static let lostQuorum =
-        "the cluster has no quorum: start the missing members; if they are gone for good, " + recovery
-
-    /// The ways to recover from the loss of a majority.
-    package static let recovery =
-        "use \"do rebuild\", or, for a manual recovery, etcd-playbook init recover-quorum"
-
     /// Whether this host has no way to a majority. Behind a load balancer, one isolated member looks like a lost quorum.
     package var hidesMajority: Bool {
         voters.count(where: { $0.lacksForward || isOutOfReach($0) }) >= quorum
@@ -95,46 +87,6 @@ package struct ClusterView: Sendable, Equatable {
         let running = voters.count { $0.isServing || $0.respondsWithError || $0.certificateFault?.showsProcess == true }
         return !hasQuorum && !hidesMajority && running < quorum
     }
-
-    /// What to do if a member has no leader, and the others are out of reach.
-    package static let checkOtherMembers =
-        "this host cannot reach most members, so they may still have a quorum. Check them at their own endpoints or "
-        + "on their hosts, and start any that are down"
-
-    /// What to do if the cluster is not known to have a quorum.
-    package var helpWithoutQuorum: String {
-        if voters.count(where: \.lacksForward) >= quorum {
-            return "the port forwards to a majority have failed; find out why with etcd-playbook diagnose"
-        }
-        if hidesMajority { return Self.checkOtherMembers }
-        if !hasLostQuorum, voters.contains(where: { $0.certificateFault != nil }) { return Self.renewCertificate }
-        return hasLostQuorum ? Self.lostQuorum : Self.respondingWithErrors
-    }
-
-    /// What to do about a member whose certificate fails.
-    package static let renewCertificate =
-        "renew the certificate on the member's host, or correct the CA. etcd reads a new certificate without a restart"
-
-    /// What to do about members that run, and respond with errors.
-    package static let respondingWithErrors =
-        "look for the cause of the error in the log of that member, or of the proxy in front of it"
-
-    /// What to do if members accept connections and do not respond.
-    package static let silentMembers =
-        """
-        check the network and any load balancer. A member that starts without a quorum is silent too, so run \
-        etcd-playbook diagnose on its host
-        """
-
-    /// What to do about a cluster without space.
-    package static let reclaimSpace =
-        "the playbook written by \"etcd-playbook init space-recovery\" reclaims space and disarms NOSPACE, even for a "
-        + "removed member"
-
-    /// What to do about a member that does not respond, while the others have quorum.
-    package static let lostMember =
-        "check that member on its host; if it is lost for good, use the playbook written by "
-        + "\"etcd-playbook init replace-member\""
 
     /// How many voters make a majority.
     package var quorum: Int { voters.count / 2 + 1 }

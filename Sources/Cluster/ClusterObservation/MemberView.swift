@@ -33,9 +33,6 @@ package struct MemberView: Sendable, Equatable {
     /// Whether it, or a proxy in front of it, has responded with an error instead of its status or the result of a read.
     /// It runs then.
     package var respondsWithError = false
-    /// Whether it is one of the client's own endpoints, and the connection has failed at once, as it does if nothing
-    /// listens. A timeout, or a failure at an address that only the member advertises, can be the work of a firewall.
-    var refusesConnections = false
     /// The member's own status; nil if it did not respond.
     package var status: MemberStatus?
     /// Whether a linearizable read through this member succeeded; nil if none was tried.
@@ -236,4 +233,22 @@ extension MemberView {
         if own.isEmpty, !isCorrupt, mayBeCorrupt { return "a CORRUPT alarm is active, and names no member" }
         return (own + (isCorrupt ? ["it has an active CORRUPT alarm"] : [])).joined(separator: "; ")
     }
+
+    /// What the other members know of one that does not respond to this host.
+    package var peersWord: String {
+        switch peerReport {
+        case .heard: "; other members are connected to it"
+        case .silent: "; the other members receive nothing from it"
+        case .disconnected: "; no other member is connected to it"
+        case nil: ""
+        }
+    }
+
+    /// How much of its quota the database fills; nil if it has none, or it is not known.
+    package var quotaShare: Double? {
+        guard let status, let quota = status.dbQuota, quota > 0 else { return nil }
+        return Double(status.dbSize) / Double(quota)
+    }
+
+    var isNearlyFull: Bool { quotaShare ?? 0 >= 0.8 }
 }

@@ -15,7 +15,7 @@ extension MemberView {
         respondsWithError = answer.readError?.code == .serverError
         metricsGap = answer.metrics?.gap
         guard let metrics = answer.metrics?.found else { return }
-        // Status shows the quota since 3.6.
+        // Status shows the quota since 3.6, and the default quota since 3.6.6.
         if answer.status?.dbSizeQuota == 0 {
             status?.dbQuota = metrics.value("etcd_server_quota_backend_bytes").flatMap { Int64(exactly: $0) }
         }

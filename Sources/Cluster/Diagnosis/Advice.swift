@@ -104,6 +104,7 @@ enum Advice {
         .permissionDenied: "change the owner after each restore or copy that root has made",
         .peerCertificate:
             "run etcd-playbook do check-certificates on a timer, and test a new certificate on one member first",
+        .certificateExpiring: "renew certificates automatically",
         .clientCertificate: "run etcd-playbook do check-certificates on a timer",
         .unknownHost: "publish the names of members before they are ready; in Kubernetes, set publishNotReadyAddresses",
         .clockDrift: "monitor the time synchronisation of the members' hosts",
@@ -143,7 +144,6 @@ enum Advice {
     static let replaceDisk = "replace that disk"
     static let findEarlierStalls =
         "to see when the stalls occurred, pass the member's log to --log, or run diagnose on the member's host"
-    static let keepLeader = "do not restart the leader; check the firewall between their peer URLs, in both directions"
     static let checkMount =
         "look for disk errors with dmesg, and check the mount and the ReadWritePaths of the systemd unit"
     static let checkLostWrites = "check that the disk does not lose writes that it has confirmed"

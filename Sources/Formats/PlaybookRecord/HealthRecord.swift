@@ -1,3 +1,5 @@
+package import PlaybookLanguage
+
 /// The health of a cluster and its members, for `health`.
 package struct HealthRecord: Sendable, Codable {
     package var schemaVersion = 1
@@ -25,6 +27,12 @@ package struct HealthRecord: Sendable, Codable {
     package var statefulSetProblem: Finding?
     /// The members whose revisions provably differ; nil if that was not found.
     package var divergence: Finding?
+    /// How many more voters may fail; negative if those that work are no majority. Nil if no member responded.
+    package var failureTolerance: Int?
+    /// The first thing to do; nil if there is nothing.
+    @Unpublished package var remedy: Remedy?
+    /// The warnings that the remedy repeats.
+    @Unpublished package var repeatedWarnings: [String]?
     /// Why the cluster could not be observed.
     package var error: FailureRecord?
     /// When the client certificate expires; nil if there is none.
@@ -48,7 +56,14 @@ package struct HealthRecord: Sendable, Codable {
     }
 
     /// Makes the verdict a failure, for a problem that the members' own states do not show.
-    package mutating func fail() {
+    ///
+    /// - Parameter isFirst: whether its remedy replaces that of the members' conditions, which it explains.
+    package mutating func fail(because problem: Finding, isFirst: Bool) {
+        if isFirst {
+            remedy = problem.remedy
+            remedy?.meaning = problem.figures
+            repeatedWarnings = warnings
+        }
         healthy = false
         verdict = .failed
         exitCode = verdict.exitCode

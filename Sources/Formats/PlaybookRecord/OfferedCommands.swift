@@ -96,6 +96,10 @@ extension RunRecord: OffersCommands {
 
 extension HealthRecord: OffersCommands {
     package mutating func changeOffers(_ change: (inout Remedy) -> Void) {
+        if var first = remedy {
+            change(&first)
+            remedy = first
+        }
         statefulSetProblem?.changeOffers(change)
         divergence?.changeOffers(change)
         error?.changeOffers(change)

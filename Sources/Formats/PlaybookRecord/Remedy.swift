@@ -92,35 +92,11 @@ extension Remedy {
             command: ["diagnose"])
     }
 
-    /// The same if they block the repair of an alarm. From this host, `diagnose` would lead back to that repair.
+    /// The same if a command that `diagnose` offers has found them, so that it would lead in a circle.
     package static func repairOnHost(_ names: [String]) -> Remedy {
         Remedy(
             help: "bring \(HumanValue.list(names)) back first: log in to its host, and run diagnose there. Then repeat "
                 + "this command")
-    }
-
-    /// For a member that was added, and has never joined.
-    package static func neverStarted(_ id: String, at urls: [String] = []) -> Remedy {
-        Remedy(
-            help:
-                "start the new member\(urls.first.map { " at \($0)" } ?? ""). If its peer URL is wrong, or the member is not "
-                + "wanted, remove it", command: ["do", "member-remove", "member=id:\(id)"])
-    }
-
-    /// For a cluster without a quorum, of which these members do not respond.
-    ///
-    /// - Parameter unstarted: the IDs of further members that were added, and have never run.
-    package static func noQuorum(missing known: [String], unstarted: [String] = []) -> Remedy {
-        let names = known.sorted() + unstarted.map { "the new member \($0)" }
-        let list = HumanValue.list(names)
-        let isOne = names.count == 1
-        let start = unstarted.isEmpty ? "start \(list) again" : "start \(list)"
-        return Remedy(
-            cause: names.isEmpty ? nil : "the cluster has no quorum: \(list) \(isOne ? "does" : "do") not respond",
-            meaning: "The cluster rejects writes until a majority of its members is back.",
-            help: (names.isEmpty ? "check the network between the members" : start)
-                + ". Only if a majority is gone for good, rebuild the cluster (see etcd-playbook explain rebuild)",
-            command: ["diagnose"])
     }
 
     package static let noSpace = Remedy(

@@ -122,13 +122,14 @@ extension StepFailure {
             if renewal == nil, errors.contains(where: \.isFromServer) {
                 return StepFailure(
                     .unreachable, "no member returns its status, and the response is an error: \(details)",
-                    help: ClusterView.respondingWithErrors
-                ).explained(by: Remedy(help: ClusterView.respondingWithErrors, command: ["diagnose"]))
+                    help: ClusterAssessment.respondingWithErrors
+                ).explained(by: Remedy(help: ClusterAssessment.respondingWithErrors, command: ["diagnose"]))
             }
             if renewal == nil, errors.contains(where: \.isSilent) {
                 return StepFailure(
                     .unreachable, "no member responds, so the cluster has no quorum or cannot be reached: \(details)",
-                    help: ClusterView.silentMembers
+                    help: "check the network and any load balancer. A member that starts without a quorum is silent too, "
+                        + "so run etcd-playbook diagnose on its host"
                 ).explained(
                     by: Remedy(
                         cause:

@@ -38,9 +38,9 @@ struct SidesTests {
     func unstartedVoter() {
         var view = Self.view(voters: 1, leader: 0)
         view.members.append(MemberView(id: 0xab, name: ""))
-        #expect(view.remedyForLostQuorum.help?.hasPrefix("start the new member ab. ") == true)
+        #expect(ClusterAssessment(view).firstRemedy()?.help?.hasPrefix("start the new member ab. ") == true)
         view.members[1] = MemberView(id: 0xab, name: "m2")
-        #expect(view.remedyForLostQuorum.help?.hasPrefix("start m2 again. ") == true)
+        #expect(ClusterAssessment(view).firstRemedy()?.help?.hasPrefix("start m2 again. ") == true)
     }
 
     @Test("A learner makes no majority")

@@ -1,6 +1,7 @@
 import ClusterObservation
 import ClusterReading
 import PlaybookEngine
+import PlaybookRecord
 import Testing
 
 @testable import PlaybookActions
@@ -29,10 +30,10 @@ struct HealthPredictionTests {
     func alarms() throws {
         let corrupt = try Self.failure("{}", Self.view(AlarmView(.corrupt, member: 2)))
         #expect(corrupt?.message == "the cluster is not healthy: CORRUPT alarm is active on m2 (2)")
-        #expect(corrupt?.help?.contains("its argument allow-corrupt") == true)
+        #expect(corrupt?.help?.hasSuffix("etcd-playbook do check-hash") == true)
         let gone = try Self.failure("{}", Self.view(AlarmView(.noSpace, member: 9)))
         #expect(gone?.message == "the cluster is not healthy: NOSPACE alarm is active on a removed member")
-        #expect(gone?.help?.contains("a removed member") == true)
+        #expect(gone?.help?.hasSuffix("etcd-playbook run space-recovery") == true)
     }
 
     @Test("A member without a leader behind a load balancer is no reason to rebuild", arguments: [false, true])
@@ -40,7 +41,7 @@ struct HealthPredictionTests {
         let alone = MemberView(id: 1, name: "m1", status: MemberStatus(leader: 0), answersReads: false)
         var view = ClusterView(id: 1, members: [alone, MemberView(id: 2, name: "m2"), MemberView(id: 3, name: "m3")])
         view.isIndirect = isIndirect
-        #expect(view.helpWithoutQuorum.contains("rebuild") != isIndirect)
+        #expect(ClusterAssessment(view).firstRemedy()?.help?.contains("rebuild") == !isIndirect)
     }
 
     @Test("An alarm that does not count is none, CORRUPT among them")

@@ -57,6 +57,8 @@ package struct LiveDiagnosis: Sendable {
         for finding in rules.findings + [rules.trend].compactMap({ growing >= 3 ? $0 : nil }) {
             if let index = record.findings.firstIndex(where: {
                 $0.cause == finding.cause && $0.members == finding.members
+                    // These name no members, and their figures say which certificate is meant.
+                    && (finding.cause != .certificateExpiring || $0.figures == finding.figures)
             }) {
                 counts[index] += 1
                 if finding.severity == .problem { record.findings[index] = finding }

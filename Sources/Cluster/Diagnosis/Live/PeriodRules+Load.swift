@@ -1,4 +1,5 @@
 import ClusterObservation
+import PlaybookLanguage
 import PlaybookRecord
 
 /// The causes in what clients do.
@@ -86,12 +87,7 @@ extension PeriodRules {
     ///
     /// - Parameter share: how much of its quota a database must use for its growth to count.
     func quota(from share: Double) -> Finding? {
-        let full = members.filter { period.view.hasAlarm(.noSpace, $0.view.id) }.map(\.name)
-        guard !period.view.hasAlarm(.noSpace) else {
-            return Finding(
-                .quota, full, "the database is full, so the cluster rejects writes",
-                figures: "The alarm NOSPACE is raised.")
-        }
+        guard !period.view.hasAlarm(.noSpace) else { return nil }
         let filling = members.compactMap { member -> (name: String, share: Double, left: Double, rate: Double)? in
             guard let size = member.observed.last?[.dbSize], let quota = member.observed.last?[.quota], quota > 0 else {
                 return nil
@@ -109,26 +105,17 @@ extension PeriodRules {
             : ""
         return Finding(
             .quota, filling.map(\.name), "the database will be full soon",
-            figures: "\(first.name) uses \(Amount.percent(first.share)) of its quota.\(growth)")
+            figures: "\(first.name) uses \(Amount.percent(first.share)) of its quota.\(growth)",
+            next: assessment.firstRemedy { $0.code == .quotaNearlyFull })
     }
 
     /// A note, because the database is not full yet, and does not grow fast.
     var growingHistory: Finding? {
-        guard let found = period.growingHistory else { return nil }
+        guard let found = period.growingHistory, !period.view.hasAlarm(.noSpace) else { return nil }
         var finding = Finding(
             .quota, [found.member], "old revisions fill most of the database", figures: "\(found.figures).",
             next: Remedy(help: GrowingHistory.advice, command: ["usage"]))
         finding.severity = .note
         return finding
     }
-
-    var corruption: Finding? {
-        guard period.view.hasAlarm(.corrupt) else { return nil }
-        return Finding(
-            .corrupt, period.view.corruptMembers.map(\.reference.shortName),
-            "the members have different data, so the cluster rejects requests", figures: "The alarm CORRUPT is raised.")
-    }
-
-    /// Under a CORRUPT alarm, the hashes decide.
-    var divergence: Finding? { period.view.hasAlarm(.corrupt) ? nil : period.difference.map { Finding($0) } }
 }

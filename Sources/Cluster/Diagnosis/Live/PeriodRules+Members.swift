@@ -3,46 +3,6 @@ import PlaybookRecord
 
 /// The causes in one member: its process and its disk.
 extension PeriodRules {
-    func failingCertificate(_ member: MemberFigures) -> Finding? {
-        guard let fault = member.view.certificateFault else { return nil }
-        let (cause, who): (Cause, String) =
-            fault.isOfPeerPort ? (.peerCertificate, "the other members") : (.clientCertificate, "clients")
-        let flag = fault.isOfPeerPort ? "--peer-cert-file" : "--cert-file"
-        return Finding(
-            cause, [member.name], "\(who) cannot connect to \(member.name), because a certificate fails",
-            figures: "\(member.view.healthProblem).",
-            now: "on its host, renew the certificate in \(flag), or correct the CA. etcd reads a new certificate "
-                + "without a restart")
-    }
-
-    func absent(_ member: MemberFigures) -> Finding? {
-        guard !member.responds else { return nil }
-        let view = member.view
-        let others =
-            switch view.peerReport {
-            case .silent:
-                " Its connections to the other members are open, and nothing arrives: it hangs, or its host does."
-            case .disconnected: " No other member is connected to it."
-            case .heard, nil: ""
-            }
-        var unstarted = Remedy.neverStarted(view.hexID, at: view.peerURLs)
-        // Its removal would only lead back here, to the voter that is missing.
-        if view.isLearner, period.view.voters.contains(where: { $0.isStarted && !$0.isWorking }) {
-            unstarted.command = nil
-        }
-        if !period.view.hasQuorum {
-            unstarted = Remedy(
-                help:
-                    "start the new member at \(view.peerURLs.joined(separator: ", ")). It cannot be removed until the "
-                    + "cluster has a quorum")
-        }
-        return Finding(
-            .memberDown, [member.name],
-            "\(member.name) \(view.isStarted ? "does not respond" : "has never been started")",
-            figures: (view.isReachable ? "It has stopped responding." : "\(view.healthProblem).") + others,
-            next: view.isStarted ? nil : unstarted)
-    }
-
     func maintenance(_ member: MemberFigures) -> Finding? {
         let isBusy = [member.observed.first, member.observed.last].contains { $0?[.isDefragmenting] ?? 0 > 0 }
         let (work, figures, later): (String, String, String)

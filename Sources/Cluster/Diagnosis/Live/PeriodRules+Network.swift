@@ -5,48 +5,18 @@ import PlaybookRecord
 /// The causes between the members.
 extension PeriodRules {
     /// Members that run, and have no leader.
-    var leaderless: [Finding] {
-        let without = open.filter {
-            $0.failsReads && ($0.observed.last?.hasLeader == false || $0.view.status?.leader == 0)
-        }
-        guard !without.isEmpty else { return [] }
-        guard responding.contains(where: { !$0.failsReads && !$0.view.isLearner }) else {
-            let (voters, running) = (period.view.voters.count, responding.count { !$0.view.isLearner })
-            let isTooFew = running < period.view.quorum
-            if period.view.hidesMajority {
-                return [
-                    Finding(
-                        .noQuorum, without.map(\.name), "no member that this host reaches has a leader",
-                        figures: "\(running) of \(voters) voters respond.", now: ClusterView.checkOtherMembers,
-                        later: ClusterView.reachEachMember)
-                ]
-            }
-            return [
-                Finding(
-                    .noQuorum, isTooFew ? members.filter { !$0.responds }.map(\.name) : without.map(\.name),
-                    "the cluster has no leader, and cannot serve requests",
-                    figures: "\(running) of \(voters) voters respond, and \(period.view.quorum) are needed.",
-                    now: isTooFew ? "start the missing members" : "check that the members reach each other's peer URLs",
-                    later: Finding.ifQuorumIsLost)
-            ]
-        }
-        return without.map { member in
+    var withoutLeader: [MemberFigures] {
+        open.filter { $0.failsReads && ($0.observed.last?.hasLeader == false || $0.view.status?.leader == 0) }
+    }
+
+    /// The same while other members serve.
+    var cutOff: [Finding] {
+        guard assessment.view.hasQuorum else { return [] }
+        return withoutLeader.map { member in
             Finding(
                 .noLink, [member.name], "\(member.name) runs, but does not reach the leader",
                 figures: "It has no leader, while other members serve.")
         }
-    }
-
-    var missingLinks: [Finding] {
-        let ends = open.filter { member in open.contains { member.view.missingLinks.contains($0.view.id) } }.map(\.name)
-        guard !ends.isEmpty else { return [] }
-        return [
-            Finding(
-                .noLink, ends,
-                "\(ends.count == 2 ? "the link" : "a link") between \(Amount.list(ends)) is broken, so the cluster depends on its leader",
-                figures: "They reach the leader, but do not get all link heartbeats of the other followers.",
-                now: Advice.keepLeader)
-        ]
     }
 
     /// A read through the leader takes one round trip to its majority, and a read through a follower one more.

@@ -8,7 +8,8 @@ package import PlaybookRecord
 package struct PeriodRules {
     let period: ObservedPeriod
     let members: [MemberFigures]
-    package private(set) var findings: [Finding] = []
+    let assessment: ClusterAssessment
+    package var findings: [Finding] = []
     /// Growth that is a finding only if it lasts.
     package private(set) var trend: Finding?
     /// The names of the members whose slowness has a cause.
@@ -17,8 +18,9 @@ package struct PeriodRules {
     package init(_ period: ObservedPeriod) {
         self.period = period
         members = period.members.map { MemberFigures($0, in: period) }.sorted { $0.name < $1.name }
-        explain(failingCertificate)
-        explain(absent)
+        assessment = Self.assessment(of: period, members)
+        let faulty = assessment.conditions.compactMap(\.faultyMember)
+        explained = Set(faulty.filter { !$0.isReachable || $0.certificateFault != nil }.map(\.shortName))
         explain(maintenance)
         let load =
             [manyWatchers, stuckWatchers, largeReads, manyLogins].flatMap(together) + [writes].compactMap(\.self)
@@ -27,18 +29,16 @@ package struct PeriodRules {
         explain(paused)
         explain(stalled)
         explain(slowDisk)
-        add(leaderless)
-        findings = findings.filter { $0.cause == .noQuorum } + findings.filter { $0.cause != .noQuorum }
-        add(missingLinks)
+        add(cutOff)
+        addConditions()
+        explained.formUnion(findings.filter { [.noQuorum, .noLink, .memberDown].contains($0.cause) }.flatMap(\.members))
         // An overloaded host looks like a slow link.
         if load.isEmpty { add(slowLinks) }
-        findings += [divergence, quota(from: 0.5) ?? growingHistory, corruption, timingFlags].compactMap(\.self)
+        findings += [quota(from: 0.5) ?? growingHistory, timingFlags].compactMap(\.self)
         if quota(from: 0.5) == nil { trend = quota(from: 0) }
         addSymptoms()
-        if findings.contains(where: { $0.cause == .noQuorum }) {
-            for index in findings.indices where [.quota, .corrupt, .timingFlags].contains(findings[index].cause) {
-                findings[index].now = "restore the quorum first, and then diagnose again"
-            }
+        for index in findings.indices where findings[index].cause == .timingFlags && !assessment.view.hasQuorum {
+            findings[index].now = "restore the quorum first, and then diagnose again"
         }
         findings = findings.problemsFirst
     }

@@ -57,8 +57,10 @@ extension Cause {
             "A round trip between the leader and a follower, or its majority, takes over 30 ms. Up to 150 ms it is a note."
         case .noLink:
             "Two followers do not reach each other, or a member does not reach the leader. In logs: connections to a member time out, or are refused while it runs; or it calls elections while the others have a leader."
+        case .certificateExpiring:
+            "A note: a certificate of a member or of this client, or a CA, expires soon and is in the last quarter of its lifetime."
         case .quota:
-            "NOSPACE is raised, a database has 95% of its quota, or its file grows so fast that it is full within four hours. Below half of the quota, that growth must last for 30 s. Old revisions that fill 60% of the quota are a note."
+            "NOSPACE is raised, a database has 95% of its quota, or its file grows so fast that it is full within four hours. Below half of the quota, that growth must last for 30 s. A database at 80% of its quota is a note, and so are old revisions that fill 60%."
         case .corrupt: "The alarm CORRUPT is raised. In logs: hashes differ, or writes are rejected as corrupt."
         case .diverged: "Two readings prove that members have different revisions at the same raft index."
         case .timingFlags: "`--heartbeat-interval` or `--election-timeout` differs between the members' command lines."

@@ -31,21 +31,20 @@ extension Page {
         failure(record.error)
         result = Self.result(record)
         if record.error != nil, let result { verboseOnly = [result.sentence] }
-        guard record.cluster != nil, let (advice, repeated) = record.advice else { return }
-        (remedy, verboseOnly) = (advice, Set(warnings.filter { repeated.contains(where: $0.hasPrefix) }))
+        remedy = record.remedy
+        verboseOnly.formUnion(HumanValue.merged(record.repeatedWarnings ?? []))
     }
 
     /// How many more voters may fail; nil if the healthy ones are no majority.
     private static func tolerance(_ record: HealthRecord) -> String? {
         let voters = record.members.filter { !$0.isLearner }
-        let working = record.healthy ? voters.count : voters.count { $0.isHealthy || $0.worksOutOfReach }
-        let spare = working - (voters.count / 2 + 1)
+        guard let spare = record.failureTolerance else { return nil }
         // Members that may be corrupt still vote.
         let allRespond = voters.allSatisfy { $0.isReachable == true } && record.quorumLost != true
         if spare < 0, allRespond, !record.alarms.isEmpty { return nil }
         guard spare >= 0 else { return record.healthy ? nil : "a quorum needs \(voters.count / 2 + 1)" }
         let votes = voters.count < record.members.count ? "only \(voters.count) can vote, so " : ""
-        // A broken peer connection, or a voter without a vote, lowers the margin.
+        // What was not checked may lower the margin.
         let most = record.warnings.isEmpty ? "" : "at most "
         return votes
             + (spare > 0
@@ -213,7 +212,7 @@ extension Page {
             prose(
                 finding.problem, label: "\(finding.severity.rawValue): ",
                 tone: finding.severity == .blocker ? .badHead : .doubtfulHead, indent: 2)
-            advice(finding.cure, label: "help: ", indent: 4)
+            prose(finding.cure, label: "help: ", tone: .quoted, indent: 4)
         }
         for gap in record.unchecked ?? [] { prose(gap, label: "not checked: ", tone: .quoted, indent: 2) }
         failure(record.error)

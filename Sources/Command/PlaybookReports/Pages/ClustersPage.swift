@@ -102,7 +102,8 @@ private struct ClusterRow {
             causes =
                 health.members.compactMap { member in member.problem.map { "\(member.name): \($0)" } } + health.alarms
             if let finding = health.divergence { causes.append("\(finding.problem). \(finding.figures)") }
-            warnings = HumanValue.merged(health.warnings)
+            warnings = HumanValue.merged(health.warnings.filter { health.repeatedWarnings?.contains($0) != true })
+            if !health.healthy { remedy = health.remedy }
         }
         if let diagnosis = cluster.diagnosis {
             add(Page(diagnosis))

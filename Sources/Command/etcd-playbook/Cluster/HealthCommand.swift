@@ -78,18 +78,18 @@ struct HealthCommand: ClusterCommand {
                 about: view, observedIn: start.duration(to: .now))
             await ClusterObserver(client).addCertificates(to: &view)
             if configuration.rejectOldCluster { try view.expectNoOldServer() }
-            var record = HealthRecord(view)
+            let difference = await ClusterObserver(client).revisionDifference(in: view, isThorough: true)
+            var record = HealthRecord(ClusterAssessment(view, difference: difference))
+            record.divergence = difference.map { Finding($0) }
             (record.context, record.checked) = (plan.contextName ?? client.statefulSet?.name.description, .now())
             record.warnings = plan.warnings + configuration.warnings + [slowness].compactMap(\.self) + record.warnings
             if let set = client.statefulSet {
                 let verdict = await StatefulSetVerdict(set, view)
                 record.statefulSet = verdict.summary
                 record.statefulSetProblem = verdict.problem
-                if verdict.problem != nil { record.fail() }
-            }
-            if let difference = await ClusterObserver(client).revisionDifference(in: view, isThorough: true) {
-                record.divergence = Finding(difference)
-                record.fail()
+                // Kubernetes, not the operator, adds members to it.
+                if view.members.count == 1, record.healthy, record.remedy?.command == nil { record.remedy = nil }
+                if let problem = verdict.problem { record.fail(because: problem, isFirst: !view.hasAlarm(.corrupt)) }
             }
             if let warning = await ClusterObserver(client).missingUserWarning(about: view) {
                 record.warnings.append(warning)

@@ -18,6 +18,7 @@ package enum Cause: String, Sendable, Hashable, Codable, CaseIterable {
     case quota
     case corrupt
     case diverged
+    case certificateExpiring = "certificate-expiring"
     case timingFlags = "timing-flags"
     case notReady = "not-ready"
     case notFound = "cause-not-found"

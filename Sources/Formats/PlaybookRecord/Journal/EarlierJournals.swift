@@ -13,7 +13,8 @@ extension JournalRecord {
             return .obstacle(obstacle)
         case .step(var step):
             step.record.error?.upgrade(from: version)
-            step.record.notes = step.record.notes.map(\.upgraded)
+            step.record.notes = (step.notes?.map(\.note) ?? step.record.notes).map(\.upgraded)
+            step.notes = StepNote.Whole.all(of: step.record.notes)
             return .step(step)
         case .ended(var end):
             end.error?.upgrade(from: version)

@@ -310,7 +310,7 @@ package struct JournalStep: Sendable, Codable {
     package var record: StepRecord
     package var outputs: [String: JournalValue]
     /// The notes of the record with their kinds and entries; nil if all are plain, and up to version 9.
-    private var notes: [StepNote.Whole]?
+    var notes: [StepNote.Whole]?
     /// True if the step failed and the run continued because of `on-failure`.
     package var goesOn: Bool?
     /// No write of the step to a range of keys is newer. Nil without a saved plan, and in journals of earlier releases.

@@ -19,7 +19,7 @@ struct CheckHealth: Action {
         A member that has provably lost writes fails a playbook that only checks. In a playbook that changes the \
         cluster or writes a file, it is a warning.
 
-        If this host can reach only some members, as through a forwarded port or on k0s, the step checks those \
+        If this host can reach only some members, as behind a firewall, through a forwarded port or on k0s, the step checks those \
         members, and verifies that they receive raft messages from the others.
         """
     static let examples = [
@@ -60,27 +60,22 @@ struct CheckHealth: Action {
         return Observation(view: view, difference: difference, onlyChecks: cluster.onlyChecks)
     }
 
-    func predict(_ seen: Observation) throws(StepFailure) -> Prediction<Outputs> {
-        var prediction = try health(of: seen.view)
-        guard let difference = seen.difference else { return prediction }
-        guard !seen.onlyChecks else { throw StepFailure(difference) }
-        prediction.notes.append(StepNote.warning(difference.warning).raising(difference.entry))
-        return prediction
-    }
-
-    private func health(of seen: ClusterView) throws(StepFailure) -> Prediction<Outputs> {
+    func predict(_ observed: Observation) throws(StepFailure) -> Prediction<Outputs> {
+        let seen = observed.view
         if maxLag != nil || maxLatency != nil { for member in seen.members { try member.expectShown() } }
         if maxLag != nil || maxLatency != nil { try seen.expectInReach(seen.members, or: .failed) }
-        let complaints = self.complaints(seen)
+        let assessment = ClusterAssessment(seen, difference: observed.difference)
+        let failing = assessment.conditions.filter { fails($0, onlyChecks: observed.onlyChecks) }
+        let complaints = complaints(failing, assessment)
+        if complaints.count == 1, case .diverged(let difference)? = failing.first { throw StepFailure(difference) }
         guard complaints.isEmpty else {
-            let help = Self.help(counted(seen)) ?? Self.help(seen)
-            throw StepFailure(.failed, "the cluster is not healthy: \(complaints.joined(separator: "; "))", help: help)
-                .explained(by: remedy(seen, help))
+            let remedy = failing.first.map(assessment.remedy(for:)) ?? Remedy(command: ["diagnose"])
+            throw StepFailure(.failed, "the cluster is not healthy: \(complaints.joined(separator: "; "))").advising(remedy)
         }
         var outputs = Outputs()
         outputs.healthy = true
         outputs.members = seen.members.map { MemberHealth($0, seen) }
-        let remote = seen.members.filter(seen.worksOutOfReach).map {
+        let remote = seen.members.filter { assessment.state(of: $0) == .heard }.map {
             seen.isConfinedToItsHost($0)
                 ? "\($0.reference) sends raft messages to this member; for a full check, run this on its own host"
                 : StepNote.warning(
@@ -90,12 +85,30 @@ struct CheckHealth: Action {
                     """)
         }
         let fullest = [seen.fullest].compactMap(\.self)
-        return Prediction(outputs: outputs, notes: fullest.asNotes + remote + seen.notes())
+        var notes = fullest.asNotes + remote + assessment.warnings
+        if let difference = observed.difference, let entry = assessment.entry(for: .diverged(difference)) {
+            notes.append(StepNote.warning(difference.warning).raising(entry))
+        }
+        return Prediction(outputs: outputs, notes: notes)
     }
 
-    private func complaints(_ view: ClusterView) -> [String] {
-        // The CORRUPT alarm is reported with the other alarms below.
-        var complaints = view.members.filter { !$0.isServing && !view.worksOutOfReach($0) }.map { member in
+    /// The conditions that fail `health`, with two exceptions.
+    private func fails(_ condition: Condition, onlyChecks: Bool) -> Bool {
+        switch condition {
+        // A playbook that repairs an alarm must be able to check the rest.
+        case .corruptAlarm: counts(.corrupt)
+        case .noSpaceAlarm: counts(.noSpace)
+        // Lost writes must not stop a backup, or the repair itself.
+        case .diverged: onlyChecks
+        default: condition.isUnhealthy
+        }
+    }
+
+    private func counts(_ alarm: AlarmView.Name) -> Bool { !(ignoreAlarms ?? []).contains { $0.rawValue == "\(alarm)" } }
+
+    private func complaints(_ failing: [Condition], _ assessment: ClusterAssessment) -> [String] {
+        let view = assessment.view
+        var complaints = view.members.filter { ![.serving, .heard].contains(assessment.state(of: $0)) }.map { member in
             let silence = view.isOutOfReach(member) ? ", and no raft message from that member was observed" : ""
             return "\(member.reference): \(member.healthProblem)\(silence)"
         }
@@ -103,57 +116,18 @@ struct CheckHealth: Action {
         if let voters, voters != Int64(view.voters.count) {
             complaints.append("there are \(view.voters.count) voters, not \(voters)")
         }
-        complaints += counted(view).map {
-            "\($0.name) alarm is active on \(view.member($0.member).map { "\($0.reference)" } ?? ($0.member == 0 ? "an unnamed member" : "a removed member"))"
+        for alarm in view.alarms where counts(alarm.name) {
+            let other = alarm.member == 0 ? "an unnamed member" : "a removed member"
+            complaints.append("\(alarm.name) alarm is active on \(view.member(alarm.member)?.reference.description ?? other)")
         }
-        for member in view.members { complaints += slowness(of: member, view) }
-        return complaints
-    }
-
-    private func counted(_ view: ClusterView) -> [AlarmView] {
-        view.alarms.filter { alarm in !(ignoreAlarms ?? []).contains { $0.rawValue == "\(alarm.name)" } }
-    }
-
-    private func remedy(_ view: ClusterView, _ help: String?) -> Remedy? {
-        let alarms = counted(view).map(\.name)
-        if alarms.contains(.corrupt) { return view.corruptMembers.isEmpty ? .corruptWithoutMember : .corrupt }
-        if view.hasLostQuorum {
-            return view.remedyForLostQuorum
-        }
-        if alarms.contains(.noSpace) { return .noSpace }
-        return Remedy(help: help, command: ["diagnose"])
-    }
-
-    private static func help(_ alarms: [AlarmView]) -> String? {
-        if alarms.contains(where: { $0.name == .corrupt }) {
-            return
-                "after check-hash finds that all members hold the same data, disarm CORRUPT with alarm-disarm and its argument allow-corrupt"
-        }
-        guard alarms.contains(where: { $0.name == .noSpace }) else { return nil }
-        return ClusterView.reclaimSpace
-    }
-
-    private static func help(_ view: ClusterView) -> String? {
-        guard view.hasQuorum else { return view.helpWithoutQuorum }
-        if view.members.contains(where: { $0.certificateFault != nil }) { return ClusterView.renewCertificate }
-        if view.members.contains(where: \.respondsWithError) { return ClusterView.respondingWithErrors }
-        let silent = view.members.filter { !$0.isReachable && !view.worksOutOfReach($0) }
-        if silent.contains(where: { view.isConfinedToItsHost($0) && $0.peerReport == nil }) {
-            return "run etcd-playbook health on the host of that member"
-        }
-        if silent.contains(where: view.mayWorkOutOfReach) { return ClusterView.reachEachMember }
-        // A member that the others hear from needs no replacement.
-        if !silent.isEmpty, silent.allSatisfy(\.isWorking) {
-            return
-                """
-                the other members receive raft messages from that member, so check its client port, its certificate \
-                and the network from this host
-                """
-        }
-        return silent.isEmpty ? nil : ClusterView.lostMember
+        if complaints.isEmpty { complaints = failing.map(assessment.words(for:)) }
+        return complaints + view.members.flatMap { slowness(of: $0, view) }
     }
 
     private func slowness(of member: MemberView, _ view: ClusterView) -> [String] {
+        if maxLag != nil || maxLatency != nil, !member.isReachable, member.isWorking, !view.isOutOfReach(member) {
+            return ["\(member.reference) cannot be measured: \(member.healthProblem)"]
+        }
         var complaints: [String] = []
         let lag = view.lag(of: member)
         if let maxLag, lag > UInt64(clamping: maxLag) {
@@ -200,7 +174,7 @@ struct MemberHealth: OutputRecord {
     init(_ member: MemberView, _ view: ClusterView) {
         name = member.name
         id = member.hexID
-        let isSeen = !view.worksOutOfReach(member)
+        let isSeen = member.isReachable
         healthy = isSeen ? member.isHealthy : nil
         role = member.role(in: view)
         lag = member.withheld == nil && isSeen ? Int64(clamping: view.lag(of: member)) : nil

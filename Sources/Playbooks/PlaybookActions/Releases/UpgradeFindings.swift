@@ -113,7 +113,7 @@ extension UpgradeFacts {
                     blocker(
                         "\(member.reference) is not healthy: \(member.healthProblem)",
                         member.respondsWithError
-                            ? ClusterView.respondingWithErrors
+                            ? ClusterAssessment.respondingWithErrors
                             : "repair it, or replace it with the playbook replace-member"))
             } else if member.isLearner {
                 findings.append(
@@ -159,7 +159,7 @@ extension UpgradeFacts {
                 alarm.name == .corrupt
                 ? """
                 run check-hash to find the member whose data differs, and replace that member
-                """ : ClusterView.reclaimSpace
+                """ : "reclaim space and clear the alarm with the playbook space-recovery"
             return blocker("the alarm \(alarm.name) is raised at \(member)", cure)
         }
     }

@@ -83,7 +83,7 @@ package final class ClusterReader: KeyReader {
 
     /// The cluster with quotas and the expiry dates of certificates.
     package func detailedView() async throws(StepFailure) -> ClusterView {
-        var view = try await view(quotas: true)
+        var view = try await view(quotas: true, peers: true)
         guard !isRecorded else { return view }
         await observer.addCertificates(to: &view)
         return view

@@ -22,13 +22,10 @@ extension Guard {
 
     private func advice(_ lift: RiskOverride?, _ effect: Effect, _ view: ClusterView) -> Remedy {
         let down = view.voters.filter { !$0.isWorking }
+        let assessment = ClusterAssessment(view)
         func repair(_ members: [MemberView], _ meaning: String) -> Remedy {
-            let names = members.map(\.reference.shortName).sorted()
-            var remedy = view.alarms.isEmpty ? Remedy.repair(names) : .repairOnHost(names)
-            if let new = members.first, !members.contains(where: \.isStarted), !new.isPlanned {
-                remedy = .neverStarted(new.hexID, at: new.peerURLs)
-            }
-            if members.allSatisfy({ $0.certificateFault != nil }) { remedy.help = ClusterView.renewCertificate }
+            let own = assessment.firstRemedy { condition in members.contains { $0.id == condition.faultyMember?.id } }
+            var remedy = own ?? assessment.firstRemedy() ?? Remedy()
             let problems = members.map {
                 let isDown = $0.peerReport == .disconnected && $0.certificateFault == nil
                 return "\($0.reference) is \(isDown ? "down" : "not healthy"): \($0.healthProblem)"
@@ -39,13 +36,14 @@ extension Guard {
         let work = effect.change.isRestart ? "Restarting" : "Defragmenting"
         switch self {
         case .leaderAndQuorum where !view.hasQuorum && !view.voters.contains(where: \.respondsWithError):
-            return view.remedyWithoutQuorum
+            return assessment.firstRemedy() ?? Remedy()
         case .noCorruption:
-            var remedy = Remedy.corrupt
+            var remedy = assessment.remedy(for: .corruptAlarm)
             remedy.cause =
                 "the CORRUPT alarm is raised on " + HumanValue.list(view.corruptMembers.map { "\($0.reference)" })
             return remedy
-        case _ where !down.isEmpty && down.allSatisfy { $0.isServing && $0.mayBeCorrupt }: return .corrupt
+        case _ where !down.isEmpty && down.allSatisfy { $0.isServing && $0.mayBeCorrupt }:
+            return assessment.remedy(for: .corruptAlarm)
         case .votersHealthy where !down.contains(where: view.isOutOfReach):
             let stops = view.voters.count - down.count <= view.quorum
             return repair(down, "\(work) another member now \(stops ? "would stop the cluster" : "risks an outage").")
@@ -61,17 +59,18 @@ extension Guard {
                 help: "wait for a time when clients can tolerate a short outage"
                     + (effect.change.isRestart ? "" : ". The usage command estimates how much space you would gain"),
                 command: [effect.change.isRestart ? "health" : "usage"])
-        case .othersHaveQuorum(let member) where !view.alarms.isEmpty && !down.isEmpty:
-            return repair(down, "\(work) \(member) now would stop the cluster.")
         case .othersHaveQuorum(let member):
-            return Remedy(meaning: "\(work) \(member) now would stop the cluster.", command: ["diagnose"])
+            var remedy = repair(down, "\(work) \(member) now would stop the cluster.")
+            // The ruling also counts the voters, and names the links that are missing.
+            if view.alarms.isEmpty || down.isEmpty { remedy.cause = nil }
+            return remedy
         case .removable(let member) where lift == .removalOfUnproven:
             return Remedy(
                 cause: "\(member) does not respond to this host, and no peer's /metrics shows whether it is down",
                 help: "check on its host that it is down. The replace-member playbook then needs confirmed_down=true",
                 command: ["diagnose"])
         case .removable(let member) where lift != nil && view.find(member)?.certificateFault != nil:
-            return Remedy(help: ClusterView.renewCertificate)
+            return Remedy(help: ClusterAssessment.renewCertificate)
         case .removable where lift != nil:
             return Remedy(
                 meaning: "A removal is irreversible: the member cannot rejoin with its data.",
@@ -82,16 +81,10 @@ extension Guard {
             return repair(down.filter { $0.hexID == member.id }, "Only a healthy member can become the leader.")
         case .safeToDefragment where lift != nil: return Remedy(help: "upgrade etcd first")
         case .notSecondVoter, .onlyLearner: return Remedy()
-        default: return Remedy(command: [down.isEmpty && view.missingLinks.isEmpty ? "health" : "diagnose"])
+        default:
+            let first = assessment.firstRemedy { $0.faultyMember != nil || $0.code == .peerLinkMissing || !view.hasQuorum }
+            return first.map { Remedy(help: $0.help, command: $0.command) } ?? Remedy(command: ["health"])
         }
-    }
-}
-
-extension ClusterView {
-    /// What the operator reads if the cluster is not known to have a quorum.
-    var remedyWithoutQuorum: Remedy {
-        guard hasLostQuorum else { return Remedy(help: helpWithoutQuorum, command: ["diagnose"]) }
-        return remedyForLostQuorum
     }
 }
 

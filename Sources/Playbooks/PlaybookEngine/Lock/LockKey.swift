@@ -24,6 +24,12 @@ package struct LockKey: Sendable {
         return answer.keyValues.first.map { HeldKey($0) }
     }
 
+    /// The run that holds the lock, unless it is this one; nil also if that cannot be read at once.
+    func holder(otherThan run: String) async -> LockHolder? {
+        let pair = try? await client.get(GetRequest(key: name), options: .timeout(.seconds(2))).keyValues.first
+        return pair.flatMap { HeldKey($0).holder }.flatMap { $0.run == run ? nil : $0 }
+    }
+
     /// Writes nothing: etcd checks the permissions for both branches of a transaction.
     func expectWritable() async throws(StepFailure) {
         let txn = Txn(if: [], then: [], else: [.delete(DeleteRequest(key: name))])

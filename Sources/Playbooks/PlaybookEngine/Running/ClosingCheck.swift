@@ -8,6 +8,8 @@ import PlaybookRecord
 struct ClosingCheck {
     private let configuration: RunConfiguration
     private let start: ClusterView?
+    /// When the observation of the start began.
+    private let startTime: ContinuousClock.Instant
     /// Whether the run has changed members or their storage.
     private let hasMaintained: Bool
     /// Whether it has removed, restarted or rebuilt members, so that their data may be equal again.
@@ -18,9 +20,10 @@ struct ClosingCheck {
     private let tellsRemaining: Bool
 
     /// - Parameter hasBegun: false if the run was rejected. The record may then have the steps of an earlier process.
-    init(after record: RunRecord, hasBegun: Bool, from start: ClusterView?, _ configuration: RunConfiguration) {
+    init(after record: RunRecord, hasBegun: Bool, from plan: Plan, _ configuration: RunConfiguration) {
         self.configuration = configuration
-        self.start = start
+        start = plan.view
+        startTime = plan.observed ?? .now
         let maintenance = record.steps.flatMap { $0.effects.filter { $0.outcome == .done && $0.change.isMaintenance } }
         hasMaintained = hasBegun && !maintenance.isEmpty
         hasReplacedData = hasBegun && maintenance.contains(where: \.change.mayReplaceData)
@@ -38,7 +41,8 @@ struct ClosingCheck {
     /// Gives the record its fields `attention` and `remaining`. It never changes the verdict.
     func complete(_ record: inout RunRecord) async {
         var entries = record.raisedEntries
-        let found = await condition()
+        let found = await ending()
+        await nameLockHolder(in: &record, found.view ?? start)
         // What a step has seen may have been repaired since.
         entries.removeAll { entry in
             switch entry.code {
@@ -64,7 +68,29 @@ struct ClosingCheck {
         record.warnings.append(warning)
     }
 
-    private struct Condition {
+    /// A member that another run is restarting looks like an outage.
+    private func nameLockHolder(in record: inout RunRecord, _ view: ClusterView?) async {
+        guard let error = record.error, let kind = StepFailure.Kind(rawValue: error.kind), let view,
+            view.hasQuorum, (view.members + (start?.members ?? [])).contains(where: { $0.isStarted && !$0.isServing })
+        else { return }
+        let index = record.steps.lastIndex { [.failed, .refused].contains($0.status) && $0.error?.kind == error.kind }
+        let needsMembers = index.map { configuration.survey.needs[record.steps[$0].number] == .members } ?? false
+        guard [.unreachable, .timedOut].contains(kind) || [.failed, .refused].contains(kind) && needsMembers,
+            let holder = await lockHolder()
+        else { return }
+        let words = "; another run holds the lock, and may be working on that member: \(holder.words)"
+        record.error?.message += words
+        for index in record.steps.indices where record.steps[index].error.map({ error.message.hasSuffix($0.message) }) == true {
+            record.steps[index].error?.message += words
+        }
+    }
+
+    private func lockHolder() async -> LockHolder? {
+        guard let client = configuration.client, !Task.isCancelled else { return nil }
+        return await LockKey(configuration.lockKey, client).holder(otherThan: configuration.runID)
+    }
+
+    private struct Ending {
         var entries: [Attention] = []
         /// Nil if the cluster was not observed again.
         var view: ClusterView?
@@ -74,114 +100,133 @@ struct ClosingCheck {
         func has(_ code: AttentionCode) -> Bool { entries.contains { $0.code == code } }
     }
 
-    private func condition() async -> Condition {
-        guard let client = configuration.client, let start, !Task.isCancelled else { return Condition() }
+    private func ending() async -> Ending {
+        guard let client = configuration.client, let start, !Task.isCancelled else { return Ending() }
         // The quota and the certificates of a temporary copy say nothing about the cluster, and `--down` stops members.
         guard !configuration.reporting.isRehearsal else {
-            guard tellsRemaining else { return Condition() }
-            var found = await look(ClusterObserver(client), start)
-            let hadDown = start.troubles(hasAskedPeers: true).contains { $0.code == .memberDown }
+            guard tellsRemaining else { return Ending() }
+            var found = await look(client, start)
+            let hadDown = !ClusterAssessment(start).unsteadyMembers.isEmpty
             found.entries.removeAll { !$0.code.isOutage || hadDown && $0.code == .memberDown }
             return found
         }
         if tellsRemaining || started.contains(where: { $0.has(.judgesCluster) || $0.has(.maintains) }) {
-            return await look(ClusterObserver(client), start)
+            return await look(client, start)
         }
-        // Other runs send no further request. What they saw at their start is outdated if they have waited.
-        guard !started.contains(where: { $0.has(.waitsForOthers) || $0.has(.awaitsCluster) }) else {
-            return Condition()
+        // What other runs saw at their start is outdated if they have waited.
+        guard !started.contains(where: { $0.has(.waitsForOthers) || $0.has(.awaitsCluster) }) else { return Ending() }
+        // They send no further request, unless a member has failed its first look.
+        let hasAskedPeers = configuration.need == .members
+        var view = start
+        let suspects = ClusterAssessment(view, hasAskedPeers: hasAskedPeers).unsteadyMembers
+        if !suspects.isEmpty {
+            try? await Task.sleep(until: startTime + Self.interval, clock: .continuous)
+            let observer = ClusterObserver(client, patience: Self.patience(after: start), need: configuration.need)
+            view = (try? await observer.observe(peers: hasAskedPeers)) ?? start
+            guard !Task.isCancelled else { return Ending() }
         }
-        return Condition(entries: start.troubles(hasAskedPeers: configuration.need == .members).filter(\.code.isOutage))
+        let assessment = ClusterAssessment(await withoutNewLearners(view, start), hasAskedPeers: hasAskedPeers)
+        return Ending(entries: assessment.entries(confirmed: suspects).filter(\.code.isOutage))
     }
 
-    private func look(_ observer: ClusterObserver, _ start: ClusterView) async -> Condition {
+    private func look(_ client: EtcdClient, _ start: ClusterView) async -> Ending {
         do throws(StepFailure) {
-            var view = try await observe(observer, start)
-            let advice = configuration.log.closingAdvice ?? adviceOnNewVoter(in: view, start) ?? adviceOnRoom(in: view)
-            let remaining = HealthRecord(view).problem(advising: advice)
-            let hasty = ClusterObserver(observer.client, patience: Self.patience(after: view))
-            await hasty.addCertificates(to: &view)
+            let (observed, confirmed) = try await observe(client, start)
+            var view = await withoutNewLearners(observed, start)
+            await ClusterObserver(client, patience: Self.patience(after: view)).addCertificates(to: &view)
             // Links are tested before a change of members, and no run repairs one.
             for (index, member) in view.members.enumerated() {
                 view.members[index].missingLinks.formUnion(start.member(member.id)?.missingLinks ?? [])
             }
-            var entries = view.troubles(hasAskedPeers: true)
-            if let difference = await observer.revisionDifference(in: view, isThorough: true) {
-                entries.append(difference.entry)
+            let difference = await ClusterObserver(client).revisionDifference(in: view, isThorough: true)
+            let entries = ClusterAssessment(view, difference: difference).entries(confirmed: confirmed).map { entry in
+                ownAdvice(on: entry.code, view, start).map { Attention(entry.code, entry.message, remedy: $0) } ?? entry
             }
-            return Condition(entries: entries.map { advised($0, view, start) }, view: view, remaining: remaining)
+            return Ending(entries: entries, view: view, remaining: remaining(ClusterAssessment(view), start))
         } catch {
-            guard error.kind != .cancelled else { return Condition() }
+            guard error.kind != .cancelled else { return Ending() }
             let message = "the health of the cluster after the run is unknown: \(error.message)"
             let remedy = Remedy(help: "check the cluster", command: ["health"])
-            return Condition(
+            return Ending(
                 // What this user may not read is no trouble, and neither is a login that the run itself has ended.
                 entries: error.kind == .denied ? [] : [Attention(.healthUnknown, message, remedy: remedy)],
-                remaining: FailureRecord(StepFailure(.unknown, message, help: "check the cluster").then("health")))
+                remaining: FailureRecord(StepFailure(.unknown, message).advising(remedy)))
         }
     }
 
-    /// Waits only briefly for each member. If that shows new trouble, a second observation with the usual patience decides.
-    private func observe(_ observer: ClusterObserver, _ start: ClusterView) async throws(StepFailure) -> ClusterView {
-        let hasty = ClusterObserver(observer.client, patience: Self.patience(after: start))
-        // From etcd 3.6 on, the status has the quota, and the metrics are not needed.
-        let quotas = start.version.map { ServerVersion.isOlder($0, "3.6.0") } ?? true
+    /// A member is down if it fails two looks that are this far apart. A restart takes less.
+    private static let interval = Duration.seconds(3)
+
+    /// Waits only briefly for each member. If that shows trouble, a later observation decides.
+    ///
+    /// - Returns: the latest observation, and the members that have failed an earlier one.
+    private func observe(
+        _ client: EtcdClient, _ start: ClusterView
+    ) async throws(StepFailure) -> (ClusterView, confirmed: Set<UInt64>) {
+        var patient = ClusterObserver(client)
+        patient.readsMissingQuotas = true
+        var hasty = patient
+        hasty.patience = Self.patience(after: start)
+        var time = ContinuousClock.now
         var view: ClusterView
-        if let first = try? await hasty.observe(quotas: quotas, peers: true), !isInDoubt(judged(first, start), start) {
+        if let first = try? await hasty.observe(peers: true), !hasLostLink(first, start) {
             view = first
         } else {
             try? await Task.sleep(for: .milliseconds(500))
-            view = try await observer.observe(quotas: quotas, peers: true)
+            time = .now
+            view = try await patient.observe(peers: true)
         }
         // The removal of a leader is followed by an election.
         let end = ContinuousClock.now + .seconds(15)
         while isElecting(view, start), ContinuousClock.now < end {
             try? await Task.sleep(for: .milliseconds(200))
-            view = try await observer.observe(quotas: quotas, peers: true)
+            time = .now
+            view = try await patient.observe(peers: true)
         }
-        return judged(view, start)
+        let failing = ClusterAssessment(view).unsteadyMembers
+        let isNew = !failing.isSubset(of: ClusterAssessment(start, hasAskedPeers: configuration.need == .members).unsteadyMembers)
+        let hasLostQuorum = start.hasQuorum && !view.hasQuorum
+        let due = (isNew || hasLostQuorum ? time : startTime) + Self.interval
+        guard !failing.isEmpty || hasLostQuorum, time < due else { return (view, failing) }
+        try? await Task.sleep(until: due, clock: .continuous)
+        // The peers of a silent member have listened for it already.
+        let isSure = !hasLostQuorum && failing.allSatisfy { view.member($0)?.peerReport == .silent }
+        return (try await (isSure ? hasty : patient).observe(peers: true), failing)
     }
 
     private static func patience(after view: ClusterView) -> Duration {
         .milliseconds(1_500) + (view.members.compactMap(\.status?.latency).max() ?? .zero) * 2
     }
 
-    /// Whether a member that worked at the start seems to have failed, which a busy moment or an election can explain.
-    private func isInDoubt(_ view: ClusterView, _ start: ClusterView) -> Bool {
-        view.members.contains { member in
-            let before = start.member(member.id)
-            if !member.missingLinks.isSubset(of: before?.missingLinks ?? []) { return true }
-            // The peers of a silent member have listened for it already.
-            let isSure = member.isServing || member.peerReport == .heard || member.peerReport == .silent
-            return !isSure && before?.isServing != false
+    /// A busy moment or an election can explain that.
+    private func hasLostLink(_ view: ClusterView, _ start: ClusterView) -> Bool {
+        view.members.contains { !$0.missingLinks.isSubset(of: start.member($0.id)?.missingLinks ?? []) }
+    }
+
+    /// What `health` would report; nil if the cluster is healthy.
+    private func remaining(_ assessment: ClusterAssessment, _ start: ClusterView) -> FailureRecord? {
+        guard let first = assessment.conditions.first(where: \.isUnhealthy) else { return nil }
+        let view = assessment.view
+        var causes = Set(view.alarms.map { "the \($0.name) alarm is still active" }).sorted()
+        let unhealthy = view.members.filter { !$0.isWorking }
+        if !unhealthy.isEmpty { causes.append(ClusterAssessment.problems(of: unhealthy)) }
+        if causes.isEmpty { causes = [assessment.words(for: first)] }
+        let state = view.alarms.isEmpty && !view.hasLostQuorum ? "is not healthy" : "rejects writes"
+        let own = configuration.log.closingAdvice ?? ownAdvice(on: .memberDown, view, start)
+        let remedy = own ?? assessment.remedy(for: first)
+        var problem = FailureRecord(
+            kind: "unhealthy", message: "the cluster \(state): \(causes.joined(separator: "; "))", help: remedy.sentence)
+        problem.remedy = remedy
+        return problem
+    }
+
+    /// The advice that only the run has, because the usual one would undo or repeat its work.
+    private func ownAdvice(on code: AttentionCode, _ view: ClusterView, _ start: ClusterView) -> Remedy? {
+        if code == .corruptAlarm { return configuration.log.closingAdvice }
+        guard code == .memberDown, view.voters.contains(where: { !$0.isStarted && start.member($0.id) == nil }) else {
+            return nil
         }
-    }
-
-    /// The entry with the advice that only the run has.
-    private func advised(_ entry: Attention, _ view: ClusterView, _ start: ClusterView) -> Attention {
-        let better: Remedy? =
-            switch entry.code {
-            case .corruptAlarm: configuration.log.closingAdvice
-            case .memberDown: adviceOnNewVoter(in: view, start)
-            case .noSpaceAlarm: adviceOnRoom(in: view)
-            default: nil
-            }
-        return better.map { Attention(entry.code, entry.message, remedy: $0) } ?? entry
-    }
-
-    /// `health` would offer to remove a voter that has not started, and so undo the run that has just added it.
-    private func adviceOnNewVoter(in view: ClusterView, _ start: ClusterView) -> Remedy? {
-        guard view.voters.contains(where: { !$0.isStarted && start.member($0.id) == nil }) else { return nil }
         return Remedy(help: "start the new member now: it already counts towards the quorum")
-    }
-
-    /// `health` would offer to block each member again, although the run has made enough room.
-    private func adviceOnRoom(in view: ClusterView) -> Remedy? {
-        let hasRoom = view.members.allSatisfy { $0.isHealthy && $0.quotaShare ?? 1 < 0.8 }
-        guard hasRoom, !view.alarms.isEmpty, view.alarms.allSatisfy({ $0.name == .noSpace }) else { return nil }
-        return Remedy(
-            help: "every database has room again, so clear the alarm",
-            command: ["do", "alarm-disarm", "alarm=NOSPACE"])
     }
 
     private func isElecting(_ view: ClusterView, _ start: ClusterView) -> Bool {
@@ -189,11 +234,28 @@ struct ClosingCheck {
         return !view.isLed || view.voters.contains { $0.isReachable && !$0.isServing }
     }
 
-    /// Leaves out a learner that the run has added for the operator to start: the report already says so.
-    private func judged(_ view: ClusterView, _ start: ClusterView) -> ClusterView {
+    /// Leaves out the learners that have never started, if this run has added them, another run may have, or the job
+    /// only concerns keys.
+    private func withoutNewLearners(_ view: ClusterView, _ start: ClusterView) async -> ClusterView {
         var view = view
         view.members.removeAll { $0.isLearner && !$0.isStarted && start.member($0.id) == nil }
+        guard view.learners.contains(where: { !$0.isStarted }) else { return view }
+        let isExcused = if configuration.need == .keys { true } else { await lockHolder() != nil }
+        if isExcused { view.members.removeAll { $0.isLearner && !$0.isStarted } }
         return view
+    }
+}
+
+extension ClusterAssessment {
+    /// The members whose fault may be over in a moment. A rejected certificate, or a member without a name, is not.
+    fileprivate var unsteadyMembers: Set<UInt64> {
+        Set(conditions.compactMap(\.faultyMember).filter { [.down, .erroring].contains(state(of: $0)) }.map(\.id))
+    }
+
+    /// - Parameter confirmed: the members that have failed an earlier look.
+    fileprivate func entries(confirmed: Set<UInt64>) -> [Attention] {
+        let excused = unsteadyMembers.subtracting(confirmed)
+        return entries { excused.contains($0.id) }
     }
 }
 

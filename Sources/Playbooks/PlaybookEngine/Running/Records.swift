@@ -90,25 +90,39 @@ extension Verdict {
 }
 
 extension HealthRecord {
-    /// The cluster is healthy if every member is, a majority agrees on a leader, and no alarm is raised.
-    package init(_ view: ClusterView) {
-        let isGood = view.isLed && view.members.allSatisfy(\.isWorking) && view.alarms.isEmpty
+    /// The cluster is healthy if every member works, a majority agrees on a leader, and no alarm is raised.
+    package init(_ assessment: ClusterAssessment) {
+        let view = assessment.view
+        let isGood = !assessment.conditions.contains(where: \.isUnhealthy)
         let record = ClusterRecord(view)
         self.init(
             verdict: isGood ? .done : .failed, cluster: record.id, healthy: isGood,
             members: record.members, alarms: record.alarms)
+        failureTolerance = assessment.failureTolerance
         let hidden = view.members.count { !$0.isReachable && $0.peerReport != .silent && $0.certificateFault == nil }
         for member in view.members where member.peerReport == .silent {
-            warnings.append("\(member.reference) or its host is hanging: \(ClusterView.lostMember)")
+            warnings.append("\(member.reference) or its host is hanging")
         }
         if hidden > 0, view.hasQuorum {
             let count = "\(hidden) of \(view.members.count) members"
             let state = view.alarms.isEmpty ? "serves reads and writes" : "has a quorum"
             warnings.append("\(count) cannot be reached from here; the cluster \(state)")
         }
-        if !view.hasQuorum { warnings.append(view.helpWithoutQuorum) }
         if view.hasLostQuorum { quorumLost = true }
-        warnings += view.warnings()
+        let notes = assessment.warnings
+        let first = assessment.conditions.first
+        remedy = first.map(assessment.remedy(for:))
+        if let first, !view.hasQuorum {
+            // JSON has no remedy.
+            warnings.append("\(assessment.words(for: first)); \(remedy?.help ?? "")")
+            repeatedWarnings = warnings.suffix(1)
+        } else if first?.code == .noSpaceAlarm {
+            repeatedWarnings = notes.filter { $0.attention?.code == .noSpaceAlarm }.map(\.text)
+        } else if isGood, first?.code != nil, remedy?.command == nil {
+            // Its warning says all.
+            remedy = nil
+        }
+        warnings += notes.map(\.text)
         for member in view.members {
             guard let disk = member.diskSinceStart, disk.syncs >= 20, 2 * disk.slow >= disk.syncs else { continue }
             warnings.append(

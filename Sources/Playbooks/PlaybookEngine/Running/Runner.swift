@@ -134,7 +134,7 @@ package struct Runner: PlaybookWalk {
             addAllUnreached()
         }
         var record = record(seconds: start.duration(to: .now) / .seconds(1))
-        await ClosingCheck(after: record, hasBegun: outcome.hasBegun, from: plan.view, configuration).complete(&record)
+        await ClosingCheck(after: record, hasBegun: outcome.hasBegun, from: plan, configuration).complete(&record)
         record.offerCommands(encryptingFor: configuration.log.recipients)
         if !configuration.reporting.isRehearsal { record.offerCommands(in: configuration.cluster.context) }
         record.add(closing: await finish(record), accepting: configuration.reporting.accepted)
@@ -268,7 +268,10 @@ struct RunOutcome {
 
 extension Plan {
     fileprivate func warnings(_ configuration: RunConfiguration, adding ofRun: [String] = []) -> [RunWarning] {
-        let links = (view?.missingLinks ?? []).map { RunWarning($0).raising(ClusterView.entry(ofMissingLink: $0)) }
+        let words = view?.missingLinks ?? []
+        let assessment = words.isEmpty ? nil : view.map { ClusterAssessment($0) }
+        let entries = assessment?.conditions.filter { $0.code == .peerLinkMissing }.compactMap { assessment?.entry(for: $0) }
+        let links = zip(words, entries ?? []).map { RunWarning($0).raising($1) }
         let omissions: [String] = configuration.consent.approval?.result.omissions ?? []
         let advice = [lockWarnings, stepWarnings, omissions].joined()
         return Array([configuration.reporting.warnings, ofRun.asNotes, links, faultWarnings, advice.asNotes].joined())

@@ -19,7 +19,7 @@ extension OnRealClusters {
                 try frozen.pause()
                 try await withEtcdClient(Self.configuration(others)) { client in
                     let view = try await ClusterObserver(client).observe(peers: true)
-                    #expect(!HealthRecord(view).healthy)
+                    #expect(!HealthRecord(ClusterAssessment(view)).healthy)
 
                     let session = PlaybookSession(client: client)
                     let url = try cluster.freePeerURL()

@@ -159,7 +159,7 @@ private struct GuardTrial {
             try await ClusterObserver($0).observe(peers: true, votes: true)
         }
         #expect(Set(view.voters.filter { !$0.isWorking }.map(\.name)) == truth.down, "\(trouble)")
-        #expect(HealthRecord(view).healthy == truth.down.isEmpty, "\(trouble)")
+        #expect(HealthRecord(ClusterAssessment(view)).healthy == truth.down.isEmpty, "\(trouble)")
     }
 
     // MARK: A change
