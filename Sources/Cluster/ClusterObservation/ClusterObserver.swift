@@ -241,7 +241,9 @@ package struct ClusterObserver: Sendable {
     /// Adds a read through the member, and its metrics.
     func completed(_ answer: Answer, tryingReads: Bool, metrics: Bool) async -> Answer {
         guard let id = answer.header?.memberID else { return answer }
-        guard metrics || readsMissingQuotas && answer.status?.dbSizeQuota == 0 else { return await withRead(answer, tryingReads: tryingReads) }
+        guard metrics || readsMissingQuotas && answer.status?.dbSizeQuota == 0 else {
+            return await withRead(answer, tryingReads: tryingReads)
+        }
         let (page, read) = await both(
             { await readMetrics(of: id, at: answer.endpoint) }, { await withRead(answer, tryingReads: tryingReads) })
         var completed = read

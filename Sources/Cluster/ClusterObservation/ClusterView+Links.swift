@@ -53,7 +53,9 @@ extension ClusterView {
     }
 
     /// Each missing link between two voters, in words.
-    package var missingLinks: [String] { unlinkedPairs.map { "\($0.reference) and \($1.reference) cannot reach each other" } }
+    package var missingLinks: [String] {
+        unlinkedPairs.map { "\($0.reference) and \($1.reference) cannot reach each other" }
+    }
 
     /// Why the disk of a member makes it a worse leader than the present one; nil if it does not.
     package func slowerDisk(of member: MemberView) -> String? {

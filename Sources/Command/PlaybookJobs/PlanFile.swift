@@ -81,7 +81,9 @@ package struct PlanFile: Sendable {
         let runsCommands = hasSecretCommands || plan.steps.flatMap(\.effects).contains { !$0.change.command.isEmpty }
         let flag = runsCommands ? " --allow-command" : ""
         let confirmation = plan.confirmation == .name ? ["--confirm", plan.playbook.name] : []
-        let command = CommandWords.line(["etcd-playbook", "run", CommandWords.path(path)] + confirmation + flags.printed.joined()) + flag
+        let command =
+            CommandWords.line(
+                ["etcd-playbook", "run", CommandWords.path(path)] + confirmation + flags.printed.joined()) + flag
         let need =
             saved.files.isEmpty
             ? "\nThe run also needs \(plan.playbook.path): it may contain secrets, so the saved plan has no copy of it."

@@ -114,7 +114,9 @@ extension PlaybookJob {
             }
             if !output.shows(resultWith: record.exitCode) { output.showAlerts(of: record) }
             ContinuousIntegration(options.ci, output).tell(record)
-            try await kept.write { try await $0.render(record, output.redactor, resolvesConditions: outcome.resolvesConditions) }
+            try await kept.write {
+                try await $0.render(record, output.redactor, resolvesConditions: outcome.resolvesConditions)
+            }
             for line in outcome.next?.lines ?? [] { output.console.say(line) }
             if let offer {
                 output.console.show(MessageText.advice(Remedy(override: offer), style: output.messageStyle))

@@ -71,7 +71,8 @@ package enum ReportFormat: String, Sendable, Hashable, CaseIterable {
             style.knowing(MemberNames(clean)).names.shortened(MarkdownReport.render(clean, isVerbose: style.isVerbose))
         case .github: GitHubReport.render(clean)
         case .html: style.knowing(MemberNames(clean)).names.shortened(HTMLReport.render(clean))
-        case .prometheus: PrometheusReport.render(clean, previous: previous, folder: folder, resolvesConditions: resolvesConditions)
+        case .prometheus:
+            PrometheusReport.render(clean, previous: previous, folder: folder, resolvesConditions: resolvesConditions)
         case .sarif: throw MissingFormat(format: self)
         }
     }

@@ -20,7 +20,9 @@ extension OffersCommands {
             if command.starts(with: ["snapshot", "save"]), command.count > 2 {
                 command[2] += ".age"
                 command.append("encrypt-for=\(keys)")
-            } else if command.starts(with: ["run", "space-recovery"]) || command.starts(with: ["run", "replace-member"]) {
+            } else if command.starts(with: ["run", "space-recovery"])
+                || command.starts(with: ["run", "replace-member"])
+            {
                 command.insert(contentsOf: ["--set", "encrypt_for=\(keys)"], at: 2)
             }
             remedy.command = command

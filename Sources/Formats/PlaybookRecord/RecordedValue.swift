@@ -47,7 +47,7 @@ extension RecordedValue: Codable {
 
     package init(from decoder: any Decoder) throws {
         if let copied = decoder.userInfo.copiedValues {
-            self = copied[try Int(from: decoder)]
+            self = try copied.value(at: try Int(from: decoder))
             return
         }
         let container = try decoder.singleValueContainer()
@@ -113,21 +113,27 @@ extension RecordedValue: Codable {
 /// The values of a record that is encoded only to be decoded again. The JSON has their numbers, so they keep their types,
 /// and a long list is neither written nor parsed.
 final class CopiedValues: Sendable {
-    private let values = Mutex<[RecordedValue]>([])
+    private let values = Mutex<[any Sendable]>([])
 
     /// Returns the number of the value.
-    fileprivate func add(_ value: RecordedValue) -> Int {
+    func add(_ value: some Sendable) -> Int {
         values.withLock { values in
             values.append(value)
             return values.count - 1
         }
     }
 
-    fileprivate subscript(number: Int) -> RecordedValue { values.withLock { $0[number] } }
+    func value<Value>(at number: Int) throws -> Value {
+        guard let value = values.withLock({ $0[number] }) as? Value else {
+            throw DecodingError.typeMismatch(
+                Value.self, .init(codingPath: [], debugDescription: "not the copied value"))
+        }
+        return value
+    }
 }
 
 extension [CodingUserInfoKey: Any] {
-    fileprivate var copiedValues: CopiedValues? { CodingUserInfoKey.copy.flatMap { self[$0] as? CopiedValues } }
+    var copiedValues: CopiedValues? { CodingUserInfoKey.copy.flatMap { self[$0] as? CopiedValues } }
 }
 
 /// A value in a journal, with its type, so that it can be restored. Values that were read from the cluster are omitted

@@ -256,7 +256,14 @@ extension StepRecord: Codable {
 
 extension EffectRecord: Codable {
     private enum Key: String, CodingKey {
-        case id, kind, change, before, after, certainty, reason, outcome, time, diff, keys, keyCount
+        case id, kind, change, before, after, certainty, reason, outcome, time, diff, keys, keyCount, binding
+    }
+
+    /// What binds a saved plan to the effect. No report has it, but the redactor's copy does.
+    private struct Binding {
+        let value: ValueDigest?
+        let reviewedRevision: Int64?
+        let facts: ValueDigest?
     }
 
     private enum Word: String, Codable {
@@ -282,6 +289,9 @@ extension EffectRecord: Codable {
         try object.encodeIfPresent(diff, forKey: .diff)
         try object.encodeIfPresent(keys, forKey: .keys)
         try object.encodeIfPresent(keyCount, forKey: .keyCount)
+        guard let copied = encoder.userInfo.copiedValues else { return }
+        try object.encode(
+            copied.add(Binding(value: value, reviewedRevision: reviewedRevision, facts: facts)), forKey: .binding)
     }
 
     package init(from decoder: any Decoder) throws {
@@ -299,6 +309,11 @@ extension EffectRecord: Codable {
         diff = try object.decodeIfPresent([String].self, forKey: .diff)
         keys = try object.decodeIfPresent([KeyText].self, forKey: .keys)
         keyCount = try object.decodeIfPresent(Int.self, forKey: .keyCount)
+        guard let copied = decoder.userInfo.copiedValues else { return }
+        let binding: Binding = try copied.value(at: object.decode(Int.self, forKey: .binding))
+        value = binding.value
+        reviewedRevision = binding.reviewedRevision
+        facts = binding.facts
     }
 }
 

@@ -128,7 +128,8 @@ extension StepFailure {
             if renewal == nil, errors.contains(where: \.isSilent) {
                 return StepFailure(
                     .unreachable, "no member responds, so the cluster has no quorum or cannot be reached: \(details)",
-                    help: "check the network and any load balancer. A member that starts without a quorum is silent too, "
+                    help:
+                        "check the network and any load balancer. A member that starts without a quorum is silent too, "
                         + "so run etcd-playbook diagnose on its host"
                 ).explained(
                     by: Remedy(

@@ -22,9 +22,15 @@ struct CertificateTests {
         view.members[0].certificateExpires = Timestamp(rfc3339: "2026-12-13T00:00:00.000Z")
         view.clientCertificateExpires = Timestamp(rfc3339: "2027-01-01T00:00:00.000Z")
         #expect(
-            ClusterAssessment(view, at: now).warnings.map(\.text).map { $0.contains("the certificate of m1 (1) expires on 2026-12-13, in 12 days") }
+            ClusterAssessment(view, at: now).warnings.map(\.text).map {
+                $0.contains("the certificate of m1 (1) expires on 2026-12-13, in 12 days")
+            }
                 == [true])
+        view.clientCertificateExpires = Timestamp(rfc3339: "2026-12-02T23:30:00.000Z")
+        #expect(ClusterAssessment(view, at: now).warnings.last?.text.contains("2026-12-02, in 47 hours") == true)
         view.clientCertificateExpires = Timestamp(rfc3339: "2026-11-30T00:00:00.000Z")
-        #expect(ClusterAssessment(view, at: now).warnings.map(\.text).last?.contains("the client's certificate expired on 2026-11-30") == true)
+        #expect(
+            ClusterAssessment(view, at: now).warnings.map(\.text).last?.contains(
+                "the client's certificate expired on 2026-11-30") == true)
     }
 }

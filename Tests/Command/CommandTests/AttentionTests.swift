@@ -18,7 +18,8 @@ struct AttentionTests {
         "The end of the run decides, a heartbeat follows only a success, and long leases get advice", .needs(.v35),
         arguments: [
             "closing_look", "alerts_without_a_look", "advice_under_corruption", "silent_learner",
-            "command_after_deletion", "heartbeat", "long_leases",
+            "command_after_deletion", "heartbeat", "long_leases", "pasted_contexts", "majority_writes",
+            "lost_responses", "brief_absence",
         ])
     func cases(name: String) async throws { try await EtcdctlTrial.run(name) }
 }

@@ -31,7 +31,8 @@ import Testing
         for resolves in [false, true] {
             var record = run(.failed, at: 200)
             record.error = FailureRecord(kind: "failed", message: "Xr7pQ2mz was refused")
-            let text = try ReportFormat.prometheus.render(record, redactor, previous: previous, resolvesConditions: resolves)
+            let text = try ReportFormat.prometheus.render(
+                record, redactor, previous: previous, resolvesConditions: resolves)
             #expect(value("attention", text, "quota-nearly-full") == (resolves ? "0" : "1"))
             #expect(value("attention", text, "mass-deletion") == "0")
         }

@@ -306,9 +306,9 @@ def closing_look():
         failed = json.loads(cluster.tool("run", "health-check", "--format=json", code=1))
         assert [entry["code"] for entry in failed["attention"]] == ["member-down"], failed
         ended = cluster.run(TOOL, "put", "a", "1")
-        assert ended.stdout == b"OK\n" and b"member-down" in ended.stderr, ended
+        # Without asking its peers, that member might be behind a firewall.
+        assert ended.stdout == b"OK\n" and not ended.stderr, ended
         with variables(cluster, cluster.env | {"ETCDCTL_ENDPOINTS": cluster.urls[number - 1]}):
-            # Without asking its peers, that member might be behind a firewall.
             assert codes(cluster, "do", "put", "key=a", "value=2") == []
             linked = cluster.run(TOOL, "etcdctl", "snapshot", "save", "linked.db")
             assert linked.returncode == 0 and b"member-down" not in linked.stdout + linked.stderr, linked

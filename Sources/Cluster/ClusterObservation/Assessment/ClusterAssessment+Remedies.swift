@@ -25,13 +25,16 @@ extension ClusterAssessment {
         case .diverged: return quorum ?? corruption
         // The guards allow a removal under an alarm that names no member.
         case .member(let member, .neverStarted):
-            let isMissing = view.voters.contains { $0.isStarted && !$0.isServing && !$0.isWorking && $0.id != member.id }
+            let isMissing = view.voters.contains {
+                $0.isStarted && !$0.isServing && !$0.isWorking && $0.id != member.id
+            }
             return quorum ?? (view.corruptMembers.isEmpty ? nil : corruption) ?? (isMissing ? voters : nil)
         case .noSpaceAlarm:
             if let first = quorum ?? corruption.map({ $0 + ": it blocks a compaction" }) { return first }
             return voters.flatMap {
                 failureTolerance > 0 || hasRoom
-                    ? nil : $0 + ", because a defragmentation would stop the cluster. Then run the playbook space-recovery"
+                    ? nil
+                    : $0 + ", because a defragmentation would stop the cluster. Then run the playbook space-recovery"
             }
         default: return nil
         }
@@ -42,12 +45,14 @@ extension ClusterAssessment {
         case .noQuorum, .quorumUnknown: quorumRemedy
         case .corruptAlarm: view.corruptMembers.isEmpty ? .corruptWithoutMember : .corrupt
         case .member(let member, let state): remedy(for: member, state)
-        case .noLeader: Remedy(help: "wait for the election to end. If it does not, look for the cause", command: ["diagnose"])
+        case .noLeader:
+            Remedy(help: "wait for the election to end. If it does not, look for the cause", command: ["diagnose"])
         case .diverged(let difference): difference.remedy
         case .noSpaceAlarm where hasRoom:
             Remedy(
                 meaning: "The cluster rejects writes until the alarm is cleared.",
-                help: "every database has room again, so clear the alarm", command: ["do", "alarm-disarm", "alarm=NOSPACE"])
+                help: "every database has room again, so clear the alarm",
+                command: ["do", "alarm-disarm", "alarm=NOSPACE"])
         case .noSpaceAlarm: .noSpace
         case .otherAlarm: Remedy(help: "read in the leader's log why etcd has raised the alarm")
         case .mislisted: Remedy(help: "remove it and add it again")
@@ -58,7 +63,8 @@ extension ClusterAssessment {
                 help: "compact the history and defragment before the cluster rejects writes. If that frees too little, "
                     + "delete keys or raise the quota; usage shows what fills the database", command: ["usage"])
         case .certificateExpiring(let expiry): Remedy(help: expiry.help)
-        case .learner(let member): .promote(member.name, help: "\(member.name) is a learner: it has no vote until you promote it")
+        case .learner(let member):
+            .promote(member.name, help: "\(member.name) is a learner: it has no vote until you promote it")
         case .onlyMember: Remedy(help: "to tolerate a failure, add two members with the playbook add-member")
         }
     }
@@ -74,7 +80,8 @@ extension ClusterAssessment {
                 help: "\(Self.start(member)). If its peer URL is wrong, or the member is not wanted, remove it",
                 command: ["do", "member-remove", "member=id:\(member.hexID)"])
         case .failedCertificate: return Remedy(help: Self.renewCertificate)
-        case .erroring where member.respondsWithError: return Remedy(help: Self.respondingWithErrors, command: ["diagnose"])
+        case .erroring where member.respondsWithError:
+            return Remedy(help: Self.respondingWithErrors, command: ["diagnose"])
         case .unknown where view.isConfinedToItsHost(member):
             return Remedy(help: "run etcd-playbook health on the host of that member")
         case .unknown where view.isOutOfReach(member): return Remedy(help: ClusterView.reachEachMember)
@@ -97,7 +104,8 @@ extension ClusterAssessment {
                 } else if view.hidesMajority {
                     Self.checkOtherMembers
                 } else {
-                    view.voters.contains { $0.certificateFault != nil } ? Self.renewCertificate : Self.respondingWithErrors
+                    view.voters.contains { $0.certificateFault != nil }
+                        ? Self.renewCertificate : Self.respondingWithErrors
                 }
             return Remedy(help: help, command: ["diagnose"])
         }
@@ -107,7 +115,8 @@ extension ClusterAssessment {
         let list = HumanValue.list(names)
         let start = unstarted.isEmpty ? "start \(list) again" : "start \(list)"
         return Remedy(
-            cause: names.isEmpty ? nil : "the cluster has no quorum: \(list) \(names.count == 1 ? "does" : "do") not respond",
+            cause: names.isEmpty
+                ? nil : "the cluster has no quorum: \(list) \(names.count == 1 ? "does" : "do") not respond",
             meaning: "The cluster rejects writes until a majority of its members is back.",
             help: (names.isEmpty ? "check the network between the members" : start)
                 + ". Only if a majority is gone for good, rebuild the cluster (see etcd-playbook explain rebuild)",

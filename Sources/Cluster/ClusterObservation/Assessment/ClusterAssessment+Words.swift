@@ -21,7 +21,8 @@ extension ClusterAssessment {
         case .mislisted(let member):
             return "\(member.reference) is listed as a voter but has no vote, because of an etcd bug with new peer URLs"
         case .missingLink(let one, let other):
-            return "\(one.reference) and \(other.reference) cannot reach each other, so the cluster tolerates fewer failures"
+            return
+                "\(one.reference) and \(other.reference) cannot reach each other, so the cluster tolerates fewer failures"
         case .quotaNearlyFull(let member):
             let quota = ByteSize(member.status?.dbQuota ?? 0)
             return "\(Int((member.quotaShare ?? 0) * 100))% of the \(quota) quota is used on \(member.reference)"
@@ -48,7 +49,8 @@ extension ClusterAssessment {
             let count = "\(down.count) of \(HumanValue.count(view.members.count, "member"))"
             entry?.message =
                 down.count == 1
-                ? "\(count) is down: \(Self.problems(of: down))\(member.peersWord)" : "\(count) are down: \(Self.problems(of: down))"
+                ? "\(count) is down: \(Self.problems(of: down))\(member.peersWord)"
+                : "\(count) are down: \(Self.problems(of: down))"
             return member.id == down.first?.id ? entry : nil
         }
         var joined: [Attention] = []
@@ -72,7 +74,8 @@ extension ClusterAssessment {
             switch condition {
             case .mislisted, .missingLink, .noSpaceAlarm, .certificateExpiring:
                 return entry(for: condition).map { StepNote($0.message + "; " + ($0.remedy.help ?? "")).raising($0) }
-            case .quotaNearlyFull(let member): return entry(for: condition).map(StepNote(Self.fullness(of: member)).raising)
+            case .quotaNearlyFull(let member):
+                return entry(for: condition).map(StepNote(Self.fullness(of: member)).raising)
             default: return nil
             }
         }

@@ -15,7 +15,8 @@ package struct ClusterAssessment: Sendable {
     ///   - hasAskedPeers: whether the observation has waited for each member, and has asked the others about those that
     ///     do not respond.
     package init(
-        _ view: ClusterView, difference: RevisionDifference? = nil, hasAskedPeers: Bool = true, at now: Timestamp = .now()
+        _ view: ClusterView, difference: RevisionDifference? = nil, hasAskedPeers: Bool = true,
+        at now: Timestamp = .now()
     ) {
         self.view = view
         self.hasAskedPeers = hasAskedPeers
@@ -41,7 +42,9 @@ package struct ClusterAssessment: Sendable {
         if view.hasQuorum, !view.isLed { conditions.append(.noLeader) }
         if let difference { conditions.append(.diverged(difference)) }
         if view.hasAlarm(.noSpace) { conditions.append(.noSpaceAlarm) }
-        for alarm in view.alarms where ![.corrupt, .noSpace].contains(alarm.name) { conditions.append(.otherAlarm(alarm.name)) }
+        for alarm in view.alarms where ![.corrupt, .noSpace].contains(alarm.name) {
+            conditions.append(.otherAlarm(alarm.name))
+        }
         add(.down, .erroring, .failedCertificate) { $0.isLearner && (view.hasQuorum || !$0.isReachable) }
         conditions += members.filter(\.isMislisted).map(Condition.mislisted)
         conditions += view.unlinkedPairs.map { .missingLink($0, $1) }
@@ -74,7 +77,8 @@ package struct ClusterAssessment: Sendable {
         all.append(
             Expiry(
                 "the client's certificate", view.clientCertificateExpires, at: now, days: 30,
-                isOverdue: view.clientCertificate?.isOverdue(at: now) == true, help: "renew it before the members refuse it"))
+                isOverdue: view.clientCertificate?.isOverdue(at: now) == true,
+                help: "renew it before the members refuse it"))
         // A bundle can keep a CA long after its last certificate was replaced.
         all += zip(view.authorities, view.authorityRecords).map { authority, record in
             Expiry(
@@ -84,7 +88,8 @@ package struct ClusterAssessment: Sendable {
         }
         all += view.intermediates.map { issuer in
             Expiry(
-                "the intermediate CA \(issuer.name)", issuer.expires, at: now, days: 90, isOverdue: issuer.isOverdue(at: now),
+                "the intermediate CA \(issuer.name)", issuer.expires, at: now, days: 90,
+                isOverdue: issuer.isOverdue(at: now),
                 help: "renew it in the certificate files before connections fail")
         }
         return all.compactMap(\.self)

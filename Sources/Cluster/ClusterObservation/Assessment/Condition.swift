@@ -1,5 +1,5 @@
 package import PlaybookLanguage
-package import PlaybookRecord
+import PlaybookRecord
 
 /// What an observation shows of one member.
 package enum MemberState: Sendable, Equatable {
@@ -82,7 +82,8 @@ package struct Expiry: Sendable {
         guard let expires, expires.milliseconds < now.milliseconds + days * 86_400_000 else { return nil }
         let left = expires.milliseconds - now.milliseconds
         let hours = Int(left / 3_600_000)
-        let span = hours >= 48 ? "\(hours / 24) days" : hours > 0 ? HumanValue.count(hours, "hour") : "less than an hour"
+        let span =
+            hours >= 48 ? "\(hours / 24) days" : hours > 0 ? HumanValue.count(hours, "hour") : "less than an hour"
         let day = "\(expires)".prefix(10)
         words = left < 0 ? "\(subject) expired on \(day)" : "\(subject) expires on \(day), in \(span)"
         self.help = help

@@ -50,7 +50,8 @@ extension PeriodRules {
         // The other commands send the operator here, so the cause's own advice takes over.
         let next = remedy.command == ["diagnose"] ? nil : remedy
         func note(_ cause: Cause, _ members: [MemberView], _ problem: String) -> Finding {
-            var finding = Finding(cause, members.map(\.shortName), problem, figures: assessment.words(for: condition) + ".", next: next)
+            var finding = Finding(
+                cause, members.map(\.shortName), problem, figures: assessment.words(for: condition) + ".", next: next)
             finding.severity = .note
             return finding
         }
@@ -58,7 +59,8 @@ extension PeriodRules {
         case .noQuorum, .quorumUnknown: return lostQuorum(remedy)
         case .corruptAlarm:
             return Finding(
-                .corrupt, view.corruptMembers.map(\.shortName), "the members have different data, so the cluster rejects requests",
+                .corrupt, view.corruptMembers.map(\.shortName),
+                "the members have different data, so the cluster rejects requests",
                 figures: "The alarm CORRUPT is raised.", next: next)
         case .member(let member, let state): return finding(for: member, state, next)
         case .diverged(let difference):
@@ -68,18 +70,22 @@ extension PeriodRules {
         case .noSpaceAlarm:
             return Finding(
                 .quota, view.members.filter { view.hasAlarm(.noSpace, $0.id) }.map(\.shortName),
-                "the database is full, so the cluster rejects writes", figures: "The alarm NOSPACE is raised.", next: next)
+                "the database is full, so the cluster rejects writes", figures: "The alarm NOSPACE is raised.",
+                next: next)
         case .missingLink:
-            let ends = open.filter { member in open.contains { member.view.missingLinks.contains($0.view.id) } }.map(\.name)
+            let ends = open.filter { member in open.contains { member.view.missingLinks.contains($0.view.id) } }.map(
+                \.name)
             guard !ends.isEmpty else { return nil }
             return Finding(
                 .noLink, ends,
                 "\(ends.count == 2 ? "the link" : "a link") between \(Amount.list(ends)) is broken, so the cluster depends on its leader",
-                figures: "They reach the leader, but do not get all link heartbeats of the other followers.", next: next)
+                figures: "They reach the leader, but do not get all link heartbeats of the other followers.", next: next
+            )
         // The next three harm no request yet, so they are notes. The rule for growth decides when space is a problem.
         case .quotaNearlyFull:
             let full = assessment.conditions.compactMap { if case .quotaNearlyFull(let one) = $0 { one } else { nil } }
-            guard quota(from: 0.5) == nil, let fullest = full.max(by: { $0.quotaShare ?? 0 < $1.quotaShare ?? 0 }) else { return nil }
+            guard quota(from: 0.5) == nil, let fullest = full.max(by: { $0.quotaShare ?? 0 < $1.quotaShare ?? 0 })
+            else { return nil }
             var finding = note(.quota, full, "the database is nearly full")
             finding.figures = assessment.words(for: .quotaNearlyFull(fullest)) + "."
             return finding
@@ -97,16 +103,21 @@ extension PeriodRules {
             let flag = fault.isOfPeerPort ? "--peer-cert-file" : "--cert-file"
             return Finding(
                 fault.isOfPeerPort ? .peerCertificate : .clientCertificate, [name],
-                "\(who) cannot connect to \(name), because the certificate in \(flag) fails", figures: "\(member.healthProblem).", next: next)
+                "\(who) cannot connect to \(name), because the certificate in \(flag) fails",
+                figures: "\(member.healthProblem).", next: next)
         }
         let others =
             switch member.peerReport {
-            case .silent: " Its connections to the other members are open, and nothing arrives: it hangs, or its host does."
+            case .silent:
+                " Its connections to the other members are open, and nothing arrives: it hangs, or its host does."
             case .disconnected: " No other member is connected to it."
             case .heard, nil: ""
             }
-        let problem = state == .neverStarted ? "has never been started" : member.isReachable ? "does not serve" : "does not respond"
-        return Finding(.memberDown, [name], "\(name) \(problem)", figures: "\(member.healthProblem).\(others)", next: next)
+        let problem =
+            state == .neverStarted
+            ? "has never been started" : member.isReachable ? "does not serve" : "does not respond"
+        return Finding(
+            .memberDown, [name], "\(name) \(problem)", figures: "\(member.healthProblem).\(others)", next: next)
     }
 
     /// Nil if the members have a leader, and another rule must say why it serves no reads.
@@ -125,7 +136,8 @@ extension PeriodRules {
         return Finding(
             .noQuorum, isTooFew ? view.members.filter { !$0.isReachable }.map(\.shortName) : without,
             "the cluster has no leader, and cannot serve requests",
-            figures: "\(running) of \(view.voters.count) voters respond, and \(view.quorum) are needed.", now: remedy.help,
+            figures: "\(running) of \(view.voters.count) voters respond, and \(view.quorum) are needed.",
+            now: remedy.help,
             later: Finding.ifQuorumIsLost)
     }
 }

@@ -31,7 +31,8 @@ package struct PeriodRules {
         explain(slowDisk)
         add(cutOff)
         addConditions()
-        explained.formUnion(findings.filter { [.noQuorum, .noLink, .memberDown].contains($0.cause) }.flatMap(\.members))
+        explained.formUnion(
+            findings.filter { [.noQuorum, .noLink, .memberDown].contains($0.cause) }.flatMap(\.members))
         // An overloaded host looks like a slow link.
         if load.isEmpty { add(slowLinks) }
         findings += [quota(from: 0.5) ?? growingHistory, timingFlags].compactMap(\.self)

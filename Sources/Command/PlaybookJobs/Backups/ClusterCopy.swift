@@ -115,7 +115,8 @@ private struct CopyMaking {
             warnings += choice.gaps.asNotes
             if let loss = choice.doubts.first(where: \.isLoss) {
                 throw SessionFailure(
-                    .failed, loss.text, help: "\(Remedy.line(["snapshot", "list", CommandWords.path(place.name)])) shows what is stored")
+                    .failed, loss.text,
+                    help: "\(Remedy.line(["snapshot", "list", CommandWords.path(place.name)])) shows what is stored")
             }
             warnings += choice.doubts.map { RunWarning($0.text) }
         }

@@ -100,8 +100,10 @@ package struct UndeleteJob: Sendable {
     func command(_ incident: IncidentName?, _ backup: String?, _ revision: Int64?, overwrites: Bool) -> String {
         // --yes needs an incident or a prefix, even an empty one.
         let options = [
-            ("--prefix", name.isEmpty && incident != nil ? nil : name), ("--from", (backup ?? from?.name).map(CommandWords.path)),
-            ("--revision", revision?.description), ("--incident", incident?.description), ("--decrypt-with", keyFile.map(CommandWords.path)),
+            ("--prefix", name.isEmpty && incident != nil ? nil : name),
+            ("--from", (backup ?? from?.name).map(CommandWords.path)),
+            ("--revision", revision?.description), ("--incident", incident?.description),
+            ("--decrypt-with", keyFile.map(CommandWords.path)),
         ].flatMap { flag, value in value.map { [flag, $0] } ?? [] }
         let flags = (overwrites ? ["--overwrite"] : []) + (keepsLeases ? ["--leases"] : [])
         return CommandWords.line(["etcd-playbook", "undelete"] + options + flags + connection)

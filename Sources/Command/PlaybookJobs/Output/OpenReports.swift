@@ -79,8 +79,11 @@ extension ReportTarget {
         throw .isNotOurs(path)
     }
 
-    package func render(_ record: RunRecord, _ redactor: Redactor, resolvesConditions: Bool = false) async throws -> String {
-        try format.render(record, redactor, previous: previous, folder: await metricsFolder(), resolvesConditions: resolvesConditions)
+    package func render(_ record: RunRecord, _ redactor: Redactor, resolvesConditions: Bool = false) async throws
+        -> String
+    {
+        try format.render(
+            record, redactor, previous: previous, folder: await metricsFolder(), resolvesConditions: resolvesConditions)
     }
 
     /// The content of the file that the report will replace; nil if there is none or the format does not continue it.

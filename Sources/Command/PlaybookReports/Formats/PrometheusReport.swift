@@ -28,7 +28,9 @@ package struct PrometheusReport {
     ///   - previous: the content of the replaced file; nil if there is none.
     ///   - folder: the file's name and the other files that a collector reads; nil if there are none.
     ///   - resolvesConditions: whether a condition for which the record has no entry drops to 0.
-    package static func render(_ record: RunRecord, previous: String?, folder: MetricsFolder? = nil, resolvesConditions: Bool = false) -> String {
+    package static func render(
+        _ record: RunRecord, previous: String?, folder: MetricsFolder? = nil, resolvesConditions: Bool = false
+    ) -> String {
         let old = previous.flatMap { PrometheusSample.parse($0) } ?? []
         var report = PrometheusReport(record, old, folder)
         report.resolvesConditions = resolvesConditions

@@ -20,7 +20,7 @@ extension AttentionCode {
     fileprivate var rule: String {
         switch self {
         case .memberDown:
-            "A member does not serve clients, has never started, or has lost its vote. A member that only this host cannot reach does not count."
+            "A member has failed two looks that are three seconds apart, has a rejected certificate, has never started, or has lost its vote. A member that only this host cannot reach does not count."
         case .noQuorum: "No majority of the voters works together, so the cluster rejects writes."
         case .noSpaceAlarm: "The NOSPACE alarm is active, so the cluster rejects writes."
         case .corruptAlarm: "The CORRUPT alarm is active, so the cluster rejects writes."

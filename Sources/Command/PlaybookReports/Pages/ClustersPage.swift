@@ -51,7 +51,9 @@ extension Page {
         for cause in row.causes { prose(cause, label: label, tone: .bad) }
         if let remedy = row.remedy { addRemedy(remedy) }
         for finding in row.findings {
-            prose("\(finding.problem): \(finding.figures)", label: label, tone: finding.severity == .problem ? .bad : .doubtful)
+            prose(
+                "\(finding.problem): \(finding.figures)", label: label,
+                tone: finding.severity == .problem ? .bad : .doubtful)
             addRemedy(finding.remedy)
         }
         for entry in row.entries {

@@ -44,7 +44,8 @@ struct InitCommand: Subcommand {
         }
         let inputs = job.requiredInputs.map { " --set \($0)=\($0.uppercased())" }.joined()
         output.console.say(
-            "Wrote \(path). To see what it would do: etcd-playbook plan \(CommandWords.quoted(CommandWords.path(path)))\(inputs)")
+            "Wrote \(path). To see what it would do: etcd-playbook plan \(CommandWords.quoted(CommandWords.path(path)))\(inputs)"
+        )
     }
 
     private static func list(_ style: ReportStyle) -> String {

@@ -103,7 +103,8 @@ struct CheckHash: Action, HasMomentaryOutputs {
             help: "read in the leader's log why it has accused \(names). Then either replace \(names), or run "
                 + "alarm-disarm with allow-corrupt")
         let cause = "the voters have equal keys, but the CORRUPT alarm is still active, so the cluster rejects writes"
-        cluster.add(StepNote(Attention(.corruptAlarm, cause, remedy: view.corruptMembers.isEmpty ? disarming : inquiry)))
+        cluster.add(
+            StepNote(Attention(.corruptAlarm, cause, remedy: view.corruptMembers.isEmpty ? disarming : inquiry)))
         return []
     }
 

@@ -70,7 +70,8 @@ struct CheckHealth: Action {
         if complaints.count == 1, case .diverged(let difference)? = failing.first { throw StepFailure(difference) }
         guard complaints.isEmpty else {
             let remedy = failing.first.map(assessment.remedy(for:)) ?? Remedy(command: ["diagnose"])
-            throw StepFailure(.failed, "the cluster is not healthy: \(complaints.joined(separator: "; "))").advising(remedy)
+            throw StepFailure(.failed, "the cluster is not healthy: \(complaints.joined(separator: "; "))").advising(
+                remedy)
         }
         var outputs = Outputs()
         outputs.healthy = true
@@ -104,7 +105,9 @@ struct CheckHealth: Action {
         }
     }
 
-    private func counts(_ alarm: AlarmView.Name) -> Bool { !(ignoreAlarms ?? []).contains { $0.rawValue == "\(alarm)" } }
+    private func counts(_ alarm: AlarmView.Name) -> Bool {
+        !(ignoreAlarms ?? []).contains { $0.rawValue == "\(alarm)" }
+    }
 
     private func complaints(_ failing: [Condition], _ assessment: ClusterAssessment) -> [String] {
         let view = assessment.view
@@ -118,7 +121,8 @@ struct CheckHealth: Action {
         }
         for alarm in view.alarms where counts(alarm.name) {
             let other = alarm.member == 0 ? "an unnamed member" : "a removed member"
-            complaints.append("\(alarm.name) alarm is active on \(view.member(alarm.member)?.reference.description ?? other)")
+            complaints.append(
+                "\(alarm.name) alarm is active on \(view.member(alarm.member)?.reference.description ?? other)")
         }
         if complaints.isEmpty { complaints = failing.map(assessment.words(for:)) }
         return complaints + view.members.flatMap { slowness(of: $0, view) }

@@ -112,7 +112,8 @@ struct RecordState: Action {
         state.view = view
         guard view.hasQuorum else {
             throw StepFailure(
-                .failed, "the keys and users cannot be read without a quorum").advising(ClusterAssessment(view).firstRemedy() ?? Remedy())
+                .failed, "the keys and users cannot be read without a quorum"
+            ).advising(ClusterAssessment(view).firstRemedy() ?? Remedy())
         }
         try await addKeys(to: &state, cluster)
         nonisolated(nonsending) func allowed<Part>(_ what: String, _ read: () async throws(StepFailure) -> Part)

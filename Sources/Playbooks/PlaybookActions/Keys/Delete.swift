@@ -188,7 +188,9 @@ struct Delete: Action, ReadsFiles, ReadsKeys, HasMomentaryOutputs {
         return outputs
     }
 
-    private func delete(_ plain: PlainWrite, _ effect: Effect, _ performer: Performer) async throws(StepFailure) -> Outputs {
+    private func delete(_ plain: PlainWrite, _ effect: Effect, _ performer: Performer) async throws(StepFailure)
+        -> Outputs
+    {
         var request = DeleteRequest(keys)
         request.returnsPrevious = plain.returnsPrevious
         let response: DeleteResponse = try await performer.perform(
@@ -294,7 +296,9 @@ struct Delete: Action, ReadsFiles, ReadsKeys, HasMomentaryOutputs {
     ) async throws(StepFailure) -> Settlement {
         var before = countRequest
         before.revision = seen
-        if (try? await cluster.get(before))?.count == 1, case .deleted(let revision, _) = try await cluster.fate(of: keys, at: seen) {
+        if (try? await cluster.get(before))?.count == 1,
+            case .deleted(let revision, _) = try await cluster.fate(of: keys, at: seen)
+        {
             return .made(["deleted": .integer(1), "revision": .integer(revision)])
         }
         guard last.isOpen else { return .made(["deleted": .integer(1)]) }

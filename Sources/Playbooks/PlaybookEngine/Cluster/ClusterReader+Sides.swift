@@ -44,7 +44,9 @@ extension ClusterReader {
 
     /// Reports what the plan has found, at the first step with the trait `comparesMembers`.
     func reportOnce(_ difference: RevisionDifference?, before step: PlaybookStep) {
-        guard let difference, context.run.catalog.action(named: step.action)?.has(.comparesMembers) == true else { return }
+        guard let difference, context.run.catalog.action(named: step.action)?.has(.comparesMembers) == true else {
+            return
+        }
         let isFirst = comparisons.state.withLock { state in
             defer { state.isReported = true }
             state.own = state.own ?? difference
@@ -53,7 +55,8 @@ extension ClusterReader {
         guard isFirst else { return }
         let side = difference.sides.majority.flatMap { $0.endpoints.isEmpty ? nil : $0 }
         let source = side.map { " This run reads the data of \($0.words)." } ?? ""
-        let message = "\(difference.problem). \(difference.figures)\(source) The writes of this run may apply on one side only"
+        let message =
+            "\(difference.problem). \(difference.figures)\(source) The writes of this run may apply on one side only"
         let remedy = Remedy(help: "repair the members, and then repeat this run", command: ["health"])
         add(StepNote(Attention(.membersDiffer, message, remedy: remedy)))
     }
@@ -116,7 +119,8 @@ extension ClusterReader {
 extension Planner {
     /// Compares the members before any key is read. If they differ, the plan and its run use only the majority.
     func chooseSide(in view: inout ClusterView, _ observer: ClusterObserver) async -> RevisionDifference? {
-        guard configuration.comparesMembers, let difference = await observer.revisionDifference(in: view, isThorough: false)
+        guard configuration.comparesMembers,
+            let difference = await observer.revisionDifference(in: view, isThorough: false)
         else { return nil }
         guard let majority = difference.sides.majority, !majority.endpoints.isEmpty else { return difference }
         observer.client.setEndpoints(majority.endpoints)

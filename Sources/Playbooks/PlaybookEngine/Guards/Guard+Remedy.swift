@@ -82,7 +82,9 @@ extension Guard {
         case .safeToDefragment where lift != nil: return Remedy(help: "upgrade etcd first")
         case .notSecondVoter, .onlyLearner: return Remedy()
         default:
-            let first = assessment.firstRemedy { $0.faultyMember != nil || $0.code == .peerLinkMissing || !view.hasQuorum }
+            let first = assessment.firstRemedy {
+                $0.faultyMember != nil || $0.code == .peerLinkMissing || !view.hasQuorum
+            }
             return first.map { Remedy(help: $0.help, command: $0.command) } ?? Remedy(command: ["health"])
         }
     }

@@ -80,7 +80,8 @@ struct ClosingCheck {
         else { return }
         let words = "; another run holds the lock, and may be working on that member: \(holder.words)"
         record.error?.message += words
-        for index in record.steps.indices where record.steps[index].error.map({ error.message.hasSuffix($0.message) }) == true {
+        for index in record.steps.indices
+        where record.steps[index].error.map({ error.message.hasSuffix($0.message) }) == true {
             record.steps[index].error?.message += words
         }
     }
@@ -184,7 +185,8 @@ struct ClosingCheck {
             view = try await patient.observe(peers: true)
         }
         let failing = ClusterAssessment(view).unsteadyMembers
-        let isNew = !failing.isSubset(of: ClusterAssessment(start, hasAskedPeers: configuration.need == .members).unsteadyMembers)
+        let isNew = !failing.isSubset(
+            of: ClusterAssessment(start, hasAskedPeers: configuration.need == .members).unsteadyMembers)
         let hasLostQuorum = start.hasQuorum && !view.hasQuorum
         let due = (isNew || hasLostQuorum ? time : startTime) + Self.interval
         guard !failing.isEmpty || hasLostQuorum, time < due else { return (view, failing) }
@@ -215,7 +217,8 @@ struct ClosingCheck {
         let own = configuration.log.closingAdvice ?? ownAdvice(on: .memberDown, view, start)
         let remedy = own ?? assessment.remedy(for: first)
         var problem = FailureRecord(
-            kind: "unhealthy", message: "the cluster \(state): \(causes.joined(separator: "; "))", help: remedy.sentence)
+            kind: "unhealthy", message: "the cluster \(state): \(causes.joined(separator: "; "))", help: remedy.sentence
+        )
         problem.remedy = remedy
         return problem
     }

@@ -270,7 +270,9 @@ extension Plan {
     fileprivate func warnings(_ configuration: RunConfiguration, adding ofRun: [String] = []) -> [RunWarning] {
         let words = view?.missingLinks ?? []
         let assessment = words.isEmpty ? nil : view.map { ClusterAssessment($0) }
-        let entries = assessment?.conditions.filter { $0.code == .peerLinkMissing }.compactMap { assessment?.entry(for: $0) }
+        let entries = assessment?.conditions.filter { $0.code == .peerLinkMissing }.compactMap {
+            assessment?.entry(for: $0)
+        }
         let links = zip(words, entries ?? []).map { RunWarning($0).raising($1) }
         let omissions: [String] = configuration.consent.approval?.result.omissions ?? []
         let advice = [lockWarnings, stepWarnings, omissions].joined()

@@ -22,7 +22,7 @@ struct StepAttempts: Sendable {
         guard result.failure?.kind == .unknown, isIdempotent else { return result }
         guard context.run.plainWrite == nil else {
             // The write may still be on its way, for example during an election.
-            return await settled(result, looks: 2, limit) { .seconds($0 - 1) }
+            return await settled(result, looks: 2, limit) { .seconds($0 == 1 ? 0 : 1) }
         }
         guard let blockRetry else { return result }
         return await settled(result, looks: blockRetry.attempts.value - 1, limit) { blockRetry.pause(after: $0) }

@@ -109,7 +109,9 @@ extension OnRealClusters {
                     try #require(try await client.memberList().members.allSatisfy { !$0.isLearner })
                     let view = try await ClusterObserver(client).observe(votes: true)
                     #expect(view.voters.map(\.name) == ["m1"])
-                    #expect(ClusterAssessment(view).warnings.first?.text.contains("is listed as a voter but has no vote") == true)
+                    #expect(
+                        ClusterAssessment(view).warnings.first?.text.contains("is listed as a voter but has no vote")
+                            == true)
                     let session = PlaybookSession(client: client)
                     let record = try await session.run("- action: member-promote\n  with: {member: \"name:m2\"}")
                     #expect(record.problems.contains("has no vote, so etcd refuses"), "\(record.problems)")
