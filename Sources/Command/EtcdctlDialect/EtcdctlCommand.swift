@@ -81,9 +81,7 @@ package struct EtcdctlCommand: Sendable {
         guard !line.has("prev-kv") || line.isText && !typed.connection.isOneOfSeveral else {
             throw UsageError("--prev-kv works only with text output and one cluster; use get --rev instead")
         }
-        if step.onlyKey != nil, !Self.conditions.contains(where: step.has) {
-            step.plainWrite = PlainWrite(returnsPrevious: line.has("prev-kv"))
-        }
+        if step.onlyKey != nil { step.plainWrite = PlainWrite(returnsPrevious: line.has("prev-kv")) }
         let printsLines = printsLines(typed)
         guard let record = try await step.run(printsLines ? typed.reportingToErrors : typed, flags) else { return }
         let output = CommandOutput(silentFor: typed)
@@ -115,9 +113,6 @@ package struct EtcdctlCommand: Sendable {
             throw CommandExit(output.fail(SessionFailure(.failed, message)))
         }
     }
-
-    /// The arguments with which a change of one key depends on what the step has read.
-    private static let conditions = ["only-if", "expect-count", "listed-in"]
 
     private static let unasked: Set = [
         "put", "del", "lease grant", "user add", "user grant-role", "role add", "role grant-permission",

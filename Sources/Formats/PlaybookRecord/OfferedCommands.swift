@@ -69,6 +69,14 @@ extension StepNote: OffersCommands {
         attention = entry
         if entry.help != before { text.replace(before, with: entry.help) }
     }
+
+    /// The note for a place that does not add the operator's connection flags.
+    package var detached: StepNote {
+        guard let attention, attention.remedy.command != nil else { return self }
+        var note = self
+        note.text.replace(attention.help, with: attention.remedy.detachedSentence)
+        return note
+    }
 }
 
 extension Array: OffersCommands where Element: OffersCommands {

@@ -28,7 +28,7 @@ import Testing
     }
 
     private func commands(in text: String) -> Set<String> {
-        Set(text.matches(of: /etcd-playbook do [^"<\n]*/).map { String($0.output).replacing("\\", with: "") })
+        Set(text.matches(of: /etcd-playbook do [^"<(\n]*\w/).map { String($0.output).replacing("\\", with: "") })
     }
 
     @Test("In a text, a command gets the operator's connection flags")

@@ -8,10 +8,11 @@ import shlex
 import socket
 import time
 
-from attention import codes, follower, small_cluster
+from attention import codes, fill_most, follower, small_cluster
+from defragmentation import Tuned
 from launcher import ETCDCTL, eventually, free_port, kill
 from lost_writes import KEYS, Relay, keys_in, lose_writes
-from nights import Receiver, night, put_keys
+from nights import QUOTA, Receiver, night, put_keys
 from world import TOOL, Cluster
 
 # The example of age's manual.
@@ -20,7 +21,7 @@ RECIPIENT = "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p"
 
 def offered(text):
     """The commands in an output that contact a cluster."""
-    lines = re.findall(r"etcd-playbook ((?:do|run|undelete|diagnose|snapshot save)\b[^\n\"<]*)", text.replace("\\\n", ""))
+    lines = re.findall(r"etcd-playbook ((?:do|run|undelete|diagnose|snapshot save)\b[^\n\"<(]*)", text.replace("\\\n", ""))
     return [shlex.split(line) for line in lines]
 
 
@@ -83,7 +84,7 @@ def majority_writes(seed=0):
         expected = {f"kept/{number}": f"value-{number:04}" for number in range(KEYS)}
         assert codes(cluster, "do", "export", "prefix=kept/", "to=keys.json") == ["members-differ"]
         assert (cluster.folder / "keys.json").read_text().count("kept/") == KEYS
-        changes = ["put", "del", "keep", "do put", "do delete", "do rename"] * 2
+        changes = ["put", "del", "do put", "do delete", "do rename"] * 2
         for change, key in zip(changes, chance.sample(sorted(expected), len(changes)), strict=True):
             if change == "put":
                 [before, *_] = values(cluster, key)
@@ -93,15 +94,13 @@ def majority_writes(seed=0):
             elif change == "del":
                 cluster.tool("del", key)
                 assert values(cluster, key) == [""] * 3
-            elif change == "keep":
-                cluster.tool("put", key, "new", "only-if=present")
             elif change == "do rename":
                 assert codes(cluster, "do", "rename", f"key={key}", f"to={key}-moved", "--yes") == ["members-differ"]
                 expected[f"{key}-moved"] = expected[key]
             else:
                 value = ["value=new"] * (change == "do put")
                 assert codes(cluster, *change.split(), f"key={key}", *value, "--yes") == ["members-differ"]
-            expected[key] = "new" if change in ("put", "keep", "do put") else ""
+            expected[key] = "new" if change in ("put", "do put") else ""
         for key, value in expected.items():
             assert values(cluster, key)[1:] == [value] * 2, key
 
@@ -157,6 +156,28 @@ def lost_responses():
                 assert cutter.seen == 1 and values(cluster, "k") == [after]
         assert cluster.tool("del", "missing", "--prev-kv") == b"0\n"
         cluster.tool("put", "missing", "--ignore-value", code=1, says="key not found")
+
+
+class EarlyRelease(Relay):
+    """Shows a release of 3.5, whose status lacks the quota, as 3.6.5, which lacks it too."""
+
+    def copy(self, source, target):
+        with contextlib.suppress(OSError):
+            while data := source.recv(65536):
+                target.sendall(re.sub(rb"\x12\x063\.5\.\d\d", b"\x12\x063.6.05", data))
+            target.shutdown(socket.SHUT_RDWR)
+
+
+def missing_quota():
+    """The closing check and diagnose read the quota from the metrics, whatever release a member reports."""
+    cluster = Tuned(1, {"quota-backend-bytes": QUOTA})
+    relay = EarlyRelease(cluster.urls, random.Random(0))
+    cluster.extra["advertise-client-urls"] = relay.url
+    with cluster:
+        fill_most(cluster)
+        assert codes(cluster, "do", "snapshot", "to=a.db", "--endpoints", relay.url) == ["quota-nearly-full"]
+        findings = json.loads(cluster.run(TOOL, "diagnose", "--endpoints", relay.url, "--format=json").stdout)["findings"]
+        assert ["usage"] in [finding.get("command") for finding in findings if finding["cause"] == "quota"], findings
 
 
 def brief_absence():

@@ -20,7 +20,7 @@ import subprocess
 import sys
 
 from access import access
-from assessment import brief_absence, lost_responses, majority_writes, pasted_contexts
+from assessment import brief_absence, lost_responses, majority_writes, missing_quota, pasted_contexts
 from attention import (
     advice_under_corruption,
     alerts_without_a_look,
@@ -300,6 +300,7 @@ TRIALS = {
         room, year,
         matrix, calm_nights, closing_look, alerts_without_a_look, advice_under_corruption, silent_learner,
         command_after_deletion, heartbeat, long_leases, pasted_contexts, majority_writes, lost_responses, brief_absence,
+        missing_quota,
         runs, backups, advice, pods, other_causes, positions, one_cluster, inputs, contexts, silence, handover, risks,
         wrappers, wrapper_connections, shims, any_format, failed_read, passwords, lock_waits,
         careless, remaining_alarm, outlived_corruption, living_leases, pasting, retention, forgotten_peers,

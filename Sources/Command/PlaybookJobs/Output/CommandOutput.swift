@@ -187,8 +187,14 @@ package struct CommandOutput: Sendable {
 
     /// Ends such a command without a result. Its reports get the error, so that no older result remains.
     package func deliver(_ failure: SessionFailure) async -> Int32 {
-        try? await write(ErrorRecord(failure.verdict, failure.failure)) { Page($0) }
+        try? await write(record(of: failure)) { Page($0) }
         return fail(failure)
+    }
+
+    private func record(of failure: SessionFailure) -> ErrorRecord {
+        var error = failure.failure
+        error.offerCommands(in: invocation.context)
+        return ErrorRecord(failure.verdict, error)
     }
 
     /// Writes the reports of a command that only reads.
@@ -227,7 +233,7 @@ package struct CommandOutput: Sendable {
         show(failure)
         if format == .json, !result.isShown.load(ordering: .relaxed) {
             try? show(text: { () throws in
-                try JSONReport.render(ErrorRecord(failure.verdict, failure.failure), redactor)
+                try JSONReport.render(record(of: failure), redactor)
             })
         }
         return failure.verdict.exitCode

@@ -39,9 +39,11 @@ package struct Invocation: Sendable, Hashable {
 
     /// Adds a context that a variable has named, because the command may be pasted into another shell.
     package mutating func add(context: String?) {
-        guard let context, connection?.contains(where: { $0[0] == "--context" }) == false else { return }
-        connection?.append(["--context", context])
+        if let context, self.context == nil { connection?.append(["--context", context]) }
     }
+
+    /// The value of `--context`.
+    package var context: String? { connection?.first { $0[0] == "--context" }?.last }
 
     /// The command of a remedy in the parts that belong on one line; nil if it has none, or could reach another cluster.
     /// Its own flags replace the operator's.

@@ -136,8 +136,10 @@ private struct ClusterRow {
     private mutating func add(_ report: RunRecord) {
         (word, parts) = (report.verdict.rawValue, [.report(report)])
         causes = report.error != nil ? [] : report.steps.filter { $0.status == .failed }.compactMap(\.error?.message)
-        let ofSteps = report.steps.flatMap(\.notes).filter { $0.isWarning && !report.hasEntry(for: $0) }
-        warnings = HumanValue.merged((report.otherWarnings + ofSteps).map(\.text))
+        // In the report of another process, a note is only a text, which may repeat an entry.
+        let all = (report.warnings + report.steps.flatMap(\.notes).filter(\.isWarning)).map(\.text)
+        warnings = HumanValue.merged(
+            all.filter { text in report.attention?.contains { text.hasSuffix($0.help) } != true })
         guard report.kind == .run else {
             word = report.verdict == .done ? "planned" : word
             details = report.error == nil ? PlanSummary.changes(of: report) : ""

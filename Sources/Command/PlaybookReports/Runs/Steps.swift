@@ -103,7 +103,7 @@ struct ShownStep {
     /// Why it failed or did not run; nil if a step inside it says so.
     var error: FailureRecord? { step.error.flatMap { isSaidInside($0.message) && !hidesInnerSteps ? nil : $0 } }
 
-    var notes: [StepNote] { step.notes.filter { !isSaidInside($0.text) && $0.text != doubt } }
+    var notes: [StepNote] { step.notes.filter { !isSaidInside($0.text) && $0.text != doubt }.map(\.detached) }
 
     /// The doubt and the notes, for formats that show them alike.
     var remarks: [StepNote] { (doubt.map { [StepNote($0)] } ?? []) + notes }

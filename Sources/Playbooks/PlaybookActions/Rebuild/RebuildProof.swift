@@ -114,7 +114,7 @@ struct RebuildProof: Sendable {
                     Attention(
                         .rebuildUnfinished,
                         "the hash was not compared, because clients have changed the keys since the start",
-                        help: "to compare the members with each other, run etcd-playbook do check-hash")))
+                        remedy: Remedy(help: "compare the members with each other", command: ["do", "check-hash"]))))
         }
         if found.leases < proof.leases {
             reader.warn(

@@ -80,6 +80,8 @@ extension Guard {
         case .canLead(let member) where down.contains { $0.hexID == member.id }:
             return repair(down.filter { $0.hexID == member.id }, "Only a healthy member can become the leader.")
         case .safeToDefragment where lift != nil: return Remedy(help: "upgrade etcd first")
+        case .safeToDefragment(let member) where view.find(member)?.peerReport == .heard:
+            return Remedy(help: ClusterView.reachEachMember)
         case .notSecondVoter, .onlyLearner: return Remedy()
         default:
             let first = assessment.firstRemedy {

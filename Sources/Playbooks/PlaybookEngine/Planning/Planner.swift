@@ -156,8 +156,7 @@ package struct Planner: PlaybookWalk {
             configuration.catalog.action(named: $0.action)?.has(.countsVotes) == true
         }
         let observer = ClusterObserver(client, need: configuration.need)
-        let early = configuration.comparesMembers ? nil : configuration.locking.onlyKey
-        let keys = early.map { [$0, Array(configuration.playbook.lock.key.utf8)] } ?? []
+        let keys = configuration.locking.onlyKey.map { [$0, Array(configuration.playbook.lock.key.utf8)] } ?? []
         let reads = keys.map { key in Task { [log = configuration.log] in await log.earlyReads.read(key, with: client) }
         }
         defer { for read in reads { read.cancel() } }
