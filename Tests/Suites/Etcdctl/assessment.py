@@ -155,6 +155,7 @@ def lost_responses():
                     cluster.tool("resume")
                 assert cutter.seen == 1 and values(cluster, "k") == [after]
         assert cluster.tool("del", "missing", "--prev-kv") == b"0\n"
+        assert json.loads(cluster.tool("del", "missing", "--format=json"))["steps"][0]["effects"] == []
         cluster.tool("put", "missing", "--ignore-value", code=1, says="key not found")
 
 

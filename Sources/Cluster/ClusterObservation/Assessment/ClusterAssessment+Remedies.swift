@@ -16,7 +16,9 @@ extension ClusterAssessment {
 
     /// What must be done before the command of a condition can succeed; nil if nothing.
     private func obstacle(to condition: Condition) -> String? {
-        let down = view.voters.filter { $0.isStarted && !$0.isWorking }.map(\.shortName).sorted()
+        let down = view.voters.filter { [.down, .erroring, .failedCertificate].contains(state(of: $0)) }.map(
+            \.shortName
+        ).sorted()
         let quorum = view.hasQuorum ? nil : "restore the quorum first"
         let corruption = view.hasAlarm(.corrupt) ? "clear the CORRUPT alarm first" : nil
         let voters = down.isEmpty ? nil : "bring \(HumanValue.list(down)) back first"
@@ -24,11 +26,7 @@ extension ClusterAssessment {
         case .corruptAlarm, .learner: return quorum
         case .diverged: return quorum ?? corruption
         // The guards allow a removal under an alarm that names no member.
-        case .member(let member, .neverStarted):
-            let isMissing = view.voters.contains {
-                $0.isStarted && !$0.isServing && !$0.isWorking && $0.id != member.id
-            }
-            return quorum ?? (view.corruptMembers.isEmpty ? nil : corruption) ?? (isMissing ? voters : nil)
+        case .member(_, .neverStarted): return quorum ?? (view.corruptMembers.isEmpty ? nil : corruption) ?? voters
         case .noSpaceAlarm:
             if let first = quorum ?? corruption.map({ $0 + ": it blocks a compaction" }) { return first }
             return voters.flatMap {

@@ -93,10 +93,13 @@ package final class RunLog: Sendable {
         /// no longer predicted.
         package func effects(with predicted: [Effect]) -> [Effect] {
             let ids = Set(predicted.map(\.id))
+            let isShown = { (id: String) in
+                !withdrawn.contains(id) || begunIDs.contains(id) && outcomes[id] != .notReached
+            }
             return begun.filter { effect in
                 !ids.contains(effect.id) && (outcomes[effect.id] == .done || outcomes[effect.id] == .unknown)
             }
-                + predicted.lazy.filter { !withdrawn.contains($0.id) || begunIDs.contains($0.id) }.map { effect in
+                + predicted.filter { isShown($0.id) }.map { effect in
                     // The next leader is chosen again just before the transfer.
                     effect.change.isOfLeadership ? begun.first { $0.id == effect.id } ?? effect : effect
                 }
