@@ -24,7 +24,13 @@ private struct Scene: CustomStringConvertible {
     /// Without a member that responds, there is no observation.
     static func all(with alarms: [AlarmView]) -> [Scene] {
         let triples = State.allCases.flatMap { a in State.allCases.flatMap { b in State.allCases.map { [a, b, $0] } } }
-        return triples.filter { $0.contains(.serving) || $0.contains(.erroring) }.flatMap { states in
+        // A CORRUPT alarm names m2. The other two members are interchangeable, and without that alarm all three are.
+        let namesSecond = alarms.contains { $0.member == 2 }
+        let distinct = triples.filter { states in
+            let names = (namesSecond ? [states[0], states[2]] : states).map(\.rawValue)
+            return names == names.sorted()
+        }
+        return distinct.filter { $0.contains(.serving) || $0.contains(.erroring) }.flatMap { states in
             [10, 85, 100].map { Scene(states: states, alarms: alarms, percent: $0) }
         }
     }

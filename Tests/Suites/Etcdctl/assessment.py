@@ -65,7 +65,8 @@ def pasted_contexts():
         ):
             staging.raise_alarm("NOSPACE", member)
             ended = host.run("env", *(f"{name}={value}" for name, value in variables.items()), TOOL, *words)
-            [command] = offered((ended.stdout + ended.stderr).decode())
+            [command, *others] = offered((ended.stdout + ended.stderr).decode())
+            assert all(other == command for other in others), ended
             host.tool(*command, "--confirm", command[1])
             assert staging.ctl("alarm", "list") == b"", command
         assert production.revision() == untouched

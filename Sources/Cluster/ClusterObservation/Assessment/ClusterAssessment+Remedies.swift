@@ -29,10 +29,10 @@ extension ClusterAssessment {
         case .member(_, .neverStarted): return quorum ?? (view.corruptMembers.isEmpty ? nil : corruption) ?? voters
         case .noSpaceAlarm:
             if let first = quorum ?? corruption.map({ $0 + ": it blocks a compaction" }) { return first }
-            return voters.flatMap {
-                failureTolerance > 0 || hasRoom
-                    ? nil
-                    : $0 + ", because a defragmentation would stop the cluster. Then run the playbook space-recovery"
+            guard failureTolerance < 1, !hasRoom else { return nil }
+            let unstarted = view.voters.allSatisfy(\.isStarted) ? nil : "start or remove the new member first"
+            return (voters ?? unstarted).map {
+                $0 + ", because a defragmentation would stop the cluster. Then run the playbook space-recovery"
             }
         default: return nil
         }
