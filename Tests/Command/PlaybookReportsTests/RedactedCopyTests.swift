@@ -31,6 +31,7 @@ import YAMLSyntax
         var run = SampleRecords.run([step(failure, entry)], verdict: .failed, error: failure)
         run.cluster = cluster
         run.changed = true
+        run.context = "prod"
         run.confirmation = .name
         run.against = .init(path: "p", recorded: time)
         run.warnings = ["w"]

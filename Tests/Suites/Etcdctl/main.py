@@ -6,7 +6,7 @@ scripts/test/suite.sh etcdctl situations|matrix|calm_nights FIRST-SEED SEEDS
 scripts/test/suite.sh etcdctl revisions FIRST-SEED SEEDS RUNS
 scripts/test/suite.sh etcdctl dangers [SCENE]…
 scripts/test/suite.sh etcdctl positions SEED [LINES]
-scripts/test/suite.sh etcdctl year FIRST-SEED SEEDS [NIGHTS]
+scripts/test/suite.sh etcdctl year|side_faults FIRST-SEED SEEDS [NIGHTS]
 """
 
 import contextlib
@@ -59,6 +59,15 @@ from defragmentation import (
 from endings import living_leases, outlived_corruption, remaining_alarm
 from launcher import ETCDCTL, eventually, free_port, kill
 from leader_leases import application_leases, hidden_leases, only_leader, raft_snapshot
+from leading_snapshots import (
+    after_a_failed_context,
+    after_a_failed_snapshot,
+    shared_full_disk,
+    unasked_snapshots,
+    unit_attempts,
+    untold_news,
+    urls_and_variables,
+)
 from link import careless, handover, risks
 from link_waits import lock_waits, passwords
 from lost_writes import lost_writes, minority_ahead, revisions
@@ -66,6 +75,8 @@ from pasting import damaged_founder, pasting, situations
 from retention import overlaps, retention
 from room import room
 from script_form import lease_errors, scripts, single, unlocked
+from series import built_in_backup, encryption, late_losses, leases_hide_nothing, new_identity, newest_age, reading
+from side_faults import side_faults
 from sides import (
     chosen_minority,
     jobs_on_sides,
@@ -298,6 +309,7 @@ TRIALS = {
     for trial in (
         keys, empty, watch, members, shortcuts, single, unlocked, lease_errors, twins, scripts, access, certificates,
         room, year,
+        encryption, leases_hide_nothing, late_losses, new_identity, reading, built_in_backup, newest_age,
         matrix, calm_nights, closing_look, alerts_without_a_look, advice_under_corruption, silent_learner,
         command_after_deletion, heartbeat, long_leases, pasted_contexts, majority_writes, lost_responses, brief_absence,
         missing_quota,
@@ -311,6 +323,8 @@ TRIALS = {
         sides, chosen_minority, jobs_on_sides, other_hash, silent_authority, lost_log, long_history, no_new_client,
         mirror_within_a_side, moved_mirror,
         dangers, damaged_snapshot,
+        side_faults, unasked_snapshots, after_a_failed_snapshot, after_a_failed_context, unit_attempts, untold_news,
+        urls_and_variables, shared_full_disk,
     )
 }
 for chosen in sys.argv[1:2] or TRIALS:

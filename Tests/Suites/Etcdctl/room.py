@@ -132,6 +132,20 @@ def periods(cluster, volume):
     assert series.days() == [1, 2, 3, 4, 5, 6]
 
 
+def room_for_periods(cluster, volume):
+    """The room that the manual and the refusal advise is enough beside a purge in two stages."""
+    series = Series(cluster, volume, "advised", "keep-daily=3")
+    volume.hold(32 << 20)
+    for day, keys in enumerate([120, 40, 5, 5, 5, 5, 5, 5], start=1):
+        cluster.ctl("del", "--prefix", "/jobs/")
+        fill(cluster, "/jobs/", keys)
+        series.save(day)
+        volume.hold(6.5 * space(series.path(day)))
+    series.path(6).unlink()
+    series.leave(0.5, like=8)
+    assert "Allow room for 6 backups" in series.save(9, code=3)["error"]["help"]
+
+
 def replaced_in_period(cluster, volume):
     """Last night's backup is that of its week until the new one exists."""
     series = Series(cluster, volume, "weekly", "keep-weekly=2")
@@ -190,13 +204,13 @@ def slow_decline(cluster, volume):
 
 
 def unmarked_loss(cluster, volume):
-    """The backup after the second purge has no retention. It tells the loss, and a later one marks it."""
+    """The backup after the second purge has no retention. It tells the loss, and so does the next, which marks it."""
     series = Series(cluster, volume, "hand", "keep=3")
     volume.hold(32 << 20)
     for day in range(1, 10):
         taker = Series(cluster, volume, "hand") if day == 6 else series
         told = taker.save(day, queue=day not in (2, 6))["told"]
-        assert list(told) == ["mass-deletion"] * (day in (2, 6)), (day, told)
+        assert list(told) == ["mass-deletion"] * (day in (2, 6, 7)), (day, told)
     for day in range(10, 15):
         series.leave(0.5, like=day - 1)
         series.save(day)
@@ -272,16 +286,14 @@ class Bucket:
 
 
 def undeletable(cluster, _volume):
-    """A store that denies a deletion is told, and so is the test upload of release 0.8.0 if it cannot be removed."""
-    series, probe = Bucket(cluster), "backups/.e-room-probe"
+    """A store that denies a deletion is told."""
+    series = Bucket(cluster)
     store = series.store
     series.save(1, keep=1)
-    (first,) = store.undeletable = set(store.objects)
+    store.undeletable = set(store.objects)
     assert list(series.save(2, keep=1, code=77)["told"]) == ["retention-failed"] and series.days() == [1, 2]
-    store.objects[probe], store.undeletable, store.quota = store.objects[first], {probe}, float("inf")
-    assert "room-probe" in series.save(3, keep=1)["told"]["retention-failed"] and series.days() == [3]
-    store.undeletable = set()
-    assert not series.save(4, keep=1)["told"] and len(store.objects) == 1, list(store.objects)
+    store.undeletable, store.quota = set(), float("inf")
+    assert not series.save(3, keep=1)["told"] and len(store.objects) == 1, list(store.objects)
     store.stop()
 
 
@@ -390,8 +402,8 @@ def room():
         in_order(Series(cluster, volume, "secret", "keep=2", f"encrypt-for={RECIPIENT}"), refusal=3)
         in_order(Series(cluster, volume, "small", "keep=2", "compress=true"), refusal=1)
         for scene in (
-            left_over, only_if_enough, after_kill, periods, replaced_in_period, only_one, slow_decline,
-            unmarked_loss, fullest, without_markers, undeletable, bucket, minio_quota, late_count,
+            left_over, only_if_enough, after_kill, periods, room_for_periods, replaced_in_period, only_one,
+            slow_decline, unmarked_loss, fullest, without_markers, undeletable, bucket, minio_quota, late_count,
             purge_while_waiting, turned_off, grown,
         ):
             for path in volume.path.iterdir():

@@ -14,6 +14,8 @@ package enum AttentionCode: String, Sendable, Hashable, Codable, CaseIterable {
     // Backups.
     case massDeletion = "mass-deletion"
     case revisionFell = "revision-fell"
+    case otherClusterBackups = "other-cluster-backups"
+    case backupNotCompared = "backup-not-compared"
     case deletedForRoom = "deleted-for-room"
     case retentionFailed = "retention-failed"
     case backupFromFuture = "backup-from-future"
@@ -40,6 +42,9 @@ package enum AttentionCode: String, Sendable, Hashable, Codable, CaseIterable {
         default: false
         }
     }
+
+    /// Whether it says that the cluster has lost data. Only one run finds that, so somebody must hear of it then.
+    package var isLoss: Bool { [.massDeletion, .revisionFell].contains(self) }
 
     /// Whether it is a condition in which members or the whole cluster do not serve.
     package var isOutage: Bool {

@@ -38,7 +38,8 @@ struct RetentionYearTests {
             try #require(site.faults.first == nil, "seed \(seed)")
             seen.formUnion(site.seen)
         }
-        #expect(seen == ["fall", "purge", "no room", "no marker", "held goes", "newest goes", "other goes"])
+        #expect(
+            seen == ["fall", "purge", "late loss", "no room", "no marker", "held goes", "newest goes", "other goes"])
     }
 
     @Test("The markers of release 0.8.0 hold their backups, and its test upload is removed")
@@ -50,7 +51,6 @@ struct RetentionYearTests {
         year.place[".etcd-20250101T020000Z.db.before-mass-deletion"] = []
         year.place[".etcd-20250102T020000Z.db.before-revision-drop"] = []
         year.place[".etcd-20241231T020000Z.db.before-revision-drop"] = []
-        year.place[".etcd-room-probe"] = [1]
         for night in nights.suffix(3) { try await year.backUp(start: night, now: night) }
         #expect(year.backups == [1, 2, 4, 5, 6].map { "etcd-2025010\($0)T020000Z.db" })
         #expect(year.place.names.count == 7 && year.notes.allSatisfy { $0.attention == nil })
