@@ -67,7 +67,8 @@ def pasted_contexts():
             ended = host.run("env", *(f"{name}={value}" for name, value in variables.items()), TOOL, *words)
             [command, *others] = offered((ended.stdout + ended.stderr).decode())
             assert all(other == command for other in others), ended
-            host.tool(*command, "--confirm", command[1])
+            downtime = ["--set", "allow_downtime=true"] * (command[1] == "space-recovery")
+            host.tool(*command, *downtime, "--confirm", command[1])
             assert staging.ctl("alarm", "list") == b"", command
         assert production.revision() == untouched
 
