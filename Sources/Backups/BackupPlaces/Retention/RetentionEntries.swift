@@ -36,7 +36,7 @@ extension RetentionPolicy {
         let cause = "most keys were deleted \(when): \(Self.keys(of: backup)), and \(name) has \(later.keys ?? 0)"
         let remedy = Remedy(
             help: "\(Self.adviceForQueue); if the deletion was a mistake, list the keys that you can restore",
-            command: ["undelete", "--from", "\(backup.address)"])
+            command: ["undelete", "--from", CommandWords.path("\(backup.address)")])
         return StepNote(Attention(.massDeletion, cause, remedy: remedy))
     }
 

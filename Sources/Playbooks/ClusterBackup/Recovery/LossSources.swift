@@ -280,8 +280,8 @@ extension StepFailure {
             .refused,
             "\(folder) has backups from several clusters, or from before and after a restore, and none from the "
                 + "connected cluster",
-            help: "name the backup that you mean: --from \(CommandWords.quoted(one)), or --from "
-                + CommandWords.quoted(other))
+            help: "name the backup that you mean: --from \(CommandWords.quoted(CommandWords.path(one))), or --from "
+                + CommandWords.quoted(CommandWords.path(other)))
     }
 }
 

@@ -195,21 +195,30 @@ extension Planner {
         guard let view, !view.alarms.isEmpty, changes.touched.step(touching: [.alarms]) == nil,
             case .success(let ready) = outcome
         else { return outcome }
-        if view.hasAlarm(.noSpace), ready.effects.contains(where: \.takesSpace) { return .failure(.noSpace) }
-        return view.hasAlarm(.corrupt) && ready.effects.contains(where: \.changesKeys) ? .failure(.corrupt) : outcome
+        let message: String
+        if view.hasAlarm(.noSpace), ready.effects.contains(where: \.takesSpace) {
+            message = "database quota exceeded (NOSPACE alarm): the cluster rejects new keys and leases"
+        } else if view.hasAlarm(.corrupt), ready.effects.contains(where: \.changesKeys) {
+            message = "corrupt cluster (CORRUPT alarm): the cluster rejects all changes to keys"
+        } else {
+            return outcome
+        }
+        let first = ClusterAssessment(view, hasAskedPeers: configuration.need == .members).firstRemedy()
+        return .failure(StepFailure(.failed, message).advising(Remedy(help: first?.help, command: first?.command)))
     }
 
     // A cluster without a leader can still be read and saved to a snapshot, but changes would time out.
     static func missingLeader(_ view: ClusterView) -> StepFailure? {
         guard !view.isLed else { return nil }
         let answering = view.members.filter(\.isReachable).count
-        let recovery = view.hasLostQuorum ? ". If a majority is lost for good, \(ClusterView.recovery)" : ""
+        let ways = "use \"do rebuild\", or, for a manual recovery, etcd-playbook init recover-quorum"
+        let recovery = view.hasLostQuorum ? ". If a majority is lost for good, \(ways)" : ""
         return StepFailure(
             .unreachable, "\(view.missingLeader); \(answering) of \(view.members.count) members respond",
             help:
                 "a majority of the voters must be running and reachable from this host; check them with etcd-playbook "
                 + "health\(recovery)"
-        ).explained(by: view.hasQuorum ? nil : view.remedyWithoutQuorum)
+        ).explained(by: view.hasQuorum ? nil : ClusterAssessment(view).firstRemedy())
     }
 }
 
@@ -236,18 +245,6 @@ extension Effect {
         default: false
         }
     }
-}
-
-extension StepFailure {
-    fileprivate static let corrupt = StepFailure(
-        .failed, "corrupt cluster (CORRUPT alarm): the cluster rejects all changes to keys",
-        help: "find the divergent member, then replace that member"
-    ).then("do", "check-hash")
-
-    fileprivate static let noSpace = StepFailure(
-        .failed, "database quota exceeded (NOSPACE alarm): the cluster rejects new keys and leases",
-        help: "reclaim space, so that the cluster accepts writes again"
-    ).then("run", "space-recovery")
 }
 
 /// Whether a step runs, as far as a plan can know: its `needs`, `when` and `require`.

@@ -24,6 +24,8 @@ package final class RunLog: Sendable {
         var sharedView: (view: ClusterView, time: ContinuousClock.Instant)?
         var lastView: ClusterView?
         var closingAdvice: Remedy?
+        var recipients: [String] = []
+        var resolvesConditions = false
         var leaseSeenByPlan: Int64?
         var lostJournal: StepFailure?
         var leadership = LeaderStability()
@@ -93,10 +95,13 @@ package final class RunLog: Sendable {
         /// no longer predicted.
         package func effects(with predicted: [Effect]) -> [Effect] {
             let ids = Set(predicted.map(\.id))
+            let isShown = { (id: String) in
+                !withdrawn.contains(id) || begunIDs.contains(id) && outcomes[id] != .notReached
+            }
             return begun.filter { effect in
                 !ids.contains(effect.id) && (outcomes[effect.id] == .done || outcomes[effect.id] == .unknown)
             }
-                + predicted.lazy.filter { !withdrawn.contains($0.id) || begunIDs.contains($0.id) }.map { effect in
+                + predicted.filter { isShown($0.id) }.map { effect in
                     // The next leader is chosen again just before the transfer.
                     effect.change.isOfLeadership ? begun.first { $0.id == effect.id } ?? effect : effect
                 }
@@ -185,6 +190,18 @@ package final class RunLog: Sendable {
     var closingAdvice: Remedy? {
         get { state.withLock { $0.closingAdvice } }
         set { state.withLock { $0.closingAdvice = newValue } }
+    }
+
+    /// The public keys for which the run encrypts a snapshot.
+    package var recipients: [String] {
+        get { state.withLock { $0.recipients } }
+        set { state.withLock { $0.recipients = newValue } }
+    }
+
+    /// Whether a condition for which the run has no entry counts as resolved. The closing check decides that.
+    package var resolvesConditions: Bool {
+        get { state.withLock { $0.resolvesConditions } }
+        set { state.withLock { $0.resolvesConditions = newValue } }
     }
 
     /// The lease that the plan has found last, so that it does not ask again for each key of that lease.
