@@ -154,7 +154,8 @@ extension Plan {
     /// Whether a run that finds the lock taken leaves the work to its holder, and so never waits for it. Not if each
     /// host reaches only its own member: the other run cannot do the work of this one then.
     func leavesWork(of playbook: Playbook) -> Bool {
-        playbook.lock.ifHeld.value == .succeed && view?.members.contains(where: \.isConfinedToItsHost) != true
+        playbook.lock.ifHeld.value == .succeed
+            && view.map { $0.members.contains(where: $0.isConfinedToItsHost) } != true
     }
 
     /// The warning that the run lock cannot be stored in the cluster.
