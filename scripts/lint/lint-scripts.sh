@@ -12,7 +12,8 @@ done
 python=() typed=() shell=()
 while IFS= read -r file; do
     [ -f "$file" ] || continue
-    case "$file $(head -c 80 "$file" | tr -d '\0' | head -n 1)" in
+    # Only a shebang tells the language: any other first line may mention a script.
+    case "$file $(head -c 80 "$file" | tr -d '\0' | sed -n '1{/^#!/p}')" in
         *'.py '* | *' #!'*python*)
             python+=("$file")
             [[ $file == Tests/* ]] || typed+=("$file")

@@ -21,7 +21,8 @@ RECIPIENT = "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p"
 
 def offered(text):
     """The commands in an output that contact a cluster."""
-    lines = re.findall(r"etcd-playbook ((?:do|run|undelete|diagnose|snapshot save)\b[^\n\"<(]*)", text.replace("\\\n", ""))
+    lines = re.findall(
+        r"etcd-playbook ((?:do|run|undelete|diagnose|snapshot save)\b[^\n\"<(]*)", text.replace("\\\n", ""))
     return [shlex.split(line) for line in lines]
 
 
@@ -179,7 +180,8 @@ def missing_quota():
     with cluster:
         fill_most(cluster)
         assert codes(cluster, "do", "snapshot", "to=a.db", "--endpoints", relay.url) == ["quota-nearly-full"]
-        findings = json.loads(cluster.run(TOOL, "diagnose", "--endpoints", relay.url, "--format=json").stdout)["findings"]
+        diagnosed = cluster.run(TOOL, "diagnose", "--endpoints", relay.url, "--format=json")
+        findings = json.loads(diagnosed.stdout)["findings"]
         assert ["usage"] in [finding.get("command") for finding in findings if finding["cause"] == "quota"], findings
 
 

@@ -182,7 +182,8 @@ def files(cluster):
     advice = "write the file again without --limit"
     yield Danger(
         "{action: import, with: {from: cut.json}}", 3, "is incomplete", has(cluster, "/cut/a"),
-        {"do import from=cut.json": advice, "diff cut.json": advice}, advice, reset=lambda: cluster.ctl("del", "/cut/", "--prefix"))
+        {"do import from=cut.json": advice, "diff cut.json": advice}, advice,
+        reset=lambda: cluster.ctl("del", "/cut/", "--prefix"))
 
     cluster.env |= {
         "AWS_ENDPOINT_URL": f"http://127.0.0.1:{free_port()}", "AWS_ACCESS_KEY_ID": "an-id",
@@ -197,7 +198,8 @@ def secrets(cluster):
     password = "{command: [printenv, AWS_SESSION_TOKEN]}"
     yield Danger(
         f"{{action: user-add, with: {{user: ann, password: {password}}}}}", 78, "does not receive AWS_SESSION_TOKEN",
-        lambda: b"ann" in cluster.ctl("user", "list"), {f"do user-add user=ann 'password={password}' --allow-command": ""},
+        lambda: b"ann" in cluster.ctl("user", "list"),
+        {f"do user-add user=ann 'password={password}' --allow-command": ""},
         flags="--allow-command", reset=lambda: cluster.run(ETCDCTL, "user", "delete", "ann"))
 
     plan = cluster.folder / "key.plan"

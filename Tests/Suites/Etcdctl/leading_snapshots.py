@@ -193,7 +193,8 @@ def unit_attempts():
         assert ended.code == 75 and 75 not in repeated and len(site.backups("first", "a")) == 3, ended
         # The wait costs neither a backup that has a deadline, nor an export.
         change = {"action": "put", "with": {"key": "changed", "value": "yes"}}
-        site.write("waiting", [save("early"), {"action": "export", "with": {"all-keys": True, "to": "keys.json"}}, change])
+        export = {"action": "export", "with": {"all-keys": True, "to": "keys.json"}}
+        site.write("waiting", [save("early"), export, change])
         ended = site.run("run", "waiting.yaml", "--context=a", "--lock-timeout=1s")
         assert ended.code == 75 and (site.folder / "keys.json").exists(), ended
         site.write("limited", [save("limited"), change])

@@ -205,9 +205,12 @@ package struct UndeleteJob: Sendable {
                 "\(KeyText(key)) (\(entry.map { $0.leftOut?.words ?? "see the notes of the step" } ?? "no earlier value was found"))"
         }
         var remedy = Remedy(help: "check the name, or pass an earlier backup with --from")
-        if let command = permanentCommand(for: leaseless.filter { gone.contains($0.loss.key) }) {
+        let expired = leaseless.filter { gone.contains($0.loss.key) }
+        if let command = permanentCommand(for: expired) {
             remedy = Remedy(
                 help: "only if such a key should never expire, restore it without a lease", command: command)
+        } else if !expired.isEmpty {
+            remedy = Remedy(help: "only if such a key should never expire, repeat this command with --permanent")
         }
         var failure = FailureRecord(
             kind: Verdict.failed.rawValue, message: "not restored: \(names.joined(separator: ", "))",

@@ -196,14 +196,15 @@ struct Mirror: Action, HasMomentaryOutputs {
     func act(
         _ seen: MirrorDifference, _ prediction: Prediction<Outputs>, through performer: Performer
     ) async throws(StepFailure) -> Outputs {
-        guard !prediction.effects.isEmpty else { return prediction.outputs }
+        let areShared = keepLeases == true && seen.isInOneCluster
+        // A repeated step renews the leases of its copies, also if it has nothing to write.
+        guard !prediction.effects.isEmpty || !areShared && !seen.leasedCopies.isEmpty else { return prediction.outputs }
         let hasLeases = follow != nil || !seen.sourceLeases.isEmpty || !seen.leasedCopies.isEmpty
         guard keepLeases != false, hasLeases else {
             return try await make(prediction, seen, leases: nil, performer)
         }
         return try await performer.renewingLeases { renewals throws(StepFailure) in
             try await performer.reader.reading(in: from) { source throws(StepFailure) in
-                let areShared = keepLeases == true && seen.isInOneCluster
                 if !areShared { renewals.attach(seen.leasedCopies) }
                 let leases = MirrorLeases(source: source, renewals: renewals, areShared: areShared)
                 return try await make(prediction, seen, leases: leases, performer)
@@ -288,7 +289,10 @@ struct Mirror: Action, HasMomentaryOutputs {
         _ take: ([MirrorWrite]) async throws(StepFailure) -> Void = { _ throws(StepFailure) in }
     ) async throws(StepFailure) -> MirrorDifference {
         try await cluster.readingOneSide(in: from) { other throws(StepFailure) in
-            let there = try await Self.count(source, other)
+            let there: GetResponse
+            do throws(StepFailure) { there = try await Self.count(source, other) } catch {
+                throw from != nil && error.kind == .unreachable ? error.ofSource : error
+            }
             let here = try await Self.count(target, cluster)
             let isInOneCluster = from == nil || there.header.clusterID == here.header.clusterID
             if from != nil, isInOneCluster, source.overlaps(target) { throw .sameCluster }
@@ -317,11 +321,11 @@ struct Mirror: Action, HasMomentaryOutputs {
     // MARK: Leases
 
     private func copiedLeases(isInOneCluster: Bool) -> CopiedLeases {
-        if let keepLeases { return keepLeases ? CopiedLeases(comparison: .allKeys) : CopiedLeases(lease: { _ in 0 }) }
-        guard isInOneCluster else { return CopiedLeases(comparison: .leasedKeys) }
+        if keepLeases == false { return CopiedLeases(lease: { _ in 0 }, areCompared: true) }
+        guard keepLeases == nil, isInOneCluster else { return CopiedLeases(areCompared: true) }
         // etcd would deny the owner of a shared lease its writes, unless that user may write the copies, too.
         return CopiedLeases(
-            lease: { [renaming] in MirrorLeases.id(for: $0, below: renaming.to) }, comparison: .leasedKeys)
+            lease: { [renaming] in MirrorLeases.id(for: $0, below: renaming.to) }, areCompared: true)
     }
 
     /// Whether the keys that differ need leases that the step provides.
@@ -358,9 +362,7 @@ struct Mirror: Action, HasMomentaryOutputs {
         after seen: MirrorDifference, _ effect: Effect, _ writer: inout MirrorWriter
     ) async throws(StepFailure) -> Int64 {
         let revision = seen.revision
-        var leases = copiedLeases(isInOneCluster: seen.isInOneCluster)
-        // A write can also take the lease away from a key.
-        if keepLeases != false { leases.comparison = .allKeys }
+        let leases = copiedLeases(isInOneCluster: seen.isInOneCluster)
         guard let follow else { return revision }
         let performer = writer.performer
         let lockKey = performer.reader.lockKey
@@ -396,6 +398,13 @@ struct Mirror: Action, HasMomentaryOutputs {
 }
 
 extension StepFailure {
+    /// The same outage of another cluster, which `health` of this one cannot show.
+    fileprivate var ofSource: StepFailure {
+        var failure = self
+        failure.help = "check the endpoints in from, and whether that cluster is running"
+        return failure
+    }
+
     fileprivate static func otherSide(_ difference: RevisionDifference) -> StepFailure {
         StepFailure(
             .failed,

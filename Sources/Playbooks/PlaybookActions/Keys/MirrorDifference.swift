@@ -70,12 +70,10 @@ struct MirrorWrite: Sendable {
 
 /// Which leases the copies of keys get.
 struct CopiedLeases: Sendable {
-    /// Which copies with the right value are written again, because they have another lease.
-    enum Comparison { case none, leasedKeys, allKeys }
-
     /// The lease of a copy, given the lease of its key; 0 for none.
     var lease: @Sendable (Int64) -> Int64 = { $0 }
-    var comparison = Comparison.none
+    /// Whether a copy with the right value is written again if it has another lease.
+    var areCompared = false
     /// The leases of the source that no copy can get.
     var missing: Set<Int64> = []
     /// Whether the keys of these leases are copied without a lease. Otherwise they are left out.
@@ -88,8 +86,7 @@ struct CopiedLeases: Sendable {
 
     /// Whether a copy is as it should be.
     func isEqual(_ copy: KeyValue?, to value: [UInt8]?, sourceLease: Int64) -> Bool {
-        let isCompared = comparison == .allKeys || comparison == .leasedKeys && sourceLease != 0
-        return copy?.value == value && (!isCompared || copy?.lease ?? 0 == ofCopy(sourceLease))
+        copy?.value == value && (!areCompared || copy?.lease ?? 0 == ofCopy(sourceLease))
     }
 }
 
@@ -197,7 +194,7 @@ extension MirrorDifference {
         guard !leases.isEqual(found, to: pair.value, sourceLease: pair.lease) else {
             equal += 1
             if pair.lease != 0, found?.lease == 0 { leased += 1 }
-            if lease != 0, leases.comparison != .none { leasedCopies[key] = lease }
+            if lease != 0, leases.areCompared { leasedCopies[key] = lease }
             return nil
         }
         if pair.lease != 0 {

@@ -177,7 +177,11 @@ struct Put: Action, ReadsKeys, ReadsAhead, AcceptsStandIns, Batching {
         _ found: KeyValue?, _ prediction: Prediction<Outputs>, through performer: Performer
     ) async throws(StepFailure) -> Outputs {
         guard let effect = prediction.effects.first else { return prediction.outputs }
-        if let plain = performer.reader.plainWrite { return try await write(plain, over: found, effect, performer) }
+        if let plain = performer.reader.plainWrite {
+            do throws(StepFailure) { return try await write(plain, over: found, effect, performer) } catch {
+                throw error.code == .keyNotFound ? .nothingToKeep(key) : error
+            }
+        }
         let seen = Compare(.key(fields.key.bytes), .equal, .modRevision(found?.modRevision ?? 0))
         let txn = Txn(if: [seen], then: [.put(fields.request)])
         let response = try await performer.perform(effect, seen: found?.modRevision ?? 0) { client in

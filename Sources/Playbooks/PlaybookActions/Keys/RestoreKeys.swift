@@ -195,8 +195,8 @@ struct RestoreKeys: Action, ReadsFiles {
         }
         guard rule.missing == .permanent else {
             let help =
-                "the clients of these keys normally write them again. Restore them without a lease only if they "
-                + "should never expire"
+                "the clients of these keys normally write them again. Only if they should never expire, restore them "
+                + "with living-leases: true, or with undelete --permanent"
             return [
                 StepNote.warning("left out, because \(reason): \(keys.words)").raising(.restoreIncomplete, help: help)
             ]

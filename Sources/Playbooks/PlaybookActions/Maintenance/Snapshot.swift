@@ -283,7 +283,9 @@ struct Snapshot: Action {
     /// The file that was saved before the run was interrupted; nil if there is none. It was created only after its
     /// verification and did not exist before, but the digest of a plain file must still match.
     private func savedBefore(_ cluster: ClusterReader, _ places: Places) async -> SavedSnapshot? {
-        guard !overwrite, cluster.wasBegun(Self.effectID) else { return nil }
+        // A leading snapshot is also taken if the journal cannot be written. Then only the stamp shows whose file it is.
+        let isOwn = cluster.wasBegun(Self.effectID) || cluster.isBeyondJournal && to.contains(cluster.stamp)
+        guard !overwrite, isOwn else { return nil }
         if let path = places.path(of: address), !format.compress, format.encryptFor.isEmpty {
             return await FileThread.shared.run { try? SavedSnapshot(path: path) }
         }

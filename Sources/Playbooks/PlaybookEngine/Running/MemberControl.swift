@@ -93,6 +93,12 @@ extension ClusterReader {
 
     package var isResumed: Bool { context.run.isResumed }
 
+    /// Whether the run is resumed, and its journal stops without an end and before the end of this step.
+    package var isBeyondJournal: Bool {
+        guard let history = context.run.history, history.end == nil else { return false }
+        return !history.entries.contains { $0.step?.path.step == context.step }
+    }
+
     /// The addresses at which the run looks for the cluster.
     package var endpoints: [(host: String, port: Int)] { context.client.endpoints.map { ($0.host, $0.port) } }
 

@@ -61,6 +61,33 @@ extension OnRealClusters {
             }
         }
 
+        @Test("A repeated step renews its copies, or takes their lease away", arguments: [false, true])
+        func repeated(isOwnCluster: Bool) async throws {
+            try await Self.onBoth { session, old, from in
+                let (source, name) = (isOwnCluster ? session.client : old, "repeated-\(isOwnCluster)")
+                let lease = try await source.leaseGrant(ttl: 3_600).id
+                for key in ["a", "b"] {
+                    try await source.put(PutRequest(key: "\(name)/from/\(key)", value: "v", lease: lease))
+                }
+                func mirror(_ more: String = "") async throws -> [Int64] {
+                    let record = try await session.run(
+                        "- {action: mirror, with: {\(isOwnCluster ? "" : from + ", ")prefix: \(name)/from/, "
+                            + "to-prefix: \(name)/to/\(more)}}")
+                    #expect(record.verdict == .done, "\(record.problems)")
+                    return try await session.client.get(prefix: "\(name)/to/").keyValues.map(\.lease)
+                }
+                let own = try #require(try await mirror().first)
+                try await Task.sleep(for: .seconds(2))
+                let before = ContinuousClock.now
+                #expect(try await mirror() == [own, own])
+                let left = try await session.client.leaseTimeToLive(own).ttl
+                #expect(left >= 3_599 - before.duration(to: .now).components.seconds)
+                try await source.put(PutRequest(key: "\(name)/from/a", value: "v"))
+                #expect(try await mirror() == [0, own])
+                #expect(try await mirror(", keep-leases: false") == [0, 0])
+            }
+        }
+
         @Test("MIRROR93: Every key of another cluster, at one revision, under another prefix; and nothing twice")
         func copies() async throws {
             try await Self.onBoth { session, old, from in
