@@ -423,5 +423,7 @@ def silence():
         cluster.tool("get", "a", "--limit=1", "--limit=2", says="--limit is given more than once")
         cluster.members[2].kill()
         cluster.wait()
-        cluster.tool("put", "a", "1", says="attention: 1 of 3 members is down: m2")
+        ended = cluster.run(TOOL, "put", "a", "1")
+        assert (ended.returncode, ended.stderr) == (0, b""), ended
+        cluster.tool("snapshot", "save", "down.db", says="attention: 1 of 3 members is down: m2")
         cluster.tool("endpoint", "health", code=1, says="m2")

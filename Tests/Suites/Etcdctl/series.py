@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import os
 import shutil
 import threading
 import time
@@ -324,6 +325,7 @@ def newest_age():
         cluster.tool(*monitor, "26", code=64)
         future = backup.with_name("etcd-20990101T000000Z.db")
         future.write_bytes(backup.read_bytes())
+        os.utime(future, (4070908800, 4070908800))
         cluster.tool(*monitor, "26h", code=1, says="--max-age is")
         future.unlink()
         backup.unlink()

@@ -52,4 +52,10 @@ ACCEPTED = [
         "the built-in backup has a step for a second place",
         step="If you read the report of the built-in `backup`",
     ),
+    Accepted(
+        r"snapshot restore |is restored with a token",
+        r'^JSON of snapshot \.revision: was \d, is \d{10,}$|/db \.content\.keys\.: was "missing", is ""$',
+        "a restore raises the revision, which etcd records as an entry without a key",
+        step="If you read old revisions from a restored cluster",
+    ),
 ]

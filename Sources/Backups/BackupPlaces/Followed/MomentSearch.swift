@@ -19,11 +19,11 @@ package struct Doubt: Sendable, Hashable {
     package var text: String
     /// Whether newer data is stored, and cannot be restored.
     package var isLoss: Bool
-    /// Whether the chosen backup is no likelier to be the right one than the others, so that no advice may name it.
-    package var isArbitrary: Bool
+    /// The backups among which only the operator can choose; empty if the chosen one is the likeliest.
+    package var candidates: [String]
 
-    package init(_ text: String, isLoss: Bool = false, isArbitrary: Bool = false) {
-        self.isArbitrary = isArbitrary
+    package init(_ text: String, isLoss: Bool = false, candidates: [String] = []) {
+        self.candidates = candidates
         self.text = text
         self.isLoss = isLoss
     }

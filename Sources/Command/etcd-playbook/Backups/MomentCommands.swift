@@ -42,17 +42,21 @@ struct SnapshotListCommand: ReportingCommand {
 
     func record(_ typed: TypedLine, _ output: CommandOutput) async throws(SessionFailure) -> MomentsRecord {
         let source = BackupSource(place, BackupReader(Places(output)))
+        let start = Timestamp.now()
         var record = try await output.showing("Listing \(place)") { () throws(SessionFailure) in
             try await SessionFailure.wrapping { () async throws(BackupProblem) in try await MomentsRecord(source) }
         }
-        if let problem = problem(withAgeOf: record) {
+        if let problem = problem(withAgeOf: record, listedAt: start) {
             record.fail(SessionFailure(.failed, problem, help: "check the job that takes the backups").failure)
         }
         return record
     }
 
-    private func problem(withAgeOf record: MomentsRecord) -> String? {
+    private func problem(withAgeOf record: MomentsRecord, listedAt start: Timestamp) -> String? {
         guard let maxAge else { return nil }
+        var record = record
+        // A file from the future is listed with the present time, and would always be new enough.
+        record.backups.removeAll { $0.taken >= start }
         guard let latest = record.latestRestorePoint else { return "\(place) has no backup that can be restored" }
         let age = Timestamp.now().since(latest)
         guard age > maxAge.duration else { return nil }

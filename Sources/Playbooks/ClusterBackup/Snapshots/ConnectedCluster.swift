@@ -33,7 +33,7 @@ package struct ConnectedCluster: Sendable {
             let doubt =
                 "\(source.name) has backups from several clusters, and none from the connected cluster. The newest "
                 + "backups of these clusters are \(HumanValue.list(paths.sorted()))"
-            choice.doubts.insert(Doubt(doubt, isArbitrary: true), at: 0)
+            choice.doubts.insert(Doubt(doubt, candidates: paths.sorted()), at: 0)
             return OpenedBackup(backup.file, name: backup.name, choice: choice)
         }
         var unknown = Set(identities.filter(\.members.isEmpty).map(\.path))

@@ -181,6 +181,12 @@ extension OpenedBackup.Choice {
     package func objection(naming flag: String? = nil) -> BackupProblem? {
         let loss = doubts.first(where: \.isLoss)
         guard let doubt = loss ?? doubts.first else { return nil }
+        guard doubt.candidates.isEmpty else {
+            let ways = doubt.candidates.map { "specify only \(CommandWords.line([flag, $0].compactMap(\.self)))" }
+            return BackupProblem(
+                .database(.refused), doubt.text,
+                advice: "choose the cluster whose keys you want: \(ways.joined(separator: ", or "))")
+        }
         let words = [flag, path].compactMap(\.self) + (moment.map { ["--revision", "\($0.revision)"] } ?? [])
         let state = moment.map { loss == nil ? "revision \($0.revision)" : "the last usable revision, \($0.revision)" }
         return BackupProblem(

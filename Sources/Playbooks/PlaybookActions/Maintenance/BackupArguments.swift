@@ -107,8 +107,9 @@ struct OldBackupArguments: ArgumentSet {
             }
         }
         guard let choice = backup.choice, let doubt = choice.doubts.first else { return backup }
-        guard !doubt.isArbitrary else {
-            throw StepFailure(.refused, doubt.text, help: "set from to the backup of the cluster whose keys you want")
+        guard doubt.candidates.isEmpty else {
+            let ways = doubt.candidates.map { cluster.written([("from", $0)]) }.joined(separator: " or ")
+            throw StepFailure(.refused, doubt.text, help: "choose the cluster whose keys you want: set \(ways)")
         }
         let arguments = [("from", choice.path)] + (choice.moment.map { [("revision", "\($0.revision)")] } ?? [])
         let removal = moment?.isTime == true ? "remove the argument at, and " : ""
