@@ -174,7 +174,7 @@ class Refusals(unittest.TestCase):
         self.refuses("No job is enabled", *base, jobs(backup=None))
         self.refuses("has no schedule", *base, ALERT, jobs(weekly={"playbook": "backup"}))
         self.refuses("one of application-users, backup", *base, jobs(weekly={"schedule": "@daily"}))
-        self.refuses("you can set keep, ", *base, jobs(backup={"inputs": {"kep": 3}}))
+        self.refuses("you can set second_folder, keep, ", *base, jobs(backup={"inputs": {"kep": 3}}))
         self.refuses("only one file", *base, calling("include: common.yaml"))
         self.refuses("more than 52 characters", *base, jobs(**{"x" * 48: WEEKLY}))
         self.refuses("would hide the failure", *base, HEARD, jobs(weekly=WEEKLY | heartbeat))
