@@ -51,7 +51,8 @@ package struct KeyFileSource: Sendable {
         self.init(name, copy, KeyFileReader(path: copy.path, name: name), ValueDigest(ofFile: copy))
     }
 
-    /// The keys of several sources, which must fit into memory. A later source decides the value of a key.
+    /// The keys of several sources, which must fit into memory. A later source decides the value of a key, and
+    /// cannot take its lease away.
     package init(layers: [KeyFileSource], name: String) async throws(StepFailure) {
         var pairs: [KeyFile.Pair] = []
         var places: [[UInt8]: Int] = [:]
@@ -65,7 +66,8 @@ package struct KeyFileSource: Sendable {
                     size += pair.key.count + pair.value.count
                     if ofLayer.contains(pair.key) { decrypted.insert(pair.key) } else { decrypted.remove(pair.key) }
                     if let place = places[pair.key] {
-                        pairs[place] = pair
+                        pairs[place].value = pair.value
+                        if pair.lease != 0 { pairs[place].lease = pair.lease }
                     } else {
                         places[pair.key] = pairs.count
                         pairs.append(pair)

@@ -57,6 +57,23 @@ extension OnRealClusters {
             }
         }
 
+        @Test("A later layer changes the value of a leased key, and does not make it permanent")
+        func leaseOfLayer() async throws {
+            let folder = try TemporaryFolder(prefix: "etcd-sandbox-keys")
+            let file = folder.file("keys.json")
+            try await OnRealClusters.onCluster(of: .lane) { session in
+                let lease = try await session.client.leaseGrant(ttl: 3_600).id
+                try await session.client.put(PutRequest(key: "layered/a", value: "old", lease: lease))
+                _ = try await session.run("- {action: export, with: {prefix: layered/, to: \(file)}}")
+                _ = try await session.client.delete(DeleteRequest(.prefix("layered/")))
+                let record = try await session.run(
+                    "- {action: sync, with: {prefix: layered/, from: \(file), keys: [{key: layered/a, value: new}]}}")
+                #expect(record.verdict == .done, "\(record.problems)")
+                let pairs = try await session.client.get(prefix: "layered/").keyValues
+                #expect(pairs.map(\.valueText) == ["new"] && pairs.map(\.lease) == [lease])
+            }
+        }
+
         @Test("An import of more keys than anybody looks through is one effect, and writes them all")
         func largeImport() async throws {
             try await OnRealClusters.onCluster(of: .lane) { session in
